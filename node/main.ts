@@ -34,6 +34,7 @@ import { waitingRoom } from '../protocol/reading/waiting-room.js'
 import { FLEET } from '../protocol/records/changes.js'
 import type { RepositoryRecord } from '../protocol/records/repositories.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
+import { openCaches } from '../protocol/serving/caches.js'
 import { Registry } from '../protocol/serving/registry.js'
 import type { NodeSettings, RunningPart } from '../protocol/settings.js'
 import type { Keyring } from '../protocol/trust/certificate.js'
@@ -70,7 +71,6 @@ import { LockReporter } from './serving/lock-reporter.js'
 import { nodePages } from './serving/pages.js'
 import { openRepositories } from './serving/repositories.js'
 
-const INDEX_CACHE_BYTES = 48 * 1024 * 1024
 /** Time for running requests when the node stops. */
 const GRACE_MS = 5_000
 const KEEP_DOWNLOADS_MS = 300_000
@@ -277,6 +277,7 @@ async function compose(
   const advisories = await openAdvisories(settings.data, { state, blobs, cache, nowMs: () => replica.nowMs, log, life })
   observeAdvisories(metrics, state, advisories.lists)
   const absences = openAbsences(join(settings.data, 'absences'), log, life)
+  const caches = await openCaches(settings, life, settings.cacheBytes / 5)
   const registry: Registry = new Registry({
     advisories,
     publicUrls: settings.publicUrls,
@@ -290,6 +291,7 @@ async function compose(
       blobs,
       hosted: publishes.hosted,
       absences,
+      listingsBytes: caches.memory.listings,
       onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
     }),
     indexProgress: new LinkIndexProgress({
@@ -317,7 +319,7 @@ async function compose(
     holders: async (digest) => [...pending.holders(digest), ...(await replica.holders(digest))],
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),
     doubted: (error) => incompleteRecordsError(error, replica.isComplete),
-    cacheBytes: INDEX_CACHE_BYTES,
+    ...caches,
   })
   const lockReporter = new LockReporter({
     node: self.node,

@@ -3,6 +3,7 @@
  * Metadata; the contract suites in test/contracts define what its signatures mean. Bytes are read through blobs/store.ts.
  */
 
+import type { ChangeClock } from './metadata/change-clock.js'
 import type { FleetRecordKind, FleetRecords, Position } from './records/changes.js'
 import type { StoredBlob } from './records/files.js'
 import type { FileRecord, Package, RemovedFile, VersionRecord } from './records/packages.js'
@@ -42,6 +43,8 @@ export interface Metadata {
   /** The blobs that snapshots of repositories keep. Their packages are read like all others. */
   readonly snapshots: SnapshotRows
 
+  /** Tells whether a package has changed, or a file has appeared, since an earlier moment. */
+  readonly clock: Pick<ChangeClock, 'now' | 'hasChanged'>
   /** A counter of this process that grows whenever a package in the scope changes. */
   revision(scope: string): number
   /** Log number of the newest change to the package, 0 if there is none. Synchronous when the number is in memory. */

@@ -21,7 +21,7 @@ export interface Repository {
   readonly record: RepositoryRecord
   /**
    * A validator for everything that the methods below return for `name`, including rendered indexes. It changes whenever that data
-   * changes, depends on the members that the principal may see, and is the same on every machine that has applied the same changes.
+   * changes, names the members that provide the package to the principal, and is the same on every machine that has applied the same changes.
    * `reference`: only this version or tag will be read.
    */
   stamp(name: string, reference?: string): string | Promise<string>
@@ -94,11 +94,22 @@ export interface Repository {
   merged?(): Repository
   /** Like `open`, for bytes that are available without waiting. undefined: use `open`. */
   ready?(file: RecordedFile): Bytes | undefined
-  /** While this value stays the same, `file` returns the same record. undefined: call `file` to find out. Synchronous. */
+  /**
+   * While this value stays the same, `file` returns the same record. undefined: call `file` to find out. Synchronous. Hosted and remote
+   * repositories only.
+   */
   fileStamp?(file: FileRecord): string | undefined
+  /** Who has provided a file that this object has returned. undefined: more than records decides that. Virtual repositories only. */
+  providerOf?(file: FileRecord): FileProvider | undefined
+  /** Whether it is known without waiting that the same member provides the file here and now. Virtual repositories only. */
+  agreesWith?(provider: FileProvider): boolean
+  /** Equal for principals who read the same members. Virtual repositories only. */
+  readonly readableMembers?: string | undefined
+  /** Whether all that this object has answered concerns one package, so that only the members in its stamp matter. Virtual repositories only. */
+  hasReadOnly?(name: string): boolean
   /** A counter of this process that grows whenever a package changes. Hosted and remote repositories only. */
   readonly revision?: number | undefined
-  /** Whether an answer has depended on more than `stamp` and `fileStamp` cover, so that it must not be repeated. Virtual repositories only. */
+  /** Whether an answer has depended on more than `stamp` and `providerOf` cover, so that it must not be repeated. Virtual repositories only. */
   readonly isBeyondStamps?: boolean
   /**
    * The same repository, limited to data on this machine: it asks no upstream, primary or peer. Data that would have to be requested
@@ -139,6 +150,13 @@ export interface SingleRepository extends Repository {
   reserves?(name: string): boolean
   /** Whether a recorded file is refused for good. */
   blocks?(file: FileRecord): Promise<boolean>
+}
+
+export interface FileProvider {
+  member: Repository
+  path: string
+  /** For a remote member: the names that keep the file from it as soon as a local member has one of them. */
+  names: readonly string[]
 }
 
 export interface WithheldTag {

@@ -39,6 +39,8 @@ export interface PartSettings {
   httpEngine: EngineSetting
   logLevel: LogLevel
   rates: RateLimits
+  /** Bytes of memory that the caches share; undefined: the default. */
+  cacheMemory?: number
 }
 
 export interface PrimarySettings extends PartSettings {

@@ -55,6 +55,9 @@ export const SETTINGS = {
   httpEngine: setting(kinds.engine, SERVERS, 'auto', {
     help: 'HTTP server: uws (uWebSockets.js, fastest), node (runs everywhere, strictest), or auto: node for a primary and behind trusted proxies, else uws if it is available',
   }),
+  cacheMemory: setting(kinds.bytes, SERVERS, '96MiB', {
+    help: 'Memory that the caches of indexes, listings and replies share; at least 16MiB is used',
+  }),
   logLevel: setting(kinds.level, SERVERS, 'info', {
     help: 'Lowest level that is logged (JSON lines); debug logs every request',
   }),

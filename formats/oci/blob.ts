@@ -1,5 +1,6 @@
 /** GET, HEAD and DELETE /{name}/blobs/{digest}. */
 import type { RouteCall } from '../../protocol/format/route.js'
+import { isBackwardsRange } from '../../protocol/http/range.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import { checkDigest } from './digest.js'
@@ -13,11 +14,19 @@ type BlobCall = RouteCall<{ name: string; digest: string }>
 export async function getBlob(call: BlobCall): Promise<Reply> {
   const { name, digest } = call.params
   const path = pathOf(call)
-  refuseBackwards(call.request.headers.get('range'))
-  const reply = await call.send(path)
+  // The specification's conformance tests expect this refusal.
+  if (isBackwardsRange(call.request.headers.get('range')))
+    throw failure('range', 'SIZE_INVALID', 'The range ends before it begins')
+  const own = {
+    ...VERSION_HEADER,
+    'content-type': 'application/octet-stream',
+    'docker-content-digest': digest,
+    etag: `"${digest}"`,
+  }
+  const reply = await call.send(path, () => own)
   if (!reply || (await asksForLostBlob(call, path))) throw unknownBlob(name, digest)
-  const own = { 'content-type': 'application/octet-stream', 'docker-content-digest': digest, etag: `"${digest}"` }
-  return { ...reply, headers: { ...reply.headers, ...VERSION_HEADER, ...own } }
+  // The reply for a blob that is still arriving lacks these headers. Other replies can be repeated only if they stay as they are.
+  return reply.headers['docker-content-digest'] ? reply : { ...reply, headers: { ...reply.headers, ...own } }
 }
 
 /** Removes a blob from an image, unless a manifest refers to it. The bytes stay for other images that have the blob. */
@@ -48,11 +57,4 @@ function pathOf({ params }: BlobCall): string {
 
 function unknownBlob(name: string, digest: string): Error {
   return failure('missing', 'BLOB_UNKNOWN', `There is no blob ${digest} in ${name}`)
-}
-
-/** HTTP allows a server to ignore a range that ends before it begins. The specification's conformance tests expect it to be refused. */
-function refuseBackwards(range: string | undefined): void {
-  const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(range ?? '') ?? []
-  if (first !== undefined && Number(last) < Number(first))
-    throw failure('range', 'SIZE_INVALID', 'The range ends before it begins')
 }

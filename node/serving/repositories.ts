@@ -12,7 +12,6 @@ import type { PrimaryLink } from '../link/link.js'
 import { LinkOrigin } from '../link/origin.js'
 import type { Replica } from '../replica/replica.js'
 
-const LISTINGS_BYTES = 64 * 1024 * 1024
 /** Time for which a missing file is remembered. The primary remembers it for longer. */
 const ABSENT_MS = 5_000
 /** Longest wait for the primary, which answers sooner, if necessary with what it has cached. */
@@ -24,6 +23,8 @@ export interface NodeRepositoriesParts {
   blobs: NodeBlobs
   hosted: HostedParts
   absences: Absences
+  /** Memory for the listings of upstreams. */
+  listingsBytes: number
   onListingRead: (scope: string, name: string) => void
 }
 
@@ -33,11 +34,12 @@ export function openRepositories({
   blobs,
   hosted,
   absences,
+  listingsBytes,
   onListingRead,
 }: NodeRepositoriesParts): Pick<RegistryOptions, 'open' | 'buildIndexes'> {
   const { state } = replica
   const licences = new FileLicences(archiveReader())
-  const listings = new ListingCache(LISTINGS_BYTES)
+  const listings = new ListingCache(listingsBytes)
   const origin = new LinkOrigin({
     link,
     reached: (position, timeoutMs) => replica.reached(position, timeoutMs),

@@ -8,15 +8,22 @@ export interface AddressList {
   has(address: string): boolean
 }
 
+const REMEMBERED = 1024
+
 /** Accepts addresses and CIDR ranges; throws `invalid` for anything else. */
 export function addressList(entries: readonly string[]): AddressList {
   const list = new BlockList()
   for (const entry of entries) add(list, entry.trim())
+  // A check costs a tenth of a small reply, and nearly all are about the same few proxies.
+  const listed = new Set<string>()
   return {
     empty: entries.length === 0,
     has: (address) => {
+      if (listed.has(address)) return true
       const version = isIP(address)
-      return version !== 0 && list.check(address, version === 6 ? 'ipv6' : 'ipv4')
+      const isListed = version !== 0 && list.check(address, version === 6 ? 'ipv6' : 'ipv4')
+      if (isListed && listed.size < REMEMBERED) listed.add(address)
+      return isListed
     },
   }
 }

@@ -1,9 +1,10 @@
 /**
- * gzip compression for text in memory: on the fly for single replies, once for indexes that a cache keeps in both forms. The two forms
+ * gzip compression for text in memory: on the fly for single replies, once for indexes that a cache keeps. The two forms
  * have different ETags. Partial replies (206), and bytes whose digest the client is told, are never compressed.
  */
+import { pipeline } from 'node:stream'
 import { promisify } from 'node:util'
-import { gzip } from 'node:zlib'
+import { createGzip, gzip } from 'node:zlib'
 import { acceptsEncoding } from './encoding.js'
 import { isWhole, type Reply, sizeOf } from './reply.js'
 import type { HttpRequest } from './request.js'
@@ -58,6 +59,30 @@ export function gzipTag(etag: string): string {
 export async function compressed(body: string | Uint8Array): Promise<Uint8Array> {
   return await squeeze(body, { level: LEVEL })
 }
+
+/** `see` gets each chunk before it is compressed. Chunks must stay valid after the next one is requested. */
+export function compressedStream(
+  body: AsyncIterable<Uint8Array>,
+  see: (chunk: Uint8Array) => void,
+): AsyncIterable<Uint8Array> {
+  async function* slices(): AsyncGenerator<Uint8Array> {
+    let [collected, size]: [Uint8Array[], number] = [[], 0]
+    for await (const chunk of body) {
+      see(chunk)
+      collected.push(chunk)
+      size += chunk.byteLength
+      if (size < SLICE_BYTES) continue
+      yield Buffer.concat(collected)
+      ;[collected, size] = [[], 0]
+    }
+    yield Buffer.concat(collected)
+  }
+  // A failure on either side destroys the result, whose reader gets the error.
+  return pipeline(slices(), createGzip({ level: LEVEL, chunkSize: SLICE_BYTES }), () => undefined)
+}
+
+/** Each slice costs a trip to the thread pool. */
+const SLICE_BYTES = 64 * 1024
 
 const squeeze = promisify<string | Uint8Array, { level: number }, Buffer>(gzip)
 

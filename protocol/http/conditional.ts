@@ -69,7 +69,7 @@ function ranged(request: ConditionalRequest, reply: Reply): Reply {
   if (isStream(body)) return reply
   const seekable = reply.headers['accept-ranges']
     ? reply
-    : { ...reply, headers: { ...reply.headers, 'accept-ranges': 'bytes' } }
+    : { ...reply, headers: Object.assign({ 'accept-ranges': 'bytes' }, reply.headers) }
   // "A server MUST ignore a Range header field received with a request method that is unrecognized or for which range
   // handling is not defined. For this specification, GET is the only method for which range handling is defined." (14.2)
   if (asked === undefined || request.method !== 'GET' || !stillCurrent(request.headers.get('if-range'), reply)) {

@@ -11,9 +11,10 @@ import { type ExchangeContext, type ExchangeOutcome, HttpExchange, type Patience
 import type { IncomingRequest } from './incoming.js'
 import type { Outlet } from './outlet.js'
 import { isSmall, nextOf, type Reply, sizeOf } from './reply.js'
+import { checkHeaders, ReplyHead } from './reply-head.js'
 import type { HttpRequest } from './request.js'
 import { problem, refusal } from './status.js'
-import { checkHeaders, replyHead, sendWhole, sentSize } from './writer.js'
+import { sendWhole, sentSize } from './writer.js'
 
 export type HttpHandler = (request: HttpRequest) => Reply | Promise<Reply>
 
@@ -188,7 +189,7 @@ export class Dispatcher implements ExchangeContext {
     let chunk = this.#next(reply, 0, size)
     if (!chunk) return false
     incoming.remember()
-    out.begin(replyHead(reply, incoming.id), size, false)
+    out.begin(new ReplyHead(reply, incoming.id), size, false)
     let sent = 0
     while (chunk) {
       const taken = out.tryWrite(chunk)

@@ -9,7 +9,8 @@ import { Inbox, type IncomingRequest } from './incoming.js'
 import type { Outlet } from './outlet.js'
 import { peek } from './peek.js'
 import { bytesOf, isSmall, isStream, isWhole, type Reply, restOf, sizeOf, unwrapped } from './reply.js'
-import { checkHeaders, ResponseWriter, sentSize } from './writer.js'
+import { checkHeaders } from './reply-head.js'
+import { ResponseWriter, sentSize } from './writer.js'
 
 export interface Patience {
   /** The connection is closed if no byte moves in the expected direction for this long. */

@@ -5,8 +5,6 @@
 import { type AddressList, normalizeAddress } from './address.js'
 
 export interface Forwarded {
-  /** The nearest address that is not a trusted proxy. */
-  remote: string
   host: string | undefined
   proto: 'http' | 'https' | undefined
   /** The path prefix that the proxy removes, for instance '/cairn'. */
@@ -17,16 +15,19 @@ type Headers = ReadonlyMap<string, string>
 
 /** `peer`: the address at the other end of the connection. */
 export function forwarded(peer: string, headers: Headers, trusted: AddressList): Forwarded {
-  if (!trusted.has(peer)) return { remote: peer, host: undefined, proto: undefined, prefix: undefined }
-  const elements = standard(headers.get('forwarded'))
-  const nearest = elements.at(-1)
+  if (!trusted.has(peer)) return { host: undefined, proto: undefined, prefix: undefined }
+  const nearest = standard(headers.get('forwarded')).at(-1)
   const proto = (last(headers.get('x-forwarded-proto')) ?? nearest?.get('proto'))?.toLowerCase()
   return {
-    remote: client(peer, chain(headers, elements), trusted),
     host: last(headers.get('x-forwarded-host')) ?? nearest?.get('host'),
     proto: proto === 'http' || proto === 'https' ? proto : undefined,
     prefix: prefixOf(last(headers.get('x-forwarded-prefix'))),
   }
+}
+
+/** The nearest address that is not a trusted proxy. */
+export function forwardedClient(peer: string, headers: Headers, trusted: AddressList): string {
+  return trusted.has(peer) ? client(peer, chain(headers, standard(headers.get('forwarded'))), trusted) : peer
 }
 
 /** Removes trailing slashes. undefined: the text is not a valid prefix, or could have another meaning in some context. */
@@ -54,7 +55,7 @@ function client(peer: string, hops: string[], trusted: AddressList): string {
 }
 
 function last(list: string | undefined): string | undefined {
-  return list?.split(',').at(-1)?.trim()
+  return list?.slice(list.lastIndexOf(',') + 1).trim()
 }
 
 /** Values with a comma or semicolon inside quotes are parsed wrongly, and then match nothing. */

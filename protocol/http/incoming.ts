@@ -6,7 +6,7 @@ import { performance } from 'node:perf_hooks'
 import { RegistryError } from '../errors.js'
 import type { AddressList } from './address.js'
 import type { RequestFault, RequestHead } from './engine/engine.js'
-import { type Forwarded, forwarded } from './forwarded.js'
+import { type Forwarded, forwarded, forwardedClient } from './forwarded.js'
 import type { Origins } from './origin.js'
 import type { Outlet } from './outlet.js'
 import type { HttpRequest } from './request.js'
@@ -76,7 +76,8 @@ export class IncomingRequest implements HttpRequest {
   }
 
   get remote(): string {
-    return this.#around.trusted.empty ? this.#address : this.#seen.remote
+    const { trusted } = this.#around
+    return trusted.empty ? this.#address : forwardedClient(this.#address, this.headers, trusted)
   }
 
   get origin(): string {

@@ -1,75 +1,67 @@
 /**
- * A cache of rendered indexes in memory, with a limit in bytes; the least recently used ones are evicted first. Each key is rendered once
- * at a time, and other requests for it wait. Keys contain the version of the data, so nothing is ever invalidated. The ETag follows from the
- * same version, so every machine gives the same one. Indexes above the limit for one entry are returned but not cached.
+ * A cache of rendered indexes: the recently used ones in memory, with a limit in bytes, and many more in a file (index-file.ts). Each key is
+ * rendered once at a time, and other requests for it wait. Keys contain the version of the data, so nothing is ever invalidated.
  */
 import { LRUCache } from 'lru-cache'
-import type { PreparedReply } from './prepared.js'
+import { Lottery } from '../runtime/lottery.js'
+import type { IndexFile } from './index-file.js'
+import { alone, type PreparedReply, preparedOf } from './prepared.js'
 
-export interface IndexCacheOptions {
-  maxBytes: number
-  /** Default: an eighth of `maxBytes`. */
-  maxEntryBytes?: number
-}
+/** In bytes. Larger indexes are streamed, and rendered for each request. */
+const LARGEST_BYTES = 8 * 1024 * 1024
 
 export class IndexCache {
+  /** The largest body that is cached. */
   readonly maxEntryBytes: number
   readonly #kept: LRUCache<string, PreparedReply>
+  readonly #file: IndexFile | undefined
+  readonly #lottery = new Lottery()
   readonly #flights = new Map<string, Promise<PreparedReply | undefined>>()
 
-  constructor(options: IndexCacheOptions) {
-    this.maxEntryBytes = options.maxEntryBytes ?? Math.ceil(options.maxBytes / 8)
+  constructor(maxBytes: number, file?: IndexFile) {
+    this.maxEntryBytes = Math.min(LARGEST_BYTES, Math.ceil(maxBytes / (file ? 3 : 8)))
+    this.#file = file
     this.#kept = new LRUCache({
-      maxSize: options.maxBytes,
-      maxEntrySize: this.maxEntryBytes,
+      maxSize: maxBytes,
       sizeCalculation: (prepared, key) => prepared.size + key.length * 2,
     })
   }
 
+  /** Does not wait. undefined: use `once`. */
   get(key: string): PreparedReply | undefined {
-    return this.#kept.get(key)
+    return this.#kept.get(key) ?? this.#offered(key, this.#file?.readNow(key))
   }
 
   set(key: string, prepared: PreparedReply): void {
     this.#kept.set(key, prepared)
+    void this.#file?.write(key, prepared)
   }
 
   /** Returns the cached index, or else renders it. An error reaches all waiting requests. Neither an error nor `undefined` is cached. */
   async once(key: string, render: () => Promise<PreparedReply | undefined>): Promise<PreparedReply | undefined> {
     const kept = this.#kept.get(key)
     if (kept !== undefined) return kept
-    const flight = this.#flights.get(key) ?? this.#start(key, render)
+    const flight = this.#flights.get(key) ?? this.#readOrRender(key, render).finally(() => this.#flights.delete(key))
+    this.#flights.set(key, flight)
     return await flight
   }
 
-  /** Number of bytes in the cache. */
-  get size(): number {
-    return this.#kept.calculatedSize
+  async #readOrRender(
+    key: string,
+    render: () => Promise<PreparedReply | undefined>,
+  ): Promise<PreparedReply | undefined> {
+    const read = this.#offered(key, await this.#file?.read(key))
+    if (read) return read
+    const prepared = await render()
+    if (prepared !== undefined) this.set(key, prepared)
+    return prepared
   }
 
-  get entries(): number {
-    return this.#kept.size
-  }
-
-  clear(): void {
-    this.#kept.clear()
-  }
-
-  #start(key: string, render: () => Promise<PreparedReply | undefined>): Promise<PreparedReply | undefined> {
-    const flight = this.#render(key, render)
-    this.#flights.set(key, flight)
-    return flight
-  }
-
-  async #render(key: string, render: () => Promise<PreparedReply | undefined>): Promise<PreparedReply | undefined> {
-    try {
-      // Start rendering only after the flight is registered, in case `render` fails immediately.
-      await Promise.resolve()
-      const prepared = await render()
-      if (prepared !== undefined) this.#kept.set(key, prepared)
-      return prepared
-    } finally {
-      this.#flights.delete(key)
-    }
+  /** Offers an index from the file to the memory. */
+  #offered(key: string, prepared: PreparedReply | undefined): PreparedReply | undefined {
+    const kept = this.#kept
+    if (prepared && (kept.calculatedSize + 2 * prepared.size < kept.maxSize || this.#lottery.wins()))
+      kept.set(key, preparedOf(prepared.reply.headers, alone(prepared.reply.body), prepared.file))
+    return prepared
   }
 }

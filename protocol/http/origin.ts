@@ -65,18 +65,18 @@ export function advertisedUrl({ publicUrls, scheme, host, port }: OriginOptions)
   )
 }
 
-/** Caches origins by host, because nearly all requests name one of very few hosts. Requests with proxy headers are not cached. */
+/** Caches origins by host, because nearly all requests name one of very few hosts. */
 function remembered(
   origins: (host: string, seen?: ProxiedView) => string,
 ): (host: string, seen?: ProxiedView) => string {
   const known = new Map<string, string>()
   return (host, seen) => {
-    if (seen !== undefined) return origins(host, seen)
-    const remembered = known.get(host)
+    const key = seen === undefined ? host : `${host} ${seen.proto} ${seen.host === undefined ? '' : `:${seen.host}`}`
+    const remembered = known.get(key)
     if (remembered !== undefined) return remembered
-    const origin = origins(host)
+    const origin = origins(host, seen)
     // An unknown host may become known when the machine gets another address.
-    if (origin.endsWith(`//${host}`) && known.size < REMEMBERED) known.set(host, origin)
+    if (origin.endsWith(`//${seen?.host ?? host}`) && known.size < REMEMBERED) known.set(key, origin)
     return origin
   }
 }

@@ -3,6 +3,8 @@
  * body. A response is sent by `end`, `endWithoutBody` or `endEarly`, or by `begin`, any number of `write` calls and `finish`. All methods
  * do nothing once the response has ended, after `close`, and after `onAborted` was called.
  */
+import type { ReplyHead } from './reply-head.js'
+
 export interface Outlet {
   /** The engine's parser reliably finds the end of a chunked body, so the next request on the connection can be trusted. */
   readonly strict: boolean
@@ -38,12 +40,4 @@ export interface Outlet {
   resume(): void
   /** Closes the connection at once. An incomplete response must not look complete to the client. */
   close(): void
-}
-
-/** The engine adds the length, the transfer encoding, the date and everything about the connection. */
-export interface ReplyHead {
-  /** For example '200 OK'. */
-  status: string
-  /** 'name: value' for each header, separated by CRLF. */
-  lines: string
 }

@@ -1,53 +1,78 @@
 /**
- * A rendered index in the forms that clients request, created once and sent many times: uncompressed and gzip, each with its own ETag and
- * with headers that are checked and formatted only once.
+ * A rendered index in the form that a client has requested, uncompressed or gzip. It is created once and sent many times, so its headers
+ * are frozen, and are checked and formatted only once (reply-head.ts).
  */
-
-import { compressed, gzipHeaders, identityHeaders, isCompressible, wantsGzip } from './compress.js'
-import { isWhole, type Reply } from './reply.js'
-import type { HttpRequest } from './request.js'
+import { createHash } from 'node:crypto'
+import { compressed, compressedStream, gzipHeaders, identityHeaders, isCompressible } from './compress.js'
+import { type Gathered, gather } from './gather.js'
+import type { Reply } from './reply.js'
 
 export interface PreparedReply {
-  readonly identity: Reply
-  /** undefined if the content is not worth compressing. */
-  readonly gzip: Reply | undefined
+  readonly reply: Reply & { body: Uint8Array }
   /** Approximate memory use in bytes. */
   readonly size: number
   /** Path of the file in the repository whose contents these are. */
-  readonly file?: string
+  readonly file: string | undefined
 }
 
-/** The body must be in memory. The reply and its bytes must not be changed afterwards. */
-export async function prepareReply(reply: Reply): Promise<PreparedReply> {
-  const { body = '' } = reply
-  if (!isWhole(body)) throw new TypeError('Only a body in memory can be kept')
-  const bytes = typeof body === 'string' ? Buffer.from(body) : body
-  if (!isCompressible({ ...reply, body: bytes })) return measure(frozen(reply.status, { ...reply.headers }, bytes))
-  const coded = await compressed(bytes)
-  return measure(
-    frozen(reply.status, identityHeaders(reply.headers), bytes),
-    frozen(reply.status, gzipHeaders(reply.headers), coded),
-  )
+export interface UnpreparedIndex {
+  /** An ETag among them takes the place of the one that follows from the body. */
+  headers: Record<string, string>
+  body: Parameters<typeof gather>[0]
+  file?: string | undefined
+  /** Identifies the contents. It becomes a weak ETag if the body is streamed. */
+  key: string
 }
 
-/** Chooses the form for this client. Conditions must still be applied, as for any reply. */
-export function chooseEncoding(request: Pick<HttpRequest, 'headers'>, prepared: PreparedReply): Reply {
-  return prepared.gzip !== undefined && wantsGzip(request) ? prepared.gzip : prepared.identity
+/** In bytes: the headers, their text, and the objects around them. */
+const OVERHEAD = 1024
+
+/** Returns a reply with a stream if the body, as it would be sent, has more than `limitBytes`. */
+export async function prepareReply(
+  index: UnpreparedIndex,
+  { isGzipWanted, limitBytes }: { isGzipWanted: boolean; limitBytes: number },
+): Promise<PreparedReply | Reply> {
+  const gathered = await gather(index.body, limitBytes)
+  const compressible = isCompressible({ status: 200, headers: index.headers, body: sampleOf(gathered) })
+  const isGzip = compressible && isGzipWanted
+  const hash = createHash('sha256')
+  const body = await encode(gathered, (bytes) => hash.update(bytes), isGzip, limitBytes)
+  // Two versions of Cairn may render the same index differently, so the strong ETag is derived from the bytes.
+  const etag = 'whole' in body ? tagOf(hash) : `W/${tagOf(createHash('sha256').update(index.key))}`
+  const own = { etag, ...index.headers }
+  const headers = isGzip ? gzipHeaders(own) : compressible ? identityHeaders(own) : own
+  return 'whole' in body
+    ? preparedOf(headers, alone(body.whole), index.file)
+    : { status: 200, headers, body: body.stream }
 }
 
-/** Frozen headers are formatted only once (writer.ts). */
-function frozen(status: number, headers: Record<string, string>, body: Uint8Array): Reply {
-  return Object.freeze({ status, headers: Object.freeze(headers), body: alone(body) })
+/** The headers and the body must not be changed afterwards. */
+export function preparedOf(headers: Record<string, string>, body: Uint8Array, file: string | undefined): PreparedReply {
+  return { reply: { status: 200, headers: Object.freeze(headers), body }, size: OVERHEAD + body.byteLength, file }
+}
+
+/** A stream counts as large enough to be compressed. */
+function sampleOf(body: Gathered): Uint8Array {
+  return 'whole' in body ? body.whole : new Uint8Array(2048)
+}
+
+/** `see` gets all uncompressed bytes, unless the result is a stream. An index that is too large may fit once it is compressed. */
+async function encode(
+  body: Gathered,
+  see: (bytes: Uint8Array) => void,
+  isGzip: boolean,
+  limitBytes: number,
+): Promise<Gathered> {
+  if ('stream' in body) return isGzip ? gather(compressedStream(body.stream, see), limitBytes) : body
+  see(body.whole)
+  return isGzip ? { whole: await compressed(body.whole) } : body
+}
+
+function tagOf(hash: ReturnType<typeof createHash>): string {
+  return `"${hash.digest('base64url').slice(0, 27)}"`
 }
 
 /** Copies the bytes if they are a view of a larger buffer, which would otherwise stay in memory. */
-function alone(bytes: Uint8Array): Uint8Array {
+export function alone(bytes: Uint8Array): Uint8Array {
   return bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)
-}
-
-const OVERHEAD = 1024
-
-function measure(identity: Reply, gzip?: Reply): PreparedReply {
-  const bytes = [identity, gzip].map((reply) => (reply?.body instanceof Uint8Array ? reply.body.byteLength : 0))
-  return { identity, gzip, size: OVERHEAD + bytes.reduce((sum, each) => sum + each, 0) }
 }

@@ -26,3 +26,9 @@ function suffix(length: number, size: number): ByteRange | 'all' | 'none' {
   // An empty body has no first byte that a Content-Range could name.
   return size === 0 ? 'all' : { start: Math.max(0, size - length), end: size }
 }
+
+/** Whether the header names one range that ends before it begins. HTTP allows a server to ignore that, but some ecosystems expect a refusal. */
+export function isBackwardsRange(header: string | undefined): boolean {
+  const match = header === undefined ? null : /^bytes=(\d+)-(\d+)$/.exec(header)
+  return match !== null && Number(match[2]) < Number(match[1])
+}

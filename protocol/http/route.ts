@@ -22,15 +22,19 @@ export type RouteMatch<R extends Routable> =
 export interface RouteMatcher<R extends Routable> {
   /** `path`: decoded, relative to where the routes are mounted, beginning with '/'. */
   match(method: string, path: string): RouteMatch<R>
+  /** Like `match`, but does not look for other methods. */
+  find(method: string, path: string): RouteMatch<R> | undefined
 }
 
 export function compileRoutes<R extends Routable>(routes: readonly R[]): RouteMatcher<R> {
   const compiled = routes.map(compileRoute)
   const byMethod = new Map<string, Compiled<R>[]>()
   for (const each of compiled) append(byMethod, each.route.method, each)
+  const find = (method: string, path: string) => first(byMethod.get(method === 'HEAD' ? 'GET' : method) ?? [], path)
   return {
+    find,
     match(method, path) {
-      const found = first(byMethod.get(method === 'HEAD' ? 'GET' : method) ?? [], path)
+      const found = find(method, path)
       if (found !== undefined) return found
       const allow = allowed(compiled, path)
       return allow.length === 0 ? { kind: 'none' } : { kind: 'method', allow }

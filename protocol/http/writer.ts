@@ -2,10 +2,10 @@
  * Writes one response to the connection at the client's speed, with no more than one chunk in memory. Does nothing once the response has
  * ended or the connection is closed.
  */
-import { STATUS_CODES } from 'node:http'
 import { RegistryError } from '../errors.js'
-import type { Outlet, ReplyHead } from './outlet.js'
+import type { Outlet } from './outlet.js'
 import { isWhole, type Reply, sizeOf } from './reply.js'
+import { ReplyHead } from './reply-head.js'
 
 interface AnsweredRequest {
   readonly method: string
@@ -47,7 +47,7 @@ export class ResponseWriter {
 
   /** Sends the complete response while the client is still sending. The connection stays open. */
   early(reply: Reply, text: Uint8Array): void {
-    if (this.#alive) this.bytes = this.#out.endEarly(replyHead(reply, this.#request.id), text)
+    if (this.#alive) this.bytes = this.#out.endEarly(new ReplyHead(reply, this.#request.id), text)
   }
 
   /** Sends a body with a Content-Length of `size`, which must not be 0 and must match the total size of the chunks. */
@@ -96,7 +96,7 @@ export class ResponseWriter {
   }
 
   #begin(reply: Reply, size: number | undefined, close: boolean): void {
-    if (this.#alive) this.#out.begin(replyHead(reply, this.#request.id), size, close)
+    if (this.#alive) this.#out.begin(new ReplyHead(reply, this.#request.id), size, close)
   }
 
   #finish(): void {
@@ -121,7 +121,7 @@ export class ResponseWriter {
 /** Sends a reply whose body is in memory, or that has none. */
 export function sendWhole(out: Outlet, request: AnsweredRequest, reply: Reply, close: boolean): void {
   const { body = '' } = reply
-  const head = replyHead(reply, request.id)
+  const head = new ReplyHead(reply, request.id)
   if (isBodiless(request.method, reply)) out.endWithoutBody(head, lengthOf(reply), close)
   else if (isWhole(body)) out.end(head, body, close)
   else throw new TypeError('Not a body in memory')
@@ -151,67 +151,3 @@ function lengthOf(reply: Reply): string | undefined {
 function wrongLength(size: number): RegistryError {
   return new RegistryError('corrupt', `A body of ${size} bytes was announced, and the bytes are more or fewer`)
 }
-
-/** Throws a TypeError. `reply.headers` comes from this program, so an invalid header is a bug and becomes a 500. */
-export function checkHeaders(headers: Reply['headers']): void {
-  if (laidOut.has(headers)) return
-  for (const name in headers) checkHeader(name, headers[name] ?? '')
-}
-
-/** Status line and headers of a reply. Frozen headers are formatted once and then remembered. Call `checkHeaders` first. */
-export function replyHead(reply: Reply, requestId: string): ReplyHead {
-  const { headers, contentRange } = reply
-  const range = contentRange === undefined ? '' : `content-range: ${contentRange}\r\n`
-  return { status: statusLine(reply), lines: `x-request-id: ${requestId}\r\n${range}${layOut(headers)}` }
-}
-
-function layOut(headers: Reply['headers']): string {
-  const known = laidOut.get(headers)
-  if (known !== undefined) return known
-  let lines = 'x-content-type-options: nosniff'
-  for (const name in headers) if (!OWN.has(name)) lines += `\r\n${name}: ${headers[name]}`
-  if (isPage(headers)) lines += `\r\ncontent-security-policy: ${PAGE_POLICY}`
-  if (Object.isFrozen(headers)) laidOut.set(headers, lines)
-  return lines
-}
-
-/** A page without a content security policy of its own gets one that forbids everything. */
-function isPage(headers: Reply['headers']): boolean {
-  return headers['content-type']?.startsWith('text/html') === true && headers['content-security-policy'] === undefined
-}
-
-const PAGE_POLICY = "default-src 'none'; frame-ancestors 'none'"
-
-const laidOut = new WeakMap<Reply['headers'], string>()
-
-/** Headers that this module sets itself. */
-const OWN = new Set([
-  'connection',
-  'content-length',
-  'date',
-  'keep-alive',
-  'transfer-encoding',
-  'x-content-type-options',
-  'x-request-id',
-])
-
-/** The last valid value of each header. Most replies repeat it. */
-const good = new Map<string, unknown>()
-
-function checkHeader(name: string, value: unknown): void {
-  if (good.get(name) === value) return
-  if (!NAME.test(name)) throw new TypeError(`Not a name for a header: ${JSON.stringify(name)}`)
-  // The error does not contain the value, which may be a secret.
-  if (typeof value !== 'string' || UNSENDABLE.test(value)) throw new TypeError(`The value of ${name} cannot be sent`)
-  good.set(name, value)
-}
-
-const NAME = /^[a-z0-9!#$%&'*+.^_`|~-]+$/
-// biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for
-const UNSENDABLE = /[\0-\x08\x0a-\x1f\x7f]/
-
-function statusLine({ status, reason }: Reply): string {
-  return reason !== undefined ? `${status} ${reason}` : (STATUS_LINES.get(status) ?? `${status} Unknown`)
-}
-
-const STATUS_LINES = new Map(Object.entries(STATUS_CODES).map(([code, phrase]) => [Number(code), `${code} ${phrase}`]))

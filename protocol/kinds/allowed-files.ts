@@ -6,7 +6,7 @@ import { isPending, PENDING } from '../leases/lease.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 import type { ReasonSource } from '../rules/reason.js'
-import { lru } from '../runtime/lru.js'
+import { Memo } from '../runtime/memo.js'
 import type { Arrival } from './arrival.js'
 
 type FoundAtPath = FileRecord | Arrival | undefined
@@ -30,11 +30,12 @@ interface JoinedStamp {
   joined: string
 }
 
-const REMEMBERED = 20_000
+/** In bytes, with the file's record and its stamps. */
+const ALLOWED_FILE_BYTES = 1000
 
 export class AllowedFiles {
   readonly #parts: AllowedFilesParts
-  readonly #known = lru<AllowedFile>(REMEMBERED)
+  readonly #known = new Memo<AllowedFile>(ALLOWED_FILE_BYTES)
   readonly #stamps = new WeakMap<FileRecord, JoinedStamp>()
 
   constructor(parts: AllowedFilesParts) {

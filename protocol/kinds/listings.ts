@@ -13,16 +13,18 @@ const BUFFERED_BYTES = 16 * 1024 * 1024
 
 export class ListingCache {
   readonly #known: LRUCache<string, Known>
+  readonly #bufferedBytes: number
   readonly #reading = new Map<string, Promise<Known>>()
 
   /** `bytes`: memory for the listings, counted as text. */
   constructor(bytes: number) {
+    this.#bufferedBytes = Math.min(BUFFERED_BYTES, bytes / 2)
     this.#known = new LRUCache({ maxSize: bytes, maxEntrySize: bytes })
   }
 
   /** Adds a listing that was just stored, so that it need not be read back. */
   know(name: string, blob: StoredBlob, text: string): void {
-    if (blob.size <= BUFFERED_BYTES)
+    if (blob.size <= this.#bufferedBytes)
       this.#known.set(keyOf(name, blob), new Listing(name, text), { size: Math.max(1, blob.size) })
   }
 
@@ -38,7 +40,7 @@ export class ListingCache {
 
   async #read(key: string, name: string, { size }: StoredBlob, open: () => Promise<Bytes>): Promise<Known> {
     const bytes = await open()
-    if (size > BUFFERED_BYTES) {
+    if (size > this.#bufferedBytes) {
       const index = await indexOfListing(name, bytes)
       this.#known.set(key, index, { size: index.bytes })
       return index

@@ -2,7 +2,6 @@
  * Reads all versions of a package whose versions have parts, judges them as wholes (rules/whole-versions.ts), and remembers the result
  * until the package or the rules change, or a version comes of age. No upstream is asked.
  */
-import { LRUCache } from 'lru-cache'
 import type { Composition } from '../format/composition.js'
 import type { Metadata } from '../ports.js'
 import { pace } from '../reading/pace.js'
@@ -10,6 +9,7 @@ import type { VersionRecord } from '../records/packages.js'
 import type { SingleRepository } from '../repository.js'
 import type { JudgedVersion, ReasonSource, VersionRefusal } from '../rules/reason.js'
 import { judgeAsWholes, type LinkedVersion, type WholeVerdicts } from '../rules/whole-versions.js'
+import { Memo } from '../runtime/memo.js'
 
 export interface PackageVerdictsParts {
   /** The repository without its rules. */
@@ -33,18 +33,18 @@ export interface JudgedPackage extends WholeVerdicts {
   allowed: number
 }
 
-/** The number of versions and parts whose verdicts are remembered. */
-const REMEMBERED = 200_000
+/** In bytes: the verdict on a version or a part, with its digest, and what each package needs besides. */
+const [VERDICT_BYTES, PACKAGE_BYTES] = [130, 600]
+const MOST_BYTES = 4 * 1024 * 1024
 /** A report about past downloads moves the clock back. Verdicts are made anew when it has gone back this far. */
 const EARLIER_MS = 3_600_000
 
 export class PackageVerdicts {
   readonly #parts: PackageVerdictsParts
-  readonly #known = new LRUCache<string, JudgedPackage>({
-    maxSize: REMEMBERED,
-    // A package that exceeds the limit by itself must still be remembered.
-    sizeCalculation: ({ versions, parts }) => Math.min(REMEMBERED / 4, 1 + versions.size + parts.size),
-  })
+  // A package that exceeds the limit of all memos by itself must still be remembered.
+  readonly #known = new Memo<JudgedPackage>(({ versions, parts }) =>
+    Math.min(MOST_BYTES, PACKAGE_BYTES + VERDICT_BYTES * (versions.size + parts.size)),
+  )
   readonly #running = new Map<string, Promise<JudgedPackage>>()
 
   constructor(parts: PackageVerdictsParts) {

@@ -22,7 +22,7 @@ import {
   type VersionRefusal,
 } from '../rules/reason.js'
 import { RememberedReasons } from '../rules/remembering.js'
-import { lru } from '../runtime/lru.js'
+import { Memo } from '../runtime/memo.js'
 import { AllowedFiles } from './allowed-files.js'
 import type { Arrival } from './arrival.js'
 import { type AWAY, isOutage } from './checks.js'
@@ -48,7 +48,7 @@ interface VersionCounts {
 
 type JudgedFile = JudgedVersion & FileDates
 
-const REMEMBERED = 20_000
+const COUNTS_BYTES = 200
 const AGELESS = '1970-01-01T00:00:00.000Z'
 const FOR_EVER = Number.POSITIVE_INFINITY
 
@@ -59,7 +59,7 @@ export class ScreenedRepository implements SingleRepository {
   readonly #reasons: ReasonSource
   readonly #grammar: Grammar
   readonly #nowMs: () => number
-  readonly #tallies = lru<VersionCounts>(REMEMBERED)
+  readonly #tallies = new Memo<VersionCounts>(COUNTS_BYTES)
   readonly #allowed: AllowedFiles
   #revalidating: ScreenedRepository | undefined
 

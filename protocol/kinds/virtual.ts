@@ -13,19 +13,26 @@ import type { PageRequest } from '../ports.js'
 import type { RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { Repository } from '../repository.js'
+import type { FileProvider, Repository } from '../repository.js'
 import type { Arrival } from './arrival.js'
 import { atOnce } from './at-once.js'
 import { AWAY, isOutage } from './checks.js'
 import { guardingNames, isKnownUpstream } from './enclosing.js'
-import { FileSources, type FoundFile } from './file-sources.js'
 import { ALL_PACKAGES } from './listing.js'
+import type { HoldingMembers, LocalHolders } from './local-holders.js'
 import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
 import type { UpstreamFreshness } from './origin.js'
 import { UNKNOWN } from './recorded.js'
 import { isSilence, unlessSilent } from './silence.js'
 
 type Find<T> = (member: Repository) => Promise<T | undefined>
+
+interface FoundFile<T> {
+  member: Repository
+  file: T
+  /** As in `FileProvider`. undefined: more than the records of the local members can make another member provide the file. */
+  names: readonly string[] | undefined
+}
 
 export interface VirtualParts {
   /** In order of priority. None of them is virtual. */
@@ -40,6 +47,10 @@ export interface VirtualParts {
   /** For index sets that contain those of upstreams. */
   merging?: MergedSetsParts | undefined
   grammar?: Grammar | undefined
+  /** Knows all local members, and `indexes`. Default: each of them is asked about everything. */
+  holders?: LocalHolders | undefined
+  /** The same as in `Repository`. */
+  readableMembers?: string | undefined
 }
 
 export class VirtualRepository implements Repository {
@@ -52,68 +63,77 @@ export class VirtualRepository implements Repository {
   readonly #sets: MergedSets | undefined
   /** The remote members that `packages` has left out. They are not asked about the packages that it has listed either. */
   #leftOut: readonly Repository[] = []
-  readonly #sources: FileSources
+  /** The files that this object has returned. */
+  #found: WeakMap<object, FoundFile<unknown>> | undefined
+  /** The one package that was asked about. false: more than one. */
+  #onlyName: string | false | undefined
   isBeyondStamps = false
 
   constructor(record: RepositoryRecord, parts: VirtualParts) {
     this.key = record.key
     this.record = record
     this.#parts = parts
-    const { members, hidden, indexes, merging } = parts
+    const { members, indexes, merging } = parts
     this.#local = members.filter((member) => member.record.type === 'local')
     this.#remote = members.filter((member) => member.record.type !== 'local')
     this.#sets = indexes && merging && new MergedSets(merging, indexes, this.#remote)
-    this.#sources = new FileSources([...(indexes ? [indexes] : []), ...this.#local, ...hidden])
   }
 
   get hasRemoteMember(): boolean {
     return this.#remote.length > 0
   }
 
+  get readableMembers(): string | undefined {
+    return this.#parts.readableMembers
+  }
+
+  hasReadOnly(name: string): boolean {
+    return !this.isBeyondStamps && (this.#onlyName === undefined || this.#onlyName === this.#recordedName(name))
+  }
+
+  /** Names only the members that provide the package, so it is equal for principals who differ in other members. */
   stamp(name: string, reference?: string): string | Promise<string> {
     if (this.#parts.merges(name)) return this.#stampOfAll(name, reference)
-    const stamps = this.#local.map((member) => member.stamp(name, reference))
-    // Only remote members can require waiting, and they must not be asked about a name that a local member has.
-    if (!stamps.every((stamp) => typeof stamp === 'string')) return this.#stampOf(name, reference, stamps)
-    const own = join(this.#local, stamps)
-    if (this.#remote.length === 0 || stamps.some((stamp) => stamp !== UNKNOWN)) return own
-    return this.#publicStampAtOnce(name, reference, own) ?? this.#stampOf(name, reference, stamps)
+    const holding = this.#parts.holders?.knownOfName(name)
+    if (!holding) return this.#stampOf(name, reference)
+    const local = among(this.#local, holding)
+    const stamps = local.map((member) => atOnce(member.stamp(name, reference)))
+    if (!stamps.every((stamp) => stamp !== undefined)) return this.#stampOf(name, reference)
+    const own = join(local, stamps)
+    // Remote members must not be asked about a name that a local member has.
+    if (this.#remote.length === 0 || own !== '') return own
+    return this.#publicStampAtOnce(name, reference) ?? this.#stampOf(name, reference)
   }
 
   /** The result of `#stampOf` for a name that no local member has anything to do with. undefined: it cannot be told without waiting. */
-  #publicStampAtOnce(name: string, reference: string | undefined, own: string): string | undefined {
-    const { hidden, grammar, merges } = this.#parts
-    const isFree = (one: string) => lack(hidden, one) && lack(this.#local, one)
-    const released = grammar?.release?.(name)?.package
-    if (!lack(hidden, name) || (released !== undefined && !isFree(released))) return undefined
-    if (!guardingNames(name, grammar, merges).every(isFree) || this.#leftOut.length > 0) return undefined
-    let joined = own
+  #publicStampAtOnce(name: string, reference: string | undefined): string | undefined {
+    if (!this.#areFree(this.#namesAround(name)) || this.#leftOut.length > 0) return undefined
+    let joined = ''
     for (const member of this.#remote) {
       const stamp = atOnce(member.stamp(name, reference))
       if (stamp === undefined) return undefined
       if (stamp === UNKNOWN) continue
-      joined += `,${join([member], [stamp])}`
+      joined += join([member], [stamp])
       if (!this.record.mergesUpstreams) break
     }
     return joined
   }
 
   async #stampOfAll(name: string, reference: string | undefined): Promise<string> {
-    const members = await this.#asked(name)
+    const members = await this.#candidates(await this.#asked(name), name)
     return join(members, await Promise.all(members.map((member) => member.stamp(name, reference))))
   }
 
-  async #stampOf(name: string, reference: string | undefined, local: (string | Promise<string>)[]): Promise<string> {
-    const stamps = await Promise.all(local)
-    const own = join(this.#local, stamps)
-    const isOwn =
-      stamps.some((stamp) => stamp !== UNKNOWN) || (this.#parts.grammar?.release && (await this.#isOurs(name)))
+  async #stampOf(name: string, reference: string | undefined): Promise<string> {
+    const local = await this.#candidates(this.#local, name)
+    const own = join(local, await Promise.all(local.map((member) => member.stamp(name, reference))))
+    const isOwn = own !== '' || (this.#parts.grammar?.release && (await this.#isOurs(name)))
     if (isOwn || (await this.#isHidden(name))) return own
     const remote = await this.#providing(async (member) => {
       const stamp = await member.stamp(name, reference)
       return stamp === UNKNOWN ? undefined : join([member], [stamp])
     })
-    return [own, ...remote].join()
+    return remote.join('')
   }
 
   /**
@@ -160,6 +180,7 @@ export class VirtualRepository implements Repository {
    * says so. If nothing else is left, the client waits for that member, and gets its error.
    */
   packages(page: PageRequest): Promise<Package[]> {
+    this.#onlyName = false
     return this.#packages(page, (member) => unlessSilent(member, ALL_PACKAGES, member.packages(page)))
   }
 
@@ -228,25 +249,34 @@ export class VirtualRepository implements Repository {
   }
 
   async files(page: PageRequest): Promise<FileRecord[]> {
+    this.#onlyName = false
     const pages = await Promise.all(this.#parts.members.map((member) => member.files(page)))
     return mergePages(page, pages, (entry) => entry.path)
   }
 
   async open(file: RecordedFile): Promise<Bytes> {
     const found =
-      this.#sources.memberOf(file) ?? (await this.#owner(file.path, (member) => member.file(file.path)))?.member
+      this.#found?.get(file)?.member ?? (await this.#owner(file.path, (member) => member.file(file.path)))?.member
     const owner = found ?? this.#parts.members[0]
     if (!owner) throw new Error(`no member of ${this.key} holds ${file.path}`)
     return owner.open(file)
   }
 
   ready(file: RecordedFile): Bytes | undefined {
-    return this.#sources.memberOf(file)?.ready?.(file)
+    return this.#found?.get(file)?.member.ready?.(file)
   }
 
-  /** Only for a file that this object has returned. */
-  fileStamp(file: FileRecord): string | undefined {
-    return this.#sources.stampOf(file)
+  providerOf(file: FileRecord): FileProvider | undefined {
+    const found = this.#found?.get(file)
+    return found?.names && { member: found.member, path: file.path, names: found.names }
+  }
+
+  agreesWith({ member, path, names }: FileProvider): boolean {
+    const holding = this.#parts.holders?.knownOfPath(path)
+    // The repository's own indexes take precedence over all members.
+    if (!holding || holding.includes(this.record)) return false
+    const [first] = among(this.#local, holding)
+    return first ? first === member : member === this.#remote[0] && this.#areFree(names)
   }
 
   get members(): readonly Repository[] {
@@ -266,6 +296,7 @@ export class VirtualRepository implements Repository {
   }
 
   held(): Repository {
+    this.#onlyName = false
     return new VirtualRepository(this.record, {
       ...this.#parts,
       indexes: this.#parts.indexes?.held(),
@@ -281,24 +312,32 @@ export class VirtualRepository implements Repository {
     })
   }
 
-  #owner<T extends FileRecord | Arrival>(path: string, find: Find<T>): Promise<FoundFile<T> | undefined> {
-    return this.#sources.noting(() => this.#search(path, find))
+  async #owner<T extends FileRecord | Arrival>(path: string, find: Find<T>): Promise<FoundFile<T> | undefined> {
+    const found = await this.#search(path, find)
+    if (!found) return undefined
+    const file: FileRecord | Arrival = found.file
+    if ('digest' in file) this.#noteRead(file.package)
+    else this.#onlyName = false
+    this.#found ??= new WeakMap()
+    this.#found.set(file, found)
+    return found
   }
 
   async #search<T extends FileRecord | Arrival>(path: string, find: Find<T>): Promise<FoundFile<T> | undefined> {
-    const { indexes } = this.#parts
+    const { indexes, holders, grammar } = this.#parts
     const isMerged = await this.#sets?.refresh(path)
     const index = await (indexes && find(indexes))
     // An index is brought up to date when it is read.
-    if (indexes && index) return { member: indexes, file: index, isSettled: false }
+    if (indexes && index) return { member: indexes, file: index, names: undefined }
     // What an upstream signed names its lists alone.
     if (isMerged) return undefined
-    const own = await first(this.#local, async (member) => {
+    const local = holders ? among(this.#local, await holders.ofPath(path)) : this.#local
+    const own = await first(local, async (member) => {
       const found = await find(member)
       // The index of one member lacks the packages of the others.
       return isIndexFile(found) ? undefined : found
     })
-    if (own) return { member: own.member, file: own.found, isSettled: !own.isContested }
+    if (own) return { member: own.member, file: own.found, names: own.isContested ? undefined : [] }
     if (this.hasRemoteMember && (await this.#mentionsPrivateName(path))) return undefined
     for (const member of this.#remote) {
       const name = member.packageOf ? member.packageOf(path) : path
@@ -308,7 +347,12 @@ export class VirtualRepository implements Repository {
       const identity = file && (await member.identify?.(file))
       // An earlier upstream that lacks the file today may have it tomorrow.
       const isSettled = member === this.#remote[0] && !isIndexFile(file)
-      if (file) return (await this.#isTaken(identity?.package ?? name)) ? undefined : { member, file, isSettled }
+      if (file && (await this.#isTaken(identity?.package ?? name))) return undefined
+      if (file) {
+        const named = new Set([name, identity?.package ?? name, ...(grammar?.mentioned?.(path) ?? [])])
+        const names = [...named].flatMap((one) => (isIndexSet(one) ? [] : this.#namesAround(one)))
+        return { member, file, names: isSettled ? names : undefined }
+      }
       // The first remote member that has the package provides all of it.
       const isMerged = this.record.mergesUpstreams || this.#parts.merges(name)
       if (!isMerged && (await member.package(name))) return undefined
@@ -327,7 +371,9 @@ export class VirtualRepository implements Repository {
 
   /** Like `#knowing`, but a remote member that has the requested item is not asked separately whether it has the package. */
   async #lookUp<T>(name: string, find: Find<T>): Promise<T | undefined> {
-    if (this.#parts.merges(name)) return (await first(await this.#asked(name), find))?.found
+    this.#noteRead(name)
+    if (this.#parts.merges(name))
+      return (await first(await this.#candidates(await this.#asked(name), name), find))?.found
     const local = await this.#owning(this.#local, name)
     if (local.length > 0) return (await first(local, find))?.found
     if (await this.#isHidden(name)) return undefined
@@ -343,7 +389,8 @@ export class VirtualRepository implements Repository {
 
   /** The members that provide a package. A name whose versions were all removed stays reserved, so its members still count. */
   async #knowing(name: string): Promise<Repository[]> {
-    if (this.#parts.merges(name)) return known(await this.#asked(name), name)
+    this.#noteRead(name)
+    if (this.#parts.merges(name)) return this.#known(await this.#asked(name), name)
     const local = await this.#owning(this.#local, name)
     if (local.length > 0 || (await this.#isHidden(name))) return local
     const remote = await this.#providing(async (member) => (await member.package(name)) && member)
@@ -367,7 +414,7 @@ export class VirtualRepository implements Repository {
     const { hidden, grammar, merges } = this.#parts
     if ((await this.#owning(hidden, name)).length > 0) return true
     const outer = this.hasRemoteMember ? guardingNames(name, grammar, merges) : []
-    const owners = await Promise.all(outer.map((one) => known([...this.#local, ...hidden], one)))
+    const owners = await Promise.all(outer.map((one) => this.#known([...this.#local, ...hidden], one)))
     return owners.some((members) => members.length > 0) && !(await isKnownUpstream(this.#remote, grammar, name))
   }
 
@@ -385,8 +432,41 @@ export class VirtualRepository implements Repository {
   /** The local members that have the package, or another version of what it is a version of. */
   async #owning(members: readonly Repository[], name: string): Promise<Repository[]> {
     const released = this.#parts.grammar?.release?.(name)?.package
-    const found = await known(members, name)
-    return found.length > 0 || released === undefined ? found : known(members, released)
+    const found = await this.#known(members, name)
+    return found.length > 0 || released === undefined ? found : this.#known(members, released)
+  }
+
+  async #known(members: readonly Repository[], name: string): Promise<Repository[]> {
+    const candidates = await this.#candidates(members, name)
+    const found = await Promise.all(candidates.map((member) => member.package(name)))
+    return candidates.filter((_, i) => found[i] !== undefined)
+  }
+
+  /** Leaves out the local members that have no records of the name. */
+  async #candidates(members: readonly Repository[], name: string): Promise<readonly Repository[]> {
+    const holding = await this.#parts.holders?.ofName(name)
+    return holding ? members.filter(({ record }) => record.type !== 'local' || holding.includes(record)) : members
+  }
+
+  /** The names that keep a package from the remote members if a local member has one of them. */
+  #namesAround(name: string): string[] {
+    const { grammar, merges } = this.#parts
+    const released = grammar?.release?.(name)?.package
+    return [name, ...(released === undefined ? [] : [released]), ...guardingNames(name, grammar, merges)]
+  }
+
+  /** Whether it is known without waiting that no local member, hidden or not, has one of the names. */
+  #areFree(names: readonly string[]): boolean {
+    return names.every((name) => this.#parts.holders?.knownOfName(name)?.length === 0)
+  }
+
+  #noteRead(written: string): void {
+    const name = this.#recordedName(written)
+    this.#onlyName = this.#onlyName === undefined || this.#onlyName === name ? name : false
+  }
+
+  #recordedName(name: string): string {
+    return this.#parts.grammar?.name?.(name) ?? name
   }
 }
 
@@ -431,16 +511,13 @@ function isIndexFile(found: unknown): boolean {
   return typeof found === 'object' && found !== null && 'package' in found && isIndexSet(String(found.package))
 }
 
+/** Leaves out the members that know nothing of the package. */
 function join(members: readonly Repository[], stamps: readonly string[]): string {
-  return members.map((member, i) => `${member.record.scope}:${stamps[i]}`).join(',')
+  let joined = ''
+  for (const [i, { record }] of members.entries()) if (stamps[i] !== UNKNOWN) joined += `${record.scope}:${stamps[i]},`
+  return joined
 }
 
-/** Whether it is known without waiting that none of the members has the name. */
-function lack(members: readonly Repository[], name: string): boolean {
-  return members.every((member) => atOnce(member.stamp(name)) === UNKNOWN)
-}
-
-async function known(members: readonly Repository[], name: string): Promise<Repository[]> {
-  const found = await Promise.all(members.map((member) => member.package(name)))
-  return members.filter((_, i) => found[i] !== undefined)
+function among(members: readonly Repository[], holding: HoldingMembers): Repository[] {
+  return holding.length === 0 ? [] : members.filter(({ record }) => holding.includes(record))
 }

@@ -19,21 +19,22 @@ import type { FileRecord, Package, RemovedFile, VersionRecord } from '../records
 import type { GrantRecord, Subject } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { copiesIn } from '../rules/inherited.js'
-import { lru } from '../runtime/lru.js'
+import { Memo } from '../runtime/memo.js'
 import { SnapshotRows } from '../snapshots/snapshot-rows.js'
+import { ChangeClock } from './change-clock.js'
 import { RuleInheritance, withOwnRules } from './inheritance.js'
 import { changedPackage } from './reduce.js'
 import { unmarked } from './review-mark.js'
 import { type Rows, rowKey, type Tables } from './rows.js'
 import { VersionLists } from './version-lists.js'
 
-const NAMES_REMEMBERED = 100_000
 /** The bounds of a group of versions that are read together. */
 const [FIRST_ROWS, MOST_ROWS, GROUP_CHARACTERS] = [8, 128, 512 * 1024]
 
 export class MetadataState implements Metadata {
   head: Position
   configured = 0
+  readonly clock = new ChangeClock()
   readonly snapshots: SnapshotRows = new SnapshotRows(this)
   /** The store's rows. `#rows` are the same until there is a snapshot. */
   #stored: Rows
@@ -50,8 +51,8 @@ export class MetadataState implements Metadata {
   readonly #loggedCopies = new Map<string, string>()
   readonly #access = new Map<FleetRecordKind, Map<string, FleetRecords[FleetRecordKind]>>()
   #grants = new GrantIndex()
-  /** Stamps by name, then by scope. The names are strings that were used before, so their hashes are already computed. */
-  readonly #stamps = lru<Map<string, number>>(NAMES_REMEMBERED)
+  /** Stamps by scope, then by name. */
+  readonly #stamps = new Map<string, Memo<number>>()
   readonly #revisions = new Map<string, number>()
   #replacements = 0
   readonly #listeners = new Set<(change: Change, number: number) => void>()
@@ -93,6 +94,7 @@ export class MetadataState implements Metadata {
     this.#access.clear()
     this.#grants = new GrantIndex()
     this.#stamps.clear()
+    this.clock.noteAnything()
     this.#replacements++
     this.configured++
     for (const { number, ...record } of repositories) this.#setRepository(record.key, record, number)
@@ -107,6 +109,7 @@ export class MetadataState implements Metadata {
       if (change.kind === 'repository') this.#setRepository(change.key, change.record, number)
       else if (change.kind !== 'access') this.#changed(change.scope, changedPackage(change) ?? '', number)
       else if (!isNote(change)) this.#setAccess(change.subject, change.id, change.record)
+      this.clock.noteFilesOf(change)
     }
     if (changes.some(({ change }) => change.kind === 'access' && change.subject === 'rule')) this.#inherit()
     this.head = head
@@ -116,6 +119,7 @@ export class MetadataState implements Metadata {
   /** Marks a package as changed when its rows were changed without the log. `last`: as in the package's row. */
   touch(scope: string, name: string, last: number): void {
     this.#changed(scope, name, last)
+    this.clock.noteAnything()
     for (const listener of this.#onTouched) listener(scope, name)
   }
 
@@ -179,26 +183,28 @@ export class MetadataState implements Metadata {
 
   #changed(scope: string, name: string, last: number): void {
     this.#revisions.set(scope, (this.#revisions.get(scope) ?? 0) + 1)
+    this.clock.note(name)
     this.#stamp(scope, name, last)
   }
 
   stamp(scope: string, name: string): number | Promise<number> {
-    return this.#stamps.get(name)?.get(scope) ?? this.#readStamp(scope, name)
+    return this.#stamps.get(scope)?.get(name) ?? this.#readStamp(scope, name)
   }
 
   async #readStamp(scope: string, name: string): Promise<number> {
+    const { now } = this.clock
     const row = await this.#rows.get(rowKey('package', scope, name))
-    // A change may have been noted while the row was read. The cached value is newer then.
-    const known = this.#stamps.get(name)?.get(scope)
+    // A change may have been noted while the row was read. The cached value is newer then, unless it was forgotten already.
+    const known = this.#stamps.get(scope)?.get(name)
     if (known !== undefined) return known
-    this.#stamp(scope, name, row?.last ?? 0)
+    if (!this.clock.hasChanged(name, now)) this.#stamp(scope, name, row?.last ?? 0)
     return row?.last ?? 0
   }
 
   #stamp(scope: string, name: string, last: number): void {
-    const known = this.#stamps.get(name)
-    if (known) known.set(scope, last)
-    else this.#stamps.set(name, new Map([[scope, last]]))
+    const stamps = this.#stamps.get(scope) ?? new Memo<number>(0)
+    this.#stamps.set(scope, stamps)
+    stamps.set(name, last)
   }
 
   async package(scope: string, name: string): Promise<Package | undefined> {

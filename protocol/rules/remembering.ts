@@ -1,5 +1,5 @@
 /** A source of reasons that works out its answers about a name once, for as long as its digest stays the same. */
-import { lru } from '../runtime/lru.js'
+import { Memo } from '../runtime/memo.js'
 import type { ReasonSource, VersionJudge } from './reason.js'
 
 interface NameAnswers {
@@ -9,11 +9,12 @@ interface NameAnswers {
   judges: Map<number, VersionJudge | undefined>
 }
 
-const REMEMBERED = 20_000
+/** In bytes, with the map and a judge. */
+const ANSWERS_BYTES = 400
 
 export class RememberedReasons implements ReasonSource {
   readonly #source: ReasonSource
-  readonly #known = lru<NameAnswers>(REMEMBERED)
+  readonly #known = new Memo<NameAnswers>(ANSWERS_BYTES)
 
   constructor(source: ReasonSource) {
     this.#source = source

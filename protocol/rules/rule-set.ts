@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { Grammar } from '../format/grammar.js'
 import type { RepositoryRules } from '../records/repositories.js'
-import { lru } from '../runtime/lru.js'
+import { Memo } from '../runtime/memo.js'
 import { blockJudge } from './block.js'
 import { DAY_MS, exceptionsIn, minimumAgeJudge, namesPackage } from './minimum-age.js'
 import type { VersionRange } from './range.js'
@@ -18,7 +18,8 @@ interface NameRules {
   all: VersionJudge | undefined
 }
 
-const REMEMBERED = 20_000
+/** In bytes, with the judges. */
+const NAME_RULES_BYTES = 250
 
 export class RuleSet implements ReasonSource {
   /** Identifies the rules and their repository. */
@@ -28,7 +29,7 @@ export class RuleSet implements ReasonSource {
   readonly #grammar: Grammar
   readonly #blocks: { name: string | undefined; judge: VersionJudge }[]
   readonly #exceptions: (name: string) => VersionRange[]
-  readonly #about = lru<NameRules>(REMEMBERED)
+  readonly #about = new Memo<NameRules>(NAME_RULES_BYTES)
 
   /** Throws `invalid` for a malformed rule. */
   constructor(key: string, rules: RepositoryRules, grammar: Grammar = {}) {

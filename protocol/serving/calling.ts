@@ -1,6 +1,5 @@
 /** The tools of a format's route handler while it answers a request. Everything is computed only when it is needed. */
 
-import { createHash } from 'node:crypto'
 import type { Accounts } from '../access/accounts.js'
 import { folderOfPackage, type GuardParts, guardedTarget, touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
@@ -11,15 +10,13 @@ import type { ClientMatches, ClientSearch } from '../format/client-search.js'
 import type { ReadableRepository, RenderedIndex, RouteCall } from '../format/route.js'
 import type { Format } from '../format.js'
 import { ageHeaders } from '../http/age.js'
-import { gather } from '../http/gather.js'
 import type { IndexCache } from '../http/index-cache.js'
-import { type PreparedReply, prepareReply } from '../http/prepared.js'
+import type { PreparedReply } from '../http/prepared.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
 import { lastingStamp } from '../kinds/allowed-files.js'
 import type { Arrival } from '../kinds/arrival.js'
 import { isOutage } from '../kinds/checks.js'
-import { isPending, PENDING_HEADER } from '../leases/lease.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { Digest, RecordedFile } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
@@ -28,6 +25,7 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget, Repository } from '../repository.js'
 import { hasReviews } from '../rules/review.js'
 import { arrivingReply, type CountDownload, type FileReplyContext, fileReply } from './file-reply.js'
+import { IndexLookup } from './index-reply.js'
 import { countedReply, honourCacheControl, type Repeatable, RepeatableFile, RepeatableIndex } from './repeatable.js'
 import type { Consult } from './upstream-questions.js'
 import type { RepositoryAddress } from './url-forms.js'
@@ -38,6 +36,8 @@ interface CallParts {
   /** Accounts for a client at this request's address. */
   accounts: () => Accounts
   indexes: IndexCache
+  /** Whether the caller wants `made`. */
+  isToBeRepeated: boolean
   count: CountDownload | undefined
   /** Opens a repository as the principal sees it. */
   repository: (record: RepositoryRecord) => Repository
@@ -217,95 +217,30 @@ export class RepositoryCall implements RouteCall {
     render: () => Promise<RenderedIndex | undefined>,
     reference?: string,
   ): Promise<Reply> {
-    const reply = await this.#index({ name, reference }, variant, render)
-    return this.#aged(reply, name, reference)
-  }
-
-  async #index(
-    { name, reference }: { name: string; reference: string | undefined },
-    variant: string,
-    render: () => Promise<RenderedIndex | undefined>,
-  ): Promise<Reply> {
-    const stamped = this.repository.stamp(name, reference)
+    const { repository, request, base } = this
+    const { indexes } = this.#parts
+    const stamped = repository.stamp(name, reference)
     const stamp = typeof stamped === 'string' ? stamped : await stamped
-    const key = this.#indexKey(name, variant, stamp)
-    const kept = this.#parts.indexes.get(key)
-    if (kept) {
-      const { indexes } = this.#parts
-      const reply = this.#prepared(kept)
-      // A reply whose stamp takes a wait could never be repeated.
-      if (stamped !== stamp) return reply
+    const lookup = new IndexLookup({ indexes, repository, request, base, name, variant, reference, stamp })
+    const kept = lookup.shared()
+    const found = kept ?? (await lookup.find(render))
+    const reply = 'reply' in found ? this.#prepared(found) : found
+    // A reply whose stamp takes a wait could never be repeated.
+    if (kept && stamped === stamp && this.#parts.isToBeRepeated) {
+      const single = repository.record.type === 'virtual' ? undefined : this.#plain
+      const { sharedKey: key, isGzipWanted } = lookup
       this.made = {
         reply,
-        repeatable: new RepeatableIndex({ repository: this.#plain, name, reference, stamp, indexes, key }),
+        repeatable: new RepeatableIndex({ repository: single, name, reference, stamp, indexes, key, isGzipWanted }),
         drawnFrom: folderOfPackage(this.#format.grammar, name),
       }
-      return reply
     }
-    // With a reference, looking up a blocked version has already thrown the reason.
-    const making = reference === undefined ? () => this.#orRefused(name, render) : render
-    let large: Reply | undefined
-    const prepared = await this.#parts.indexes.once(key, async () => {
-      const made = await this.#render(name, key, stamp, making)
-      if ('size' in made) return made
-      large = made
-      return undefined
-    })
-    // If another request found the index too large for the cache, this request renders its own stream.
-    const reply = prepared ?? large ?? (await this.#render(name, key, stamp, making))
-    return 'identity' in reply ? this.#prepared(reply) : reply
+    return this.#aged(reply, name, reference)
   }
 
   #prepared(prepared: PreparedReply): Reply {
     if (prepared.file !== undefined) this.#refuseDenied(prepared.file)
     return countedReply(this.request, prepared, this.repository, this.#parts.count)
-  }
-
-  #indexKey(name: string, variant: string, stamp: string): string {
-    return `${this.repository.record.scope}\0${variant}\0${name}\0${this.base}\0${stamp}`
-  }
-
-  async #render(
-    name: string,
-    key: string,
-    stamp: string,
-    render: () => Promise<RenderedIndex | undefined>,
-  ): Promise<PreparedReply | Reply> {
-    const rendered = await render()
-    if (!rendered) throw new RegistryError('missing', `There is no ${name} in ${this.repository.key}`)
-    const headers = {
-      'content-type': rendered.contentType,
-      'last-modified': new Date(rendered.modified).toUTCString(),
-      'cache-control': this.repository.record.public ? 'public, no-cache' : 'private, no-cache',
-      ...(isPending(stamp) ? PENDING_HEADER : {}),
-      ...rendered.headers,
-    }
-    const body = await gather(rendered.body, this.#parts.indexes.maxEntryBytes)
-    // Two versions of Cairn may render the same index differently, so the strong ETag is derived from the bytes.
-    if ('whole' in body) {
-      const reply = { status: 200, headers: { etag: tagOf(body.whole), ...headers }, body: body.whole }
-      const { file } = rendered
-      return { ...(await prepareReply(reply)), ...(file === undefined ? {} : { file }) }
-    }
-    return { status: 200, headers: { etag: `W/${tagOf(key)}`, ...headers }, body: body.stream }
-  }
-
-  /** A package whose versions are all blocked looks as if it did not exist. In that case the client is told the reason instead. */
-  async #orRefused(name: string, render: () => Promise<RenderedIndex | undefined>): Promise<RenderedIndex | undefined> {
-    try {
-      const rendered = await render()
-      if (!rendered) await this.#refuseHidden(name)
-      return rendered
-    } catch (error) {
-      if (error instanceof RegistryError && error.kind === 'missing') await this.#refuseHidden(name)
-      throw error
-    }
-  }
-
-  async #refuseHidden(name: string): Promise<void> {
-    if ((await this.repository.package(name))?.versions !== 0) return
-    // Reading the first version throws the reason for which it is blocked.
-    for await (const _ of this.repository.versions(name)) return
   }
 
   async send(path: string, headers?: (file: FileRecord) => Record<string, string>): Promise<Reply | undefined> {
@@ -317,7 +252,7 @@ export class RepositoryCall implements RouteCall {
     const file = 'digest' in found ? found : await (needsEnd(found, request) ? found.done : found.begun())
     if (file) {
       const reply = await this.file(file, headers?.(file))
-      this.#remember(reply, file, number)
+      if (this.#parts.isToBeRepeated) this.#remember(reply, file, number)
       return this.#aged(reply, path)
     }
     if ('digest' in found) return undefined
@@ -340,23 +275,20 @@ export class RepositoryCall implements RouteCall {
    * record.
    */
   #remember(reply: Reply, file: FileRecord, number: number): void {
-    const { request } = this
-    const repository = this.#plain
-    const { metadata } = this.#parts
-    const stamp = lastingStamp(repository, file)
-    if (stamp === undefined || request.method !== 'GET' || metadata.head.number !== number) return
-    const { headers } = reply
+    const { record } = this.#plain
+    const provider = this.#plain.providerOf?.(file)
+    const holder = record.type === 'virtual' ? provider?.member : this.#plain
+    const stamp = holder && lastingStamp(holder, file)
+    if (!holder || stamp === undefined || this.#parts.metadata.head.number !== number) return
     // If the bytes came from a peer, the headers name it, which would be wrong in the next reply: that one is served from this node.
-    if (repository.ready?.(file)?.source !== headers['x-cairn-source']) return
-    this.made = { reply, repeatable: new RepeatableFile({ repository, file, stamp, headers }), drawnFrom: file.path }
+    if (holder.ready?.(file)?.source !== reply.headers['x-cairn-source']) return
+    const headers = Object.freeze(Object.assign({ 'accept-ranges': 'bytes' }, reply.headers))
+    const repeatable = new RepeatableFile({ record, holder, provider, file, stamp, headers })
+    this.made = { reply, repeatable, drawnFrom: file.path }
   }
 }
 
 /** The length, which a HEAD or range request needs, and the ETag, which If-Match compares, are known only at the end of the file. */
 function needsEnd({ size }: Arrival, { method, headers }: HttpRequest): boolean {
   return headers.has('if-match') || (size === undefined && (method === 'HEAD' || headers.has('range')))
-}
-
-function tagOf(content: string | Uint8Array): string {
-  return `"${createHash('sha256').update(content).digest('base64url').slice(0, 27)}"`
 }

@@ -43,21 +43,15 @@ export async function fileReply(
       status: 307,
       headers: { location: await bytes.link(about), 'cache-control': 'no-store', 'x-cairn-source': 'bucket' },
     }
-  return {
-    status: 200,
-    headers: {
-      ...about,
-      etag: `"${file.digest}"`,
-      'last-modified': new Date(file.upstreamAt || file.publishedAt).toUTCString(),
-      'x-checksum-sha256': file.digest,
-      ...(file.hashes.sha1 ? { 'x-checksum-sha1': file.hashes.sha1 } : {}),
-      ...(file.hashes.md5 ? { 'x-checksum-md5': file.hashes.md5 } : {}),
-      'x-cairn-source': bytes.source,
-      ...((file.number ?? 0) >= PENDING ? PENDING_HEADER : {}),
-      ...headers,
-    },
-    body: bytes,
-  }
+  // Assigning is several times as fast as spreading, and this runs for each download.
+  about.etag = `"${file.digest}"`
+  about['last-modified'] = new Date(file.upstreamAt || file.publishedAt).toUTCString()
+  about['x-checksum-sha256'] = file.digest
+  if (file.hashes.sha1) about['x-checksum-sha1'] = file.hashes.sha1
+  if (file.hashes.md5) about['x-checksum-md5'] = file.hashes.md5
+  about['x-cairn-source'] = bytes.source
+  if ((file.number ?? 0) >= PENDING) Object.assign(about, PENDING_HEADER)
+  return { status: 200, headers: Object.assign(about, headers), body: bytes }
 }
 
 /** The reply for a file whose digest is not known yet. Its last bytes are sent only after the whole file has been verified. */
@@ -86,11 +80,8 @@ export function lastModifiedHeader({ upstreamAt }: Arrival): Record<string, stri
 function described(format: Format, record: RepositoryRecord, path: string): Record<string, string> {
   const type = format.contentType?.(path) ?? contentTypeOf(path)
   const changes = record.redeploy || (record.type !== 'local' && format.upstream?.mutable?.(path) === true)
-  return {
-    'content-type': type,
-    ...downloadHeaders(path, type),
-    'cache-control': `${record.public ? 'public' : 'private'}, ${changes ? 'no-cache' : IMMUTABLE}`,
-  }
+  const caching = `${record.public ? 'public' : 'private'}, ${changes ? 'no-cache' : IMMUTABLE}`
+  return Object.assign({ 'content-type': type, 'cache-control': caching }, downloadHeaders(path, type))
 }
 
 /** Takes the place of the bytes in a HEAD reply, which are never read. */

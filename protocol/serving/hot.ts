@@ -3,6 +3,7 @@
  * on has changed: the configuration, the gate's decisions for this principal, and what repeatable.ts compares. The result is always the
  * reply that `Registry.handle` would give.
  */
+import { LRUCache } from 'lru-cache'
 import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { credentialsOf, type Format } from '../format.js'
@@ -10,7 +11,7 @@ import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import { lru } from '../runtime/lru.js'
+import { Lottery } from '../runtime/lottery.js'
 import type { CountFor } from './counting.js'
 import type { IndexProgress } from './index-progress.js'
 import type { Repeatable } from './repeatable.js'
@@ -19,11 +20,13 @@ import type { RepositoryViews } from './views.js'
 export interface HotParts {
   metadata: Pick<Metadata, 'configured'>
   gate: Gate
-  views: Pick<RepositoryViews, 'readableMembers'>
+  views: Pick<RepositoryViews, 'forRepeats'>
   countFor: CountFor
+  maxBytes: number
 }
 
-interface Found {
+interface MadeReply {
+  /** The configuration's version before the reply was made. */
   configured: number
   record: RepositoryRecord
   format: Format
@@ -36,56 +39,81 @@ interface Found {
   progress: IndexProgress | undefined
 }
 
-interface Hot extends Found {
+/** What a reply depends on in a request, besides the path and the principal. */
+interface RequestForm {
   query: string
   accept: string | undefined
-  host: string | undefined
-  /** The result of `readableMembers` for the principal that the reply was made for. */
-  members: string
+  site: string
 }
 
-const REMEMBERED = 20_000
-/** Maximum number of remembered replies for one path, which differ in query, Accept, Host or the members that may be read. */
+interface HotReply extends MadeReply {
+  form: RequestForm
+}
+
+/** Maximum number of remembered replies for one path. They differ in the request's form, or in their `variant`. */
 const FORMS = 8
-/** These headers change absolute URLs in replies, so requests with them are always handled in full. */
+/** In bytes: a reply's entry here, without its repeatable. The path is counted once for each text that contains it. */
+const ENTRY_BYTES = 300
+const COPIES_OF_PATH = 4
+/** These headers change absolute URLs in replies. */
 const FORWARDED = ['x-forwarded-host', 'x-forwarded-proto', 'x-forwarded-prefix', 'forwarded']
 
 export class HotReplies {
   /** Keyed by path only: hashing a longer key would cost more than comparing the few replies for one path. */
-  readonly #hot = lru<Hot[]>(REMEMBERED)
+  readonly #hot: LRUCache<string, HotReply[]>
   readonly #parts: HotParts
+  readonly #lottery = new Lottery()
+  /** The forms of recent requests. Most replies share one of a few. */
+  #forms: RequestForm[] = []
 
   constructor(parts: HotParts) {
     this.#parts = parts
+    this.#hot = new LRUCache({
+      maxSize: parts.maxBytes,
+      sizeCalculation: (replies, path) =>
+        replies.reduce((sum, { repeatable }) => sum + ENTRY_BYTES + COPIES_OF_PATH * path.length + repeatable.bytes, 0),
+    })
   }
 
   /** undefined: the request must be handled in full, which also explains refusals. */
   reply(request: HttpRequest): Reply | undefined {
     if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
-    const { metadata, gate, views, countFor } = this.#parts
-    const forms = this.#hot.get(request.path)
-    const newest = forms?.find((each) => isFor(each, request))
-    if (!forms || newest?.configured !== metadata.configured) return undefined
-    const principal = this.#principal(request, newest.format)
-    if (!principal) return undefined
-    const members = views.readableMembers(newest.record, principal)
-    const hot =
-      newest.members === members ? newest : forms.find((each) => each.members === members && isFor(each, request))
-    if (hot?.configured !== metadata.configured || hot.progress?.isBehind(hot.record)) return undefined
-    if (!gate.decide(principal, 'read', hot.record, hot.subject).allowed) return undefined
-    if (touches(gate.deniedPaths(principal, 'read', hot.record), hot.drawnFrom)) return undefined
-    return hot.repeatable.again(request, countFor(principal, request))
+    const replies = this.#hot.get(request.path)
+    if (!replies) return undefined
+    const form = formOf(request)
+    for (const hot of replies) {
+      const reply = isSameForm(hot.form, form) ? this.#again(hot, request) : undefined
+      if (reply) return reply
+    }
+    return undefined
   }
 
-  /** `configured`: the configuration's version before the reply was made. */
-  remember(request: HttpRequest, principal: Principal, found: Found): void {
-    if (request.method !== 'GET' || isForwarded(request)) return
-    const { query, headers } = request
-    const members = this.#parts.views.readableMembers(found.record, principal)
-    const hot = { ...found, query, accept: headers.get('accept'), host: headers.get('host'), members }
-    const others =
-      this.#hot.get(request.path)?.filter((each) => each.members !== members || !isFor(each, request)) ?? []
-    this.#hot.set(request.path, [hot, ...others.slice(0, FORMS - 1)])
+  /** Whether the reply to this request should be remembered. */
+  wants({ method, path }: HttpRequest): boolean {
+    const hot = this.#hot
+    return method === 'GET' && (hot.calculatedSize < hot.maxSize * 0.95 || hot.has(path) || this.#lottery.wins())
+  }
+
+  remember(request: HttpRequest, made: MadeReply): void {
+    const form = this.#shared(formOf(request))
+    const isOutdated = (other: HotReply) =>
+      other.configured !== made.configured ||
+      (isSameForm(other.form, form) && other.repeatable.variant === made.repeatable.variant)
+    const others = this.#hot.get(request.path)?.filter((other) => !isOutdated(other)) ?? []
+    const { configured, record, format, subject, drawnFrom, repeatable, progress } = made
+    const hot = { configured, record, format, subject, drawnFrom, repeatable, progress, form }
+    this.#hot.set(request.path, [hot].concat(others.slice(0, FORMS - 1)))
+  }
+
+  #again(hot: HotReply, request: HttpRequest): Reply | undefined {
+    const { metadata, gate, views, countFor } = this.#parts
+    const { record } = hot
+    if (hot.configured !== metadata.configured || hot.progress?.isBehind(record)) return undefined
+    const principal = this.#principal(request, hot.format)
+    if (!principal || !gate.decide(principal, 'read', record, hot.subject).allowed) return undefined
+    if (touches(gate.deniedPaths(principal, 'read', record), hot.drawnFrom)) return undefined
+    const virtual = record.type === 'virtual' ? views.forRepeats(record, principal) : undefined
+    return hot.repeatable.again(request, virtual, countFor(principal, request))
   }
 
   #principal(request: HttpRequest, format: Format): Principal | undefined {
@@ -93,18 +121,30 @@ export class HotReplies {
     const credentials = credentialsOf(format, request)
     return credentials === undefined ? gate.anonymous : gate.known(credentials, request)
   }
+
+  #shared(form: RequestForm): RequestForm {
+    const known = this.#forms.find((other) => isSameForm(other, form))
+    if (!known) this.#forms = [form, ...this.#forms.slice(0, 2 * FORMS)]
+    return known ?? form
+  }
 }
 
-function isFor(hot: Hot, request: HttpRequest): boolean {
-  const { headers } = request
+function formOf(request: HttpRequest): RequestForm {
+  const { query, headers } = request
+  return { query, accept: headers.get('accept'), site: siteOf(request) }
+}
+
+/** Requests with the same result get the same absolute URLs. */
+function siteOf(request: HttpRequest): string {
+  const { host, headers } = request
+  if (host !== undefined && !FORWARDED.some((name) => headers.has(name))) return host
+  return `${host} ${request.origin} ${request.prefix}`
+}
+
+function isSameForm(one: RequestForm, other: RequestForm): boolean {
   return (
-    hot.host === headers.get('host') &&
-    hot.accept === headers.get('accept') &&
-    hot.query === request.query &&
-    !isForwarded(request)
+    one.site === other.site &&
+    one.accept === other.accept &&
+    one.query === other.query
   )
-}
-
-function isForwarded({ headers }: HttpRequest): boolean {
-  return FORWARDED.some((name) => headers.has(name))
 }

@@ -20,6 +20,7 @@ import { inBuildStep } from '../builds.js'
 import { RegistryError } from '../errors.js'
 import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
+import type { IndexFile } from '../http/index-file.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, isRead } from '../http/request.js'
 import { compositeParts } from '../kinds/screen.js'
@@ -30,6 +31,7 @@ import type { FileRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
 import { isReviewRefusal } from '../rules/review.js'
+import { type CacheShares, cacheShares } from '../runtime/cache-memory.js'
 import { refuseSnapshot } from '../snapshots/snapshot.js'
 import { Addresses } from './addresses.js'
 import { Callers } from './callers.js'
@@ -82,7 +84,10 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   indexProgress?: IndexProgress
   /** Builds an index set of a virtual repository over upstreams, as in `MergedSetsParts`. */
   buildIndexes?: (record: RepositoryRecord, set: string) => Promise<boolean>
-  cacheBytes: number
+  /** Default: those of the default setting. */
+  memory?: Pick<CacheShares, 'indexes' | 'replies'>
+  /** Default: rendered indexes are kept in memory only. */
+  indexFile?: IndexFile | undefined
   /** The clock by which the ages of versions are measured. Default: the machine's. */
   nowMs?: () => number
 }
@@ -104,7 +109,7 @@ export class Registry {
   search: FindForClient | undefined
 
   constructor(options: RegistryOptions) {
-    const { access, formats, metadata, primary } = options
+    const { access, formats, metadata, primary, memory = cacheShares() } = options
     this.#options = options
     this.#resolver = new Resolver(metadata, formats)
     this.#callers = new Callers(access, formats, () => primary?.reachable === true)
@@ -127,9 +132,10 @@ export class Registry {
     this.#forwarding = new Forwarding(primary, access, (record) => this.#views.hasUpstream(record))
     const forward = primary && ((request: HttpRequest) => primary.forward(request))
     this.#roots = new RootRoutes({ ...options, callers: this.#callers, views: this.#views, forward })
-    this.#indexes = new IndexCache({ maxBytes: options.cacheBytes })
+    this.#indexes = new IndexCache(memory.indexes, options.indexFile)
     this.#countFor = counting(metadata, options.count)
-    this.#hot = new HotReplies({ metadata, gate: access, views: this.#views, countFor: this.#countFor })
+    const [views, countFor] = [this.#views, this.#countFor]
+    this.#hot = new HotReplies({ metadata, gate: access, views, countFor, maxBytes: memory.replies })
     this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request), options.publicUrls)
   }
 
@@ -143,7 +149,7 @@ export class Registry {
     const hot = this.hot(sent)
     if (hot) return hot
     const request = this.#addresses.normalized(sent)
-    if (request.path !== sent.path) return this.handle(request)
+    if (request !== sent) return this.handle(request)
     const address = this.#addresses.of(request)
     if (address && !(address instanceof RegistryError)) return this.#answer(request, address)
     const format = this.#roots.formatAt(request.path)
@@ -309,12 +315,11 @@ export class Registry {
     if (call.lacksUpstream) return asIncomplete(reply)
     // Only replies that the handler returned unchanged. A package's lists depend on the files that are denied to the caller.
     const { made } = call
-    if (
-      reply === made?.reply &&
-      !call.isBeyondStamps &&
-      !touches(access.deniedPaths(principal, 'read', record), made.drawnFrom)
-    )
-      this.#hot.remember(request, principal, { ...made, configured, record, format, subject, progress })
+    if (reply !== made?.reply || call.isBeyondStamps) return reply
+    const denied = access.deniedPaths(principal, 'read', record)
+    // With denies, the members of a virtual repository are not those that others see.
+    if (record.type === 'virtual' ? denied.length === 0 : !touches(denied, made.drawnFrom))
+      this.#hot.remember(request, { ...made, configured, record, format, subject, progress })
     return reply
   }
 
@@ -341,6 +346,7 @@ export class Registry {
         access,
         accounts: () => accounts(request.remote),
         indexes: this.#indexes,
+        isToBeRepeated: this.#hot.wants(request),
         count: this.#countFor(principal, request),
         repository: (other) => this.repository(other, principal),
         address,

@@ -1,28 +1,37 @@
 /**
  * Replies that can be repeated. Each knows what it was made from, and is repeated only while a new one would be the same. Access is checked
- * before, by hot.ts.
+ * before, by hot.ts. A reply of a virtual repository is repeated for everybody to whom the same members would provide it.
  */
+import { wantsGzip } from '../http/compress.js'
 import type { IndexCache } from '../http/index-cache.js'
-import { chooseEncoding, type PreparedReply } from '../http/prepared.js'
+import type { PreparedReply } from '../http/prepared.js'
+import { isBackwardsRange } from '../http/range.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import { atOnce } from '../kinds/at-once.js'
 import type { FileRecord } from '../records/packages.js'
-import type { Repository } from '../repository.js'
+import type { RepositoryRecord } from '../records/repositories.js'
+import type { FileProvider, Repository } from '../repository.js'
 import type { CountDownload } from './file-reply.js'
 
 export interface Repeatable {
-  /** Does not wait. undefined: a new reply must be made. */
-  again(request: HttpRequest, count: CountDownload | undefined): Reply | undefined
+  /** An estimate of its memory. */
+  readonly bytes: number
+  /** Tells apart replies to one request that are all valid: by their encoding, and by the members of a virtual repository that provide them. */
+  readonly variant: string
+  /** Does not wait. `virtual`: the virtual repository as the client sees it. undefined: a new reply must be made. */
+  again(request: HttpRequest, virtual: Repository | undefined, count: CountDownload | undefined): Reply | undefined
 }
 
 export interface IndexParts {
-  repository: Repository
+  /** undefined for a virtual repository. */
+  repository: Repository | undefined
   name: string
   reference: string | undefined
   stamp: string
+  isGzipWanted: boolean
   indexes: IndexCache
-  /** Key in `indexes`, which alone decides how long the reply stays in memory. */
+  /** Key in `indexes`, which alone decides how long the reply is kept. */
   key: string
 }
 
@@ -33,32 +42,47 @@ export class RepeatableIndex implements Repeatable {
     this.#parts = parts
   }
 
-  again(request: HttpRequest, count: CountDownload | undefined): Reply | undefined {
-    const { name, reference, stamp, indexes, key } = this.#parts
-    const repository = honourCacheControl(request, this.#parts.repository)
-    if (atOnce(repository.stamp(name, reference)) !== stamp || repository.freshness?.(name, reference)?.stale)
-      return undefined
-    const kept = indexes.get(key)
+  get bytes(): number {
+    return 200 + this.#parts.key.length
+  }
+
+  get variant(): string {
+    const { repository, stamp, isGzipWanted } = this.#parts
+    return `${isGzipWanted} ${repository ? '' : stamp}`
+  }
+
+  again(request: HttpRequest, virtual: Repository | undefined, count: CountDownload | undefined): Reply | undefined {
+    const { name, reference, stamp, indexes, key, isGzipWanted, repository: plain = virtual } = this.#parts
+    if (wantsGzip(request) !== isGzipWanted) return undefined
+    const repository = plain && honourCacheControl(request, plain)
+    if (!repository || atOnce(repository.stamp(name, reference)) !== stamp) return undefined
+    const kept = repository.freshness?.(name, reference)?.stale ? undefined : indexes.get(key)
     return kept && countedReply(request, kept, repository, count)
   }
 }
 
-/** The reply for this client. The contents of a file, such as an image's manifest, count as a download of the file. */
+/** The contents of a file, such as an image's manifest, count as a download of the file. */
 export function countedReply(
   request: HttpRequest,
-  prepared: PreparedReply,
+  { reply, file }: PreparedReply,
   { record }: Pick<Repository, 'record'>,
   count: CountDownload | undefined,
 ): Reply {
-  if (prepared.file !== undefined) count?.(record, prepared.file, request.method === 'GET' ? 1 : 0)
-  return chooseEncoding(request, prepared)
+  if (file !== undefined) count?.(record, file, request.method === 'GET' ? 1 : 0)
+  return reply
 }
 
 export interface FileParts {
-  repository: Repository
+  /** The repository that the client has asked. */
+  record: RepositoryRecord
+  /** That repository, or the member that has provided the file. */
+  holder: Repository
+  /** undefined unless the repository is virtual. */
+  provider: FileProvider | undefined
   file: FileRecord
-  /** The repository's `fileStamp` for the file when the reply was made. */
+  /** The holder's `fileStamp` for the file when the reply was made. */
   stamp: string
+  /** Frozen, so that they are serialised only once. */
   headers: Reply['headers']
 }
 
@@ -67,16 +91,27 @@ export class RepeatableFile implements Repeatable {
   readonly #parts: FileParts
 
   constructor(parts: FileParts) {
-    // Frozen headers are serialised only once.
-    this.#parts = { ...parts, headers: Object.freeze({ ...parts.headers, 'accept-ranges': 'bytes' }) }
+    this.#parts = parts
   }
 
-  again(request: HttpRequest, count: CountDownload | undefined): Reply | undefined {
-    const { repository, file, stamp, headers } = this.#parts
-    if (repository.fileStamp?.(file) !== stamp || repository.freshness?.(file.path)?.stale) return undefined
-    const bytes = repository.ready?.(file)
+  /** The file's record, and the headers as an object and as text. */
+  get bytes(): number {
+    return 1600
+  }
+
+  get variant(): string {
+    return this.#parts.provider?.member.key ?? ''
+  }
+
+  again(request: HttpRequest, virtual: Repository | undefined, count: CountDownload | undefined): Reply | undefined {
+    const { record, holder, provider, file, stamp, headers } = this.#parts
+    // The format decides what such a range gets.
+    if (isBackwardsRange(request.headers.get('range'))) return undefined
+    if (provider && !virtual?.agreesWith?.(provider)) return undefined
+    if (holder.fileStamp?.(file) !== stamp || holder.freshness?.(file.path)?.stale) return undefined
+    const bytes = holder.ready?.(file)
     if (!bytes) return undefined
-    if (request.method === 'GET') count?.(repository.record, file.path)
+    if (request.method === 'GET') count?.(record, file.path)
     return { status: 200, headers, body: bytes.whole ?? bytes }
   }
 }

@@ -6,13 +6,10 @@ import type { HttpRequest } from '../http/request.js'
 import { compileRoutes, type RouteMatcher } from '../http/route.js'
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import { lru } from '../runtime/lru.js'
 import type { RepositoryAddress } from './url-forms.js'
 
 /** What a request is about. */
 export interface RequestTarget {
-  /** The configuration's version when the address was resolved. */
-  configured: number
   record: RepositoryRecord
   format: Format
   /** Decoded, with a leading slash, inside the repository. */
@@ -24,14 +21,11 @@ export interface RequestTarget {
   params: Record<string, string>
 }
 
-const TARGETS_REMEMBERED = 20_000
-
 export class Resolver {
-  readonly #metadata: Pick<Metadata, 'configured' | 'repository'>
+  readonly #metadata: Pick<Metadata, 'repository'>
   readonly #formats: ReadonlyMap<string, { format: Format; matcher: RouteMatcher<FormatRoute> }>
-  readonly #targets = lru<RequestTarget>(TARGETS_REMEMBERED)
 
-  constructor(metadata: Pick<Metadata, 'configured' | 'repository'>, formats: readonly Format[]) {
+  constructor(metadata: Pick<Metadata, 'repository'>, formats: readonly Format[]) {
     this.#metadata = metadata
     this.#formats = new Map(formats.map((format) => [format.name, { format, matcher: compileRoutes(format.routes) }]))
   }
@@ -47,19 +41,14 @@ export class Resolver {
 
   /** undefined: there is no such repository, or it has another format. Throws `invalid` for a malformed path. */
   resolve(request: HttpRequest, address: RepositoryAddress): RequestTarget | undefined {
-    const { configured } = this.#metadata
     const method = request.method === 'HEAD' ? 'GET' : request.method
-    const key = `${method} ${address.key} ${address.rest}`
-    const known = this.#targets.get(key)
-    if (known?.configured === configured) return leadsTo(address, known.format) ? known : undefined
     const { path: written } = parsePath(address.rest)
     const record = this.#metadata.repository(address.key)
     const entry = record && this.#formats.get(record.format)
     if (!record || !entry || !leadsTo(address, entry.format)) return undefined
     const path = entry.format.ownPath?.(written, record) ?? written
-    const target = { configured, record, format: entry.format, path, ...routeOf(entry.matcher, method, path) }
-    this.#targets.set(key, target)
-    return target
+    const { route, allow, params } = routeOf(entry.matcher, method, path)
+    return { record, format: entry.format, path, route, allow, params }
   }
 }
 
@@ -73,8 +62,8 @@ function routeOf(
   method: string,
   path: string,
 ): Pick<RequestTarget, 'route' | 'allow' | 'params'> {
-  const found = matcher.match(method, path)
-  if (found.kind === 'found') return { route: found.route, allow: undefined, params: found.params }
-  const offered = found.kind === 'method' ? found.allow : ['GET', 'HEAD']
+  const found = method === 'GET' ? matcher.find(method, path) : matcher.match(method, path)
+  if (found?.kind === 'found') return { route: found.route, allow: undefined, params: found.params }
+  const offered = found?.kind === 'method' ? found.allow : ['GET', 'HEAD']
   return { route: undefined, allow: method === 'GET' ? undefined : offered, params: {} }
 }

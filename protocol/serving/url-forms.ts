@@ -91,7 +91,9 @@ export function singleSlashed(raw: string, find: (path: string) => RepositoryAdd
 }
 
 export function firstSegment(path: string): string {
-  return path.split('/', 2)[1] ?? ''
+  const start = path.indexOf('/') + 1
+  const end = path.indexOf('/', start)
+  return start === 0 ? '' : path.slice(start, end < 0 ? undefined : end)
 }
 
 function inForms(raw: string, forms: AddressForms): RepositoryAddress | undefined {

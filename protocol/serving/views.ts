@@ -1,6 +1,5 @@
 /** Repositories as a principal sees them: through their rules, and a virtual one through the members that may be read. */
 
-import { LRUCache } from 'lru-cache'
 import { deniedVersions } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { staleDataError } from '../access/refusal.js'
@@ -10,6 +9,7 @@ import type { Grammar } from '../format/grammar.js'
 import type { UpstreamIndexSupport } from '../format/index-set.js'
 import { type Format, formatMissingError } from '../format.js'
 import { ListedFiles } from '../kinds/listed-files.js'
+import { LocalHolders } from '../kinds/local-holders.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
 import { type ScreenParts, screen } from '../kinds/screen.js'
 import { VirtualRepository } from '../kinds/virtual.js'
@@ -24,13 +24,23 @@ import { hasReviews, reviewReasons } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
 import { safeguardReasons, safeguardsFor } from '../rules/safeguards.js'
 import { withUndated } from '../rules/undated.js'
+import { Memo } from '../runtime/memo.js'
 import { frozenReasons } from '../snapshots/refusals.js'
 import { isSnapshot } from '../snapshots/snapshot.js'
 
 export interface ViewOptions {
   metadata: Pick<
     Metadata,
-    'repository' | 'scope' | 'file' | 'version' | 'allVersions' | 'access' | 'snapshots' | 'configured'
+    | 'repository'
+    | 'scope'
+    | 'file'
+    | 'version'
+    | 'allVersions'
+    | 'access'
+    | 'snapshots'
+    | 'configured'
+    | 'clock'
+    | 'package'
   > &
     ScreenParts['metadata']
   /** Opens a hosted or remote repository. */
@@ -66,13 +76,23 @@ export interface ViewOptions {
 interface Opened {
   record: RepositoryRecord
   repository: SingleRepository
-  /** Wrappers, by the digests of the reasons. */
-  screened: LRUCache<string, ScreenedView>
+  /** Wrappers, by the digests of the reasons. The one that was used last comes last. */
+  screened: Map<string, ScreenedView>
 }
 
 interface ScreenedView {
   repository: SingleRepository
   reasons: ReasonSource
+}
+
+/** What all requests to a virtual repository share until the configuration changes. */
+interface SharedVirtual {
+  configured: number
+  holders: LocalHolders
+  /** The result of `#lettersOf` for each principal, while no member is stale. */
+  letters: WeakMap<Principal, string>
+  /** The results of `forRepeats`, by their letters. */
+  repeating: Memo<Repository>
 }
 
 /** Number of wrappers that one repository keeps. Those for outdated safeguards count too. */
@@ -87,6 +107,7 @@ export class RepositoryViews {
   readonly #safeguarded = new WeakMap<RepositoryRecord, { safeguards: SafeguardsRecord; sources: ReasonSource[] }>()
   /** The results of `members` without further reasons. They hold until the configuration changes. */
   readonly #members = new WeakMap<RepositoryRecord, { configured: number; members: readonly RepositoryMember[] }>()
+  readonly #virtuals = new WeakMap<RepositoryRecord, SharedVirtual>()
   readonly #listedFiles: ListedFiles
 
   constructor(options: ViewOptions) {
@@ -106,10 +127,11 @@ export class RepositoryViews {
     this.#refuseHalfKnown(record, all)
     const members: Repository[] = []
     const hidden: Repository[] = []
-    for (const { record: member, repository } of all) {
-      const { allowed, stale, reason } = this.#options.access.decide(principal, 'read', member)
-      if (allowed) members.push(repository)
-      else if (stale) members.push(new OutdatedRepository(repository, staleDataError(reason)))
+    const readableMembers = this.#lettersOf(record, principal)
+    for (const [place, { record: member, repository }] of all.entries()) {
+      const letter = readableMembers[place]
+      if (letter === 'y') members.push(repository)
+      else if (letter === 's') members.push(this.#outdated(repository, principal))
       else if (member.type === 'local') hidden.push(repository)
     }
     const indexes = this.#options.hasIndexSets(record) ? this.recorded(record) : undefined
@@ -122,7 +144,28 @@ export class RepositoryViews {
     const generations = () => this.#options.metadata.allVersions(record.scope)
     const merging =
       support && buildIndexes ? { support, build, listed, generations, files: this.#listedFiles } : undefined
-    return new VirtualRepository(record, { members, hidden, merges, grammar, indexes, merging })
+    const { holders } = this.#shared(record)
+    return new VirtualRepository(record, {
+      members,
+      hidden,
+      merges,
+      grammar,
+      indexes,
+      merging,
+      holders,
+      readableMembers,
+    })
+  }
+
+  /** A virtual repository that many requests share, only to tell whether a reply can be repeated. */
+  forRepeats(record: RepositoryRecord, principal: Principal): Repository {
+    const { repeating } = this.#shared(record)
+    const letters = this.#lettersOf(record, principal)
+    const known = repeating.get(letters)
+    if (known) return known
+    const repository = this.repository(record, principal)
+    repeating.set(letters, repository)
+    return repository
   }
 
   /** A repository for clients that change it. They see its held versions, to which they may add files, and the parts of refused ones. */
@@ -150,17 +193,6 @@ export class RepositoryViews {
     }))
     if (local.length === 0) this.#members.set(record, { configured, members })
     return members
-  }
-
-  /** A text that is equal for principals who get the same members of a virtual repository. Empty for other repositories. */
-  readableMembers(record: RepositoryRecord, principal: Principal): string {
-    if (record.type !== 'virtual') return ''
-    let letters = ''
-    for (const member of this.members(record)) {
-      const { allowed, stale } = this.#options.access.decide(principal, 'read', member.record)
-      letters += allowed ? 'y' : stale ? 's' : 'n'
-    }
-    return letters
   }
 
   /** Whether a virtual repository shows the versions of all members for this name. */
@@ -197,6 +229,42 @@ export class RepositoryViews {
       if (file && !(await single.blocks(file))) return true
     }
     return paths.length === 0
+  }
+
+  /** A letter for each member of a virtual repository: the principal may read it (y), may not (n), or could if it were not stale (s). */
+  #lettersOf(record: RepositoryRecord, principal: Principal): string {
+    const { access } = this.#options
+    const members = this.members(record)
+    const known = members.some((member) => access.stale(member.record)) ? undefined : this.#shared(record).letters
+    const remembered = known?.get(principal)
+    if (remembered !== undefined) return remembered
+    const decisions = members.map((member) => access.decide(principal, 'read', member.record))
+    const letters = decisions.map(({ allowed, stale }) => (allowed ? 'y' : stale ? 's' : 'n')).join('')
+    if (!letters.includes('s')) known?.set(principal, letters)
+    return letters
+  }
+
+  #outdated(member: Repository, principal: Principal): Repository {
+    return new OutdatedRepository(
+      member,
+      staleDataError(this.#options.access.decide(principal, 'read', member.record).reason),
+    )
+  }
+
+  #shared(record: RepositoryRecord): SharedVirtual {
+    const { metadata, grammar, hasIndexSets } = this.#options
+    const known = this.#virtuals.get(record)
+    if (known?.configured === metadata.configured) return known
+    const members = this.members(record).map((member) => member.record)
+    const holding = [...(hasIndexSets(record) ? [record] : []), ...members.filter(({ type }) => type === 'local')]
+    // Most changes of the configuration leave the members alone.
+    const holders = known?.holders.isFor(holding)
+      ? known.holders
+      : new LocalHolders(metadata, holding, grammar(record)?.name)
+    const repeating = new Memo<Repository>(600 + 32 * members.length)
+    const shared = { configured: metadata.configured, holders, letters: new WeakMap<Principal, string>(), repeating }
+    this.#virtuals.set(record, shared)
+    return shared
   }
 
   /** A node that does not know the names of every local member might ask an upstream for a private one. */
@@ -245,9 +313,14 @@ export class RepositoryViews {
     const joined = allowsUndated ? withUndated(joinReasons(sources), 'allow') : joinReasons(sources)
     const digests = isForWriter ? `${joined.digest} for writers` : joined.digest
     const known = screened.get(digests)
-    if (known) return known.repository
+    screened.delete(digests)
+    if (known) {
+      screened.set(digests, known)
+      return known.repository
+    }
     // Each update of the advisories leaves wrappers behind, with all the verdicts that they remember.
-    for (const [key, view] of [...screened.entries()]) if (!key.startsWith(view.reasons.digest)) screened.delete(key)
+    for (const [key, view] of screened)
+      if (screened.size >= VIEWS || !key.startsWith(view.reasons.digest)) screened.delete(key)
     const rules = { reasons: joined, grammar: grammar(record) ?? {}, nowMs }
     const made = screen(repository, { ...rules, metadata, parts: parts?.(record), isForWriter })
     screened.set(digests, { repository: made, reasons: joined })
@@ -260,7 +333,7 @@ export class RepositoryViews {
     const opened = {
       record,
       repository: this.#options.open(record),
-      screened: new LRUCache<string, ScreenedView>({ max: VIEWS }),
+      screened: new Map<string, ScreenedView>(),
     }
     this.#opened.set(record.scope, opened)
     return opened

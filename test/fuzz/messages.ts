@@ -14,7 +14,7 @@ import { addressList } from '../../protocol/http/address.js'
 import { cookieOf } from '../../protocol/http/cookie.js'
 import { parseDisposition } from '../../protocol/http/disposition.js'
 import { acceptsEncoding } from '../../protocol/http/encoding.js'
-import { forwarded } from '../../protocol/http/forwarded.js'
+import { forwarded, forwardedClient } from '../../protocol/http/forwarded.js'
 import { parsePath } from '../../protocol/http/path.js'
 import { parseRangeHeader } from '../../protocol/http/range.js'
 import { parseNote } from '../../protocol/log/checkpoint.js'
@@ -75,7 +75,8 @@ export const MESSAGES: FuzzTarget[] = [
     'the headers of proxies',
     (input) =>
       [{ forwarded: input }, { 'x-forwarded-for': input, 'x-forwarded-host': input, 'x-forwarded-prefix': input }].map(
-        (headers) => forwarded('127.0.0.1', new Map(Object.entries(headers)), PROXIES),
+        (headers) =>
+          [forwarded, forwardedClient].map((read) => read('127.0.0.1', new Map(Object.entries(headers)), PROXIES)),
       ),
     'for="[::ffff:127.0.0.2]:80";host=a.test;proto=https, for=127.0.0.3',
     'fe80::1%a, 127.0.0.2:80',

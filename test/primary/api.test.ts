@@ -720,7 +720,6 @@ async function build({ pool }: TestDatabase) {
         restoreMs: 1e9,
       }),
     onError: (error) => assert.fail(String(error)),
-    cacheBytes: 1e6,
   })
   const keys = new LogKeys('test', Buffer.alloc(32))
   const prover = new Prover({

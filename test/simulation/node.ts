@@ -187,7 +187,6 @@ export class SimulatedNode {
       onError: (error) => {
         throw error
       },
-      cacheBytes: 1e6,
       nowMs,
     })
     const returning = new PendingReturner({

@@ -178,7 +178,6 @@ export class SimulatedPrimary {
       onError: (error) => {
         throw error
       },
-      cacheBytes: 1e6,
       nowMs,
     })
     this.#ranges = new RangeAnswerer(this.#held())

@@ -355,7 +355,6 @@ function registryOver(
     formats,
     open,
     onError: (error) => assert.fail(String(error)),
-    cacheBytes: 1e6,
     ...more,
   })
 }

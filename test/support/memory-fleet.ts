@@ -153,7 +153,6 @@ export class MemoryFleet {
       holders: (digest: Digest) => this.holders(digest),
       count: (_: RepositoryRecord, path: string) => void this.downloads.push(path),
       onError: (error: unknown) => void this.failures.push(error),
-      cacheBytes: 16 * 1024 * 1024,
       nowMs: () => this.nowMs,
       reasons: () => this.reasons,
     }

@@ -2,6 +2,7 @@
 
 import { observeDownloads } from '../../../protocol/observe/part-metrics.js'
 import type { Digest } from '../../../protocol/records/files.js'
+import { openCaches } from '../../../protocol/serving/caches.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import { artifactEndpoints } from './artifacts.endpoints.js'
@@ -17,10 +18,10 @@ interface RepositoriesFeatureParts extends ProcessParts, OpenRepositoriesParts {
   baselines: { has(digest: Digest): boolean }
 }
 
-function open(parts: RepositoriesFeatureParts) {
+async function open(parts: RepositoriesFeatureParts) {
   const { settings, storage, declared, jobs, baselines } = parts
   const maintenance = maintainStore(settings, { storage, declared, jobs, keeps: (digest) => baselines.has(digest) })
-  const opened = openRepositories(settings, parts)
+  const opened = openRepositories(settings, parts, await openCaches(settings, parts.life))
   const { registry } = opened
   return {
     ...opened,

@@ -18,6 +18,7 @@ import type { SingleRepository } from '../../../protocol/repository.js'
 import { repositoryAfter } from '../../../protocol/restored-repository.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { OpenCaches } from '../../../protocol/serving/caches.js'
 import { Registry } from '../../../protocol/serving/registry.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { DeclaredState } from '../../database/declared-state.js'
@@ -37,7 +38,6 @@ import { Repositories } from './repositories.js'
 import { restorableMs } from './store-maintenance.js'
 import { upkeepJob } from './upkeep.js'
 
-const INDEX_CACHE_BYTES = 64 * 1024 * 1024
 const DOWNLOADS_FLUSH_MS = 5_000
 const ENDED_KEYS_MS = 600_000
 
@@ -72,7 +72,11 @@ export interface OpenRepositoriesParts {
   life: Lifetime
 }
 
-export function openRepositories(settings: PrimarySettings, parts: OpenRepositoriesParts): OpenRepositories {
+export function openRepositories(
+  settings: PrimarySettings,
+  parts: OpenRepositoriesParts,
+  caches: OpenCaches,
+): OpenRepositories {
   const { storage, access, upstreams, admission, jobs, log, life } = parts
   const { pool, state, ledger } = storage
   const { accounts, gate } = access
@@ -126,7 +130,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     gateway: upstreams.gateway,
     advisories: parts.knownAdvisories,
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),
-    cacheBytes: INDEX_CACHE_BYTES,
+    ...caches,
     indexed: (scope) => indexer.built(scope),
     indexProgress: { isBehind: (record) => indexer.isBehind(record), listed: (record) => indexer.listed(record) },
     buildIndexes: (record, set) => indexer.include(record, set),

@@ -8,6 +8,7 @@ import { formats } from '../../../formats/index.js'
 import { type Absences, openAbsences } from '../../../protocol/kinds/absences.js'
 import { ListingCache } from '../../../protocol/kinds/listings.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+import { cacheShares } from '../../../protocol/runtime/cache-memory.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { DeclaredState } from '../../database/declared-state.js'
@@ -20,8 +21,6 @@ import { type Documents, PostgresDocuments } from './documents.js'
 import { UpstreamOrigin } from './origin.js'
 import { findRecorded, UpstreamQueries } from './queries.js'
 import { RemoteBlobs } from './remote-blobs.js'
-
-const LISTINGS_BYTES = 64 * 1024 * 1024
 
 export interface PrimaryUpstreams {
   client: Pick<UpstreamClient, 'status' | 'get' | 'hosts'>
@@ -46,7 +45,7 @@ export interface PrimaryUpstreamsParts {
 }
 
 export async function openUpstreams(
-  { data, remoteCacheBytes, maxUploadBytes }: PrimarySettings,
+  { data, remoteCacheBytes, maxUploadBytes, cacheMemory }: PrimarySettings,
   { storage, declared, admission, outside, now, log, life }: PrimaryUpstreamsParts,
 ): Promise<PrimaryUpstreams> {
   const { pool, state, blobs: store, sealingKey } = storage
@@ -54,7 +53,7 @@ export async function openUpstreams(
   life.onClose(() => client.close())
   const credentials = new PostgresCredentials(pool, sealingKey)
   const documents = new SharedDocuments(new PostgresDocuments(pool), state)
-  const listings = new ListingCache(LISTINGS_BYTES)
+  const listings = new ListingCache(cacheShares(cacheMemory).listings)
   const blobs = new RemoteBlobs({
     store,
     pool,

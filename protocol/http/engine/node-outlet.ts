@@ -5,8 +5,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { constants, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import type { Readable, Writable } from 'node:stream'
-import { encodeHeaderValue } from '../outgoing.js'
-import type { Outlet, ReplyHead } from '../outlet.js'
+import type { Outlet } from '../outlet.js'
+import type { ReplyHead } from '../reply-head.js'
 import type { RequestFault } from './engine.js'
 
 /**
@@ -17,6 +17,7 @@ const LARGE_SLICE = 256 * 1024
 const SMALL_SLICE = 32 * 1024
 const QUICK_MS = 100
 const NOTHING = new Uint8Array()
+const ignore = (): void => undefined
 
 interface NodeOutletOptions {
   request: Readable
@@ -43,10 +44,9 @@ abstract class NodeOutlet implements Outlet {
     this.#response = response
     this.address = address
     this.#sendContinue = sendContinue
-    response.once('close', () => this.abandon())
-    // The same events end the response, which is handled above.
-    request.on('error', () => undefined)
-    response.on('error', () => undefined)
+    // The same events close the response.
+    request.on('error', ignore)
+    response.on('error', ignore)
   }
 
   /** `length` undefined: no Content-Length. `close`: the connection will not be used for another request. */
@@ -132,21 +132,13 @@ abstract class NodeOutlet implements Outlet {
     this.#wake?.()
   }
 
-  /** The connection is closed, or can no longer be used for this response. */
+  /** Call this when the response is closed, or its connection can no longer be used for it. */
   abandon(): void {
     if (!this.#alive) return
     this.#alive = false
     this.#wake?.()
     this.#gone?.()
   }
-}
-
-/** Alternating names and values. Node writes one byte for each character. */
-function headerPairs(lines: string): string[] {
-  return lines.split('\r\n').flatMap((line) => {
-    const colon = line.indexOf(': ')
-    return [line.slice(0, colon), encodeHeaderValue(line.slice(colon + 2))]
-  })
 }
 
 /** A response over HTTP/1.0 or HTTP/1.1, sent by Node's own `http` module. */
@@ -166,14 +158,13 @@ export class Http1Outlet extends NodeOutlet {
   }
 
   protected override writeHead(
-    { status, lines }: ReplyHead,
+    { status, reason, pairs: headers }: ReplyHead,
     length: number | string | undefined,
     close: boolean,
   ): void {
-    const headers = headerPairs(lines)
     if (length !== undefined) headers.push('content-length', String(length))
     if (close) headers.push('connection', 'close')
-    this.#response.writeHead(Number(status.slice(0, 3)), status.slice(4), headers)
+    this.#response.writeHead(status, reason, headers)
   }
 
   /** Writes the body without ending the response, because Node would then close the connection. */
@@ -202,12 +193,12 @@ export class Http2Outlet extends NodeOutlet {
     const sendContinue = () => stream.additionalHeaders({ ':status': constants.HTTP_STATUS_CONTINUE })
     super({ request: stream, response: stream, address, sendContinue: expectsContinue ? sendContinue : undefined })
     this.#stream = stream
+    stream.once('close', () => this.abandon())
   }
 
   /** HTTP/2 has neither reason phrases nor connection headers. */
-  protected override writeHead({ status, lines }: ReplyHead, length: number | string | undefined): void {
-    const headers: OutgoingHttpHeaders = { ':status': Number(status.slice(0, 3)) }
-    const pairs = headerPairs(lines)
+  protected override writeHead({ status, pairs }: ReplyHead, length: number | string | undefined): void {
+    const headers: OutgoingHttpHeaders = { ':status': status }
     for (let i = 0; i < pairs.length; i += 2) headers[pairs[i] ?? ''] = pairs[i + 1]
     if (length !== undefined) headers['content-length'] = length
     this.#stream.respond(headers)

@@ -53,9 +53,12 @@ async function listen({ host, port, tls, maxHeaderBytes }: ListenOptions, accept
   const sockets = new Set<Socket>()
   const turns = new WeakMap<Socket, RequestQueue>()
   const turnsOf = (socket: Socket) => {
-    const known = turns.get(socket) ?? new RequestQueue(socket, accept)
-    turns.set(socket, known)
-    return known
+    let queue = turns.get(socket)
+    if (!queue) {
+      queue = new RequestQueue(socket, accept)
+      turns.set(socket, queue)
+    }
+    return queue
   }
   const receive = (request: IncomingMessage | Http2ServerRequest, response: ServerResponse | Http2ServerResponse) => {
     const head = requestHead(request, maxHeaderBytes)
@@ -251,15 +254,16 @@ class RequestQueue {
     const expectsContinue = head.version === '1.1' && head.headers.get('expect')?.toLowerCase() === '100-continue'
     const outlet = new Http1Outlet(request, response, this.#address, expectsContinue)
     this.#current = { request, response, outlet }
-    response.once('close', () => this.#next())
+    response.on('close', this.#next)
     this.#accept(outlet, head)
   }
 
-  #next(): void {
+  readonly #next = (): void => {
+    this.#current?.outlet.abandon()
     this.#current = undefined
     // If a reply closed the connection, it was the last one.
     const start = this.#socket.writable ? this.#waiting.shift() : undefined
-    if (this.#waiting.length === 0) this.#socket.resume()
+    if (this.#waiting.length === 0 && this.#socket.isPaused()) this.#socket.resume()
     start?.()
   }
 
@@ -278,6 +282,8 @@ class RequestQueue {
       socket.once('close', () => clearTimeout(timer))
     })
     const head: RequestHead = { version: '1.1', method: 'UNKNOWN', path: '', query: '', headers: new Map(), fault }
-    this.#accept(new Http1Outlet(request, response, this.#address, false), head)
+    const outlet = new Http1Outlet(request, response, this.#address, false)
+    response.once('close', () => outlet.abandon())
+    this.#accept(outlet, head)
   }
 }

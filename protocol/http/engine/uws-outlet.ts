@@ -4,7 +4,8 @@
  */
 import type { HttpResponse } from 'uWebSockets.js'
 import { addressText } from '../address.js'
-import type { Outlet, ReplyHead } from '../outlet.js'
+import type { Outlet } from '../outlet.js'
+import type { ReplyHead } from '../reply-head.js'
 import { UNREAD_FROM_BYTES, type UnreadReplies } from './uws-unread.js'
 
 /**
@@ -163,8 +164,8 @@ export class UwsOutlet implements Outlet {
   }
 
   /** The library writes the status line verbatim, so the headers can follow in the same call. */
-  #write({ status, lines }: ReplyHead): void {
-    this.#response.writeStatus(asUtf8(`${status}\r\n${lines}`))
+  #write(head: ReplyHead): void {
+    this.#response.writeStatus(asUtf8(head.text))
   }
 
   /**

@@ -1,0 +1,161 @@
+/**
+ * Keeps rendered indexes in one file, behind the cache in memory, so that a request for an index that is seldom used costs a read and no
+ * rendering. The file is a ring: new records overwrite the oldest. It is never synced, and begins empty in every process. A record that was
+ * overwritten or damaged, or that the disk did not take, is simply not there.
+ *
+ *     record:  CRC-32 of the rest (4 bytes) | length of the head (4 bytes) | head, as JSON | body
+ */
+import { readSync } from 'node:fs'
+import { type FileHandle, open, rm, statfs } from 'node:fs/promises'
+import { crc32 } from 'node:zlib'
+import { BlockingReads } from '../blobs/blocking-reads.js'
+import { type PreparedReply, preparedOf } from './prepared.js'
+
+type RecordHead = [key: string, headers: Record<string, string>, file: string | null]
+
+const PREFIX_BYTES = 8
+/** Records begin at multiples of this, so that a position and a length fit into one number. */
+const ALIGNMENT = 64
+const LENGTHS = 2 ** 26
+const MOST_RECORDS = 200_000
+/** The file takes at most this share of the disk's free space. */
+const SHARE_OF_DISK = 0.1
+/** Free space is measured again after this many bytes. */
+const LOOK_BYTES = 8 * 1024 * 1024
+/** Records that would wait behind this many bytes are not written. */
+const WAITING_BYTES = 16 * 1024 * 1024
+/** Copying a larger record at once would delay other requests for too long. */
+const AT_ONCE_BYTES = 256 * 1024
+/** Smaller records are read into slices of a shared buffer, since a buffer of their own costs as much as the read. */
+const [SLICED_BYTES, SLAB_BYTES] = [32 * 1024, 120 * 1024]
+
+export class IndexFile {
+  readonly #path: string
+  readonly #handle: FileHandle
+  readonly #maxBytes: number
+  /** The position and length of each record, by the CRC-32 of its key, oldest first. */
+  readonly #places = new Map<number, number>()
+  #oldest = this.#places.keys()
+  #position = 0
+  /** Where the ring ends, given the free space on the disk. */
+  #end = 0
+  #bytesSinceLook = Number.POSITIVE_INFINITY
+  #waitingBytes = 0
+  #writing = Promise.resolve()
+  readonly #reads = new BlockingReads()
+  #slab = Buffer.alloc(0)
+  #slabUsed = 0
+  #isClosed = false
+
+  private constructor(path: string, handle: FileHandle, maxBytes: number) {
+    this.#path = path
+    this.#handle = handle
+    this.#maxBytes = maxBytes
+  }
+
+  /** undefined: the file cannot be created, for example on a full disk. */
+  static async open(path: string, maxBytes: number): Promise<IndexFile | undefined> {
+    const handle = await open(path, 'w+', 0o600).catch(() => undefined)
+    return handle && new IndexFile(path, handle, maxBytes)
+  }
+
+  /** Does not wait. The body may be a view of a larger buffer. undefined: the record is not there, or only `read` can get it. */
+  readNow(key: string): PreparedReply | undefined {
+    const place = this.#places.get(crc32(key) | 0)
+    if (place === undefined || place % LENGTHS > AT_ONCE_BYTES) return undefined
+    const record = this.#memoryFor(place % LENGTHS)
+    try {
+      const read = this.#reads.run(() => readSync(this.#handle.fd, record, 0, record.length, positionOf(place)))
+      return read === record.length ? decode(record, key) : undefined
+    } catch {
+      return undefined
+    }
+  }
+
+  async read(key: string): Promise<PreparedReply | undefined> {
+    const place = this.#places.get(crc32(key) | 0)
+    if (place === undefined) return undefined
+    const record = Buffer.allocUnsafeSlow(place % LENGTHS)
+    const read = await this.#handle.read(record, 0, record.length, positionOf(place)).catch(() => undefined)
+    return read?.bytesRead === record.length ? decode(record, key) : undefined
+  }
+
+  /** Resolves when the record can be read, or was given up. Never rejects. */
+  write(key: string, prepared: PreparedReply): Promise<void> {
+    const { size } = prepared
+    if (this.#isClosed || this.#waitingBytes > WAITING_BYTES || size >= LENGTHS / 2) return this.#writing
+    this.#waitingBytes += size
+    this.#writing = this.#writing.then(async () => {
+      await this.#append(key, prepared).catch(() => this.#empty())
+      this.#waitingBytes -= size
+    })
+    return this.#writing
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#writing
+    this.#places.clear()
+    await this.#handle.close()
+    await rm(this.#path, { force: true })
+  }
+
+  #memoryFor(bytes: number): Buffer {
+    if (bytes > SLICED_BYTES) return Buffer.allocUnsafeSlow(bytes)
+    if (this.#slabUsed + bytes > this.#slab.length) {
+      this.#slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
+      this.#slabUsed = 0
+    }
+    this.#slabUsed += bytes
+    return this.#slab.subarray(this.#slabUsed - bytes, this.#slabUsed)
+  }
+
+  async #append(key: string, prepared: PreparedReply): Promise<void> {
+    const record = encode(key, prepared)
+    if (this.#bytesSinceLook >= LOOK_BYTES) await this.#fitToDisk()
+    this.#bytesSinceLook += record.length
+    if (record.length > this.#end) return
+    const position = this.#position + record.length > this.#end ? 0 : this.#position
+    await this.#handle.write(record, 0, record.length, position)
+    this.#position = Math.ceil((position + record.length) / ALIGNMENT) * ALIGNMENT
+    const hash = crc32(key) | 0
+    this.#places.delete(hash)
+    this.#places.set(hash, (position / ALIGNMENT) * LENGTHS + record.length)
+    if (this.#places.size > MOST_RECORDS) this.#places.delete(this.#oldest.next().value ?? 0)
+  }
+
+  async #fitToDisk(): Promise<void> {
+    const [{ bavail, bsize }, { size }] = await Promise.all([statfs(this.#path), this.#handle.stat()])
+    this.#end = Math.floor(Math.min(this.#maxBytes, (bavail * bsize + size) * SHARE_OF_DISK))
+    this.#bytesSinceLook = 0
+    if (size > this.#end) await this.#handle.truncate(this.#end)
+  }
+
+  /** After a failed write the disk is probably full, and others need the room more. */
+  async #empty(): Promise<void> {
+    this.#places.clear()
+    this.#oldest = this.#places.keys()
+    this.#position = 0
+    this.#bytesSinceLook = Number.POSITIVE_INFINITY
+    await this.#handle.truncate(0).catch(() => undefined)
+  }
+}
+
+function positionOf(place: number): number {
+  return Math.floor(place / LENGTHS) * ALIGNMENT
+}
+
+function encode(key: string, { reply: { headers, body }, file }: PreparedReply): Buffer {
+  const head = Buffer.from(JSON.stringify([key, headers, file ?? null] satisfies RecordHead))
+  const record = Buffer.concat([Buffer.alloc(PREFIX_BYTES), head, body])
+  record.writeUInt32LE(head.length, 4)
+  record.writeUInt32LE(crc32(record.subarray(4)), 0)
+  return record
+}
+
+function decode(record: Buffer, key: string): PreparedReply | undefined {
+  if (crc32(record.subarray(4)) !== record.readUInt32LE(0)) return undefined
+  const bodyAt = PREFIX_BYTES + record.readUInt32LE(4)
+  const [ownKey, headers, file] = JSON.parse(record.toString('utf8', PREFIX_BYTES, bodyAt)) as RecordHead
+  return ownKey === key ? preparedOf(headers, record.subarray(bodyAt), file ?? undefined) : undefined
+}

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { IndexCache } from '../../../protocol/http/index-cache.js'
+import { IndexFile } from '../../../protocol/http/index-file.js'
+import { type PreparedReply, preparedOf } from '../../../protocol/http/prepared.js'
+
+async function opened(t: TestContext, maxBytes: number): Promise<{ file: IndexFile; path: string }> {
+  const folder = await mkdtemp(join(tmpdir(), 'cairn-indexes-'))
+  const path = join(folder, 'indexes')
+  const file = await IndexFile.open(path, maxBytes)
+  assert.ok(file)
+  t.after(() => file.close().finally(() => rm(folder, { recursive: true })))
+  return { file, path }
+}
+
+function indexOf(name: string, bytes = 1000): PreparedReply {
+  return preparedOf({ etag: `"${name}"` }, Buffer.alloc(bytes, name), `${name}.json`)
+}
+
+test('the file of indexes stays within its limit, keeps the newest ones, and never returns one for another key', async (t) => {
+  const { file, path } = await opened(t, 20_000)
+  const names = Array.from({ length: 200 }, (_, i) => `stone-${i}`)
+  const bytesOf = (name: string) => 500 + ((Number(name.slice(6)) * 37) % 1000)
+  for (const name of names) await file.write(name, indexOf(name, bytesOf(name)))
+  assert.ok((await stat(path)).size <= 20_000)
+  for (const [place, name] of names.entries()) {
+    const read = await file.read(name)
+    if (read || place >= 195) assert.deepEqual(read, indexOf(name, bytesOf(name)))
+  }
+  assert.equal(await file.read('stone-0'), undefined)
+})
+
+test('an index with a flipped bit on disk counts as absent, wherever the bit is', async (t) => {
+  const { file, path } = await opened(t, 20_000)
+  await file.write('stone', indexOf('stone', 20))
+  const sound = await readFile(path)
+  for (let at = 0; at < sound.length; at++) {
+    await writeFile(path, Buffer.from(sound).fill((sound[at] ?? 0) ^ 4, at, at + 1))
+    assert.deepEqual([file.readNow('stone'), await file.read('stone')], [undefined, undefined], `byte ${at}`)
+  }
+  await writeFile(path, sound)
+  assert.deepEqual(await file.read('stone'), indexOf('stone', 20))
+})
+
+test('an index that has left the memory is read from the file, and not rendered again', async (t) => {
+  const { file } = await opened(t, 1_000_000)
+  const cache = new IndexCache(10_000, file)
+  const names = Array.from({ length: 50 }, (_, i) => `stone-${i}`)
+  for (const name of names) await cache.once(name, async () => indexOf(name))
+  await file.write('last', indexOf('last'))
+  for (const name of names) assert.deepEqual(await cache.once(name, () => assert.fail('rendered')), indexOf(name))
+})
+
+test('the file of indexes is removed at the end, and a place that takes no file leaves the cache in memory', async (t) => {
+  const { file, path } = await opened(t, 20_000)
+  await file.close()
+  assert.equal(existsSync(path), false)
+  assert.equal(await IndexFile.open(join(path, 'nowhere'), 20_000), undefined)
+})
