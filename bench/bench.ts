@@ -23,7 +23,10 @@ export interface Context {
   say(sentence: string): void
 }
 
-export type Row = Measured | Skipped
+export type Row = (Measured | Skipped) & {
+  /** The part of a bench that can run alone. The published results have a paragraph for each. */
+  section?: string
+}
 
 export interface Measured {
   what: string
@@ -31,7 +34,7 @@ export interface Measured {
   unit: Unit
   /** The target; omitted if the figure is only informative. */
   must?: { be: 'at least' | 'at most' | 'below'; value: number }
-  /** Raw figures by name, as measured. */
+  /** Raw figures by name, as measured. `ratio` has one figure for each pair, if the value is their median. */
   raw: Record<string, number[]>
   /** Notes for the reader, one sentence each. */
   notes: string[]
@@ -44,12 +47,19 @@ export interface Skipped {
 
 export type Unit = 'x' | 'kB' | 'MiB' | 'ms' | 's' | '% of a core' | '/s'
 
-export type RowVerdict = 'reached' | 'missed' | 'shown' | 'skipped'
+export type RowVerdict = 'reached' | 'missed' | 'inconclusive' | 'shown' | 'skipped'
+
+/** A result is inconclusive if this share of its pairs is on the other side of the aim. */
+const DISSENT = 0.4
 
 export function verdict(row: Row): RowVerdict {
   if ('skipped' in row) return 'skipped'
   if (!row.must) return 'shown'
-  const { be, value } = row.must
-  const reached = be === 'at least' ? row.value >= value : be === 'at most' ? row.value <= value : row.value < value
+  const { be, value: aim } = row.must
+  const reaches = (value: number) => (be === 'at least' ? value >= aim : be === 'at most' ? value <= aim : value < aim)
+  const reached = reaches(row.value)
+  const { ratio: ratios = [] } = row.raw
+  const dissenting = ratios.filter((ratio) => reaches(ratio) !== reached).length
+  if (dissenting > 0 && dissenting >= DISSENT * ratios.length) return 'inconclusive'
   return reached ? 'reached' : 'missed'
 }

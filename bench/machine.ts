@@ -1,6 +1,9 @@
 /** Describes the machine on which the figures were measured, so that they can be compared. */
 import { spawnSync } from 'node:child_process'
 import { availableParallelism, cpus, release, totalmem } from 'node:os'
+import { fileURLToPath } from 'node:url'
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
 export interface Machine {
   cores: number
@@ -27,6 +30,14 @@ export function machine(): Machine {
 
 export function summary({ cores, cpu, memoryGiB, kernel, node, nginx, wrk }: Machine): string {
   return `${cores} cores (${cpu}), ${memoryGiB} GiB, Linux ${kernel}, Node ${node}, nginx ${nginx}, wrk ${wrk}`
+}
+
+/** The commit that is checked out. Changes to the published results do not count as changes. */
+export function commit(): string {
+  const git = (...args: string[]) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8' }).stdout?.trim() ?? ''
+  const head = git('rev-parse', '--short=8', 'HEAD')
+  if (head === '') return 'no commit'
+  return `commit ${head}${git('status', '--porcelain', '--', '.', ':!bench/results.txt') === '' ? '' : ' with changes'}`
 }
 
 export function describe(found: Machine): string {

@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { parseArgs } from 'node:util'
 import { verdict } from './bench.js'
 import { benches } from './benches.js'
-import { describe, machine, summary } from './machine.js'
+import { commit, describe, machine, summary } from './machine.js'
 import { details, published, type Reported, table } from './report.js'
 import { runBenches } from './run.js'
 
@@ -27,12 +27,13 @@ async function main(argv: string[]): Promise<number> {
   process.once('SIGTERM', () => interrupted.abort())
   const say = (sentence: string) => process.stderr.write(`${sentence}\n`)
   const found = machine()
+  const circumstances = `${commit()}, ${quick ? 'a quick run, ' : ''}${summary(found)}`
   process.stdout.write(`${describe(found)}\n\n`)
   const results = await runBenches(chosen, { quick, full, say, signal: interrupted.signal, onResult: print })
   process.stdout.write(`${table(results)}\n`)
   if (json !== undefined) await writeFile(json, report({ machine: found, quick, full, results }))
   if (save !== undefined)
-    await writeFile(save, published(await readFile(save, 'utf8').catch(() => ''), summary(found), results))
+    await writeFile(save, published(await readFile(save, 'utf8').catch(() => ''), circumstances, results))
   return results.some(({ failed }) => failed !== undefined) ? 1 : 0
 }
 

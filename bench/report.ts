@@ -19,10 +19,10 @@ export function table(results: readonly Reported[]): string {
 }
 
 /**
- * The file of published results, with those of this run in place of older ones. Each bench has a paragraph, which names the machine, because
- * benches can be repeated alone.
+ * The file of published results, with those of this run in place of older ones. Each bench, or section of one, has a paragraph that names
+ * the commit and the machine, because they can be repeated alone.
  */
-export function published(before: string, machine: string, results: readonly Reported[]): string {
+export function published(before: string, circumstances: string, results: readonly Reported[]): string {
   const paragraphs = new Map(
     before
       .split('\n\n')
@@ -31,9 +31,13 @@ export function published(before: string, machine: string, results: readonly Rep
   )
   for (const { bench, rows, failed } of results) {
     const found = rows.filter((row) => !('skipped' in row))
-    if (failed !== undefined || found.length === 0) continue
-    const lines = columns(found.map((row) => [`  ${measured(row)}`, required(row), verdict(row), row.what]))
-    paragraphs.set(bench, `${bench}: ${machine}\n${lines}`)
+    if (failed !== undefined) continue
+    for (const section of new Set(found.map((row) => row.section))) {
+      const own = found.filter((row) => row.section === section)
+      const lines = columns(own.map((row) => [`  ${measured(row)}`, required(row), verdict(row), row.what]))
+      const name = section === undefined ? bench : `${bench} (${section})`
+      paragraphs.set(name, `${name}: ${circumstances}\n${lines}`)
+    }
   }
   return `${[...paragraphs.values()].join('\n\n')}\n`
 }

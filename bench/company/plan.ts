@@ -36,6 +36,8 @@ export interface PlannedPackage {
   versions: number
   /** Packages of the same repository that every version depends on. */
   dependencies: readonly string[]
+  /** The length of its README. Default: a few lines. */
+  readmeCharacters?: number
 }
 
 export interface PlannedVersion {

@@ -40,6 +40,7 @@ function configuration(dir: string, root: string, port: number): string {
   return `${user}
 daemon off;
 worker_processes 1;
+worker_rlimit_nofile 16384;
 pid ${dir}/nginx.pid;
 error_log ${dir}/error.log crit;
 events { worker_connections 4096; }
@@ -53,7 +54,7 @@ http {
   etag off;
   keepalive_timeout 75s;
   keepalive_requests 1000000000;
-  open_file_cache max=1000 inactive=60s;
+  open_file_cache max=10000 inactive=60s;
   open_file_cache_valid 60s;
   open_file_cache_min_uses 1;
   types { }

@@ -115,9 +115,9 @@ async function downloads(cairn: Cairn, context: Context): Promise<Row> {
     what,
     value: median(measured.ratios),
     unit: 'x',
-    must: { be: 'at least', value: Number((Math.min(...measured.theirs) / median(measured.theirs)).toFixed(2)) },
+    must: { be: 'at least', value: 0.95 },
     raw: { 'requests/s with': measured.ours, 'requests/s without': measured.theirs, ratio: measured.ratios },
-    notes: ['The aim is the spread of the runs without advisories: the slowest ÷ their median.', SHARING],
+    notes: [SHARING],
   }
 }
 

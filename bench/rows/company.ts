@@ -14,6 +14,7 @@ import { lists } from '../company/lists.js'
 import { peakMemory } from '../company/memory.js'
 import { newNode } from '../company/new-node.js'
 import { sizesAt } from '../company/plan.js'
+import { reads } from '../company/reads.js'
 
 /** In the order in which they run. Those that add versions come after those that measure the company as it was planned. */
 const PARTS: readonly CompanyPart[] = [
@@ -23,6 +24,7 @@ const PARTS: readonly CompanyPart[] = [
   newNode,
   lists,
   peakMemory,
+  reads,
 ]
 
 export const company: Bench = {
@@ -36,7 +38,8 @@ export const company: Bench = {
     const rows: Row[] = []
     for (const part of parts) {
       context.say(part.name)
-      rows.push(...(await part.run(running, context)))
+      const section = `${part.name}, ${running.plan.sizes.versions.toLocaleString('en-US')} versions`
+      for (const row of await part.run(running, context)) rows.push({ ...row, section })
     }
     return rows
   },

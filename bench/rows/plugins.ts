@@ -129,9 +129,9 @@ async function counted(cairn: Cairn, { quick }: Context): Promise<Row> {
     what,
     value: median(ratios),
     unit: 'x',
-    must: { be: 'at least', value: Number((Math.min(...theirs) / median(theirs)).toFixed(2)) },
+    must: { be: 'at least', value: 0.95 },
     raw: { 'requests/s with': ours, 'requests/s without': theirs, ratio: ratios },
-    notes: ['The aim is the spread of the runs without the plugin: the slowest ÷ their median.'],
+    notes: [],
   }
 }
 

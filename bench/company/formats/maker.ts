@@ -25,8 +25,15 @@ export function filler({ package: { name }, version }: PlannedVersion, character
     .digest('hex')
 }
 
-export function readmeOf({ name }: PlannedPackage): string {
-  return `# ${name}\n\n${DESCRIPTION}.\n\n## Usage\n\nInstall it from the company's registry, and call it from your build.\n`
+/** A long README compresses to about a fifth, as the documents of real packages do. */
+export function readmeOf({ name, readmeCharacters = 0 }: PlannedPackage): string {
+  let text = `# ${name}\n\n${DESCRIPTION}.\n\n## Usage\n\nInstall it from the company's registry, and call it from your build.\n`
+  const options = createHash('shake128', { outputLength: Math.ceil(readmeCharacters / 4) })
+    .update(name)
+    .digest('hex')
+  for (let at = 0; text.length < readmeCharacters; at += 40)
+    text += `- \`${options.slice(at, at + 40)}\`: ${DESCRIPTION.slice(0, 72)}\n`
+  return text
 }
 
 export function sourceUrlOf({ name }: PlannedPackage): string {
