@@ -5,7 +5,7 @@ import { isIP } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { amount } from '../amount.js'
 import { addressList, normalizeAddress } from '../http/address.js'
-import { forwarded } from '../http/forwarded.js'
+import { forwardedClient } from '../http/forwarded.js'
 import type { HttpRequest } from '../http/request.js'
 import type { PartSettings } from '../settings.js'
 import { type Diagnosis, failure, ok, orOk, reasonOf, timeSpan, warning } from './examine.js'
@@ -66,7 +66,7 @@ export async function checkCertificate({ tls, publicUrls }: PartSettings, nowMs:
 /** Judges the reverse proxy that the doctor's own request came through. */
 export function checkReverseProxy({ trustedProxies }: PartSettings, { headers, remote }: HttpRequest): Diagnosis[] {
   if (!headers.has('x-forwarded-for') && !headers.has('forwarded')) return []
-  const named = [...(headers.get('x-forwarded-for') ?? '').split(','), forwarded(remote, headers, EVERYBODY).remote]
+  const named = [...(headers.get('x-forwarded-for') ?? '').split(','), forwardedClient(remote, headers, EVERYBODY)]
   if (addressList(trustedProxies).has(remote) || named.some((hop) => normalizeAddress(hop) === remote))
     return [ok('The proxy in front is trusted')]
   const text = `The proxy at ${remote} is not trusted, so all its clients share one address and one rate limit`
