@@ -5,6 +5,7 @@ import { advisories } from './rows/advisories.js'
 import { backups } from './rows/backup.js'
 import { budgets } from './rows/budgets.js'
 import { catchUp } from './rows/catch-up.js'
+import { churn } from './rows/churn.js'
 import { company } from './rows/company.js'
 import { engines } from './rows/engine.js'
 import { fanout } from './rows/fanout.js'
@@ -13,6 +14,7 @@ import { imports } from './rows/import.js'
 import { indexes } from './rows/index.js'
 import { indexSets } from './rows/index-set.js'
 import { installs } from './rows/install.js'
+import { largeFile } from './rows/large-file.js'
 import { rss } from './rows/memory.js'
 import { meshSwarm } from './rows/mesh-swarm.js'
 import { mirror } from './rows/mirror.js'
@@ -35,7 +37,9 @@ export const benches: readonly Bench[] = [
   indexes,
   engines,
   traces,
+  largeFile,
   rss,
+  churn,
   publishes,
   plugins,
   advisories,

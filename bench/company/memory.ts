@@ -25,18 +25,13 @@ export const peakMemory: CompanyPart = {
     const endMs = performance.now() + (quick ? 10_000 : full ? 300_000 : 90_000)
     for (const kind of JOBS)
       await cairn.rest.send('POST', '/api/v1/jobs', Buffer.from(JSON.stringify({ kind })), 'application/json')
-    const maker = new PackageMaker(1000)
     const machines = [
       { name: 'primary', url: cairn.primary, pid: await cairn.primaryPid() },
       { name: 'node', url: cairn.edges[0] ?? '', pid: await cairn.nodePid(0) },
     ] as const
     const measure = async ({ name, url, pid }: (typeof machines)[number]): Promise<Row> => {
       const before = await memory(pid)
-      let requests = 0
-      const client = async (_: unknown, seed: number) => {
-        for (const random = seeded(seed); performance.now() < endMs; requests++) await act(url, plan, random, maker)
-      }
-      await Promise.all(Array.from({ length: CLIENTS_OF_EACH }, client))
+      const requests = await mixedLoad(url, plan, endMs)
       const { peak } = await memory(pid)
       return {
         what: `peak memory of the ${name}, under mixed load and with jobs`,
@@ -49,6 +44,17 @@ export const peakMemory: CompanyPart = {
     }
     return Promise.all(machines.map(measure))
   },
+}
+
+/** Sends requests until `endMs`, as `performance.now` counts, and returns their number. */
+export async function mixedLoad(url: string, plan: CompanyPlan, endMs: number): Promise<number> {
+  const maker = new PackageMaker(1000)
+  let requests = 0
+  const client = async (_: unknown, seed: number) => {
+    for (const random = seeded(seed); performance.now() < endMs; requests++) await act(url, plan, random, maker)
+  }
+  await Promise.all(Array.from({ length: CLIENTS_OF_EACH }, client))
+  return requests
 }
 
 /** Sends one request for a package, as one of the users who may read it. */

@@ -1,8 +1,9 @@
 /** All load generators by name. */
+import { churn } from './churn.js'
 import { download } from './download.js'
 import { drain } from './drain.js'
 import { publish } from './publish.js'
 import { put } from './put.js'
 
-export const loads = { download, drain, publish, put }
+export const loads = { churn, download, drain, publish, put }
 export type Loads = typeof loads

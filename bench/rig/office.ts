@@ -6,7 +6,7 @@ import { PROGRAM } from './cairn.js'
 import { type RigProcess, start } from './child.js'
 import { untilMeshed, untilSettled } from './fleet-state.js'
 import type { NetworkHost } from './network.js'
-import { freeBase } from './ports.js'
+import { freeBase, freePort } from './ports.js'
 import { killFamily } from './proc.js'
 import { metric, type Rest, signIn } from './rest.js'
 import type { Rig } from './rig.js'
@@ -24,6 +24,7 @@ export interface OfficeProcess {
   /** URL for clients of the bench. */
   url: string
   process: RigProcess
+  data: string
   host: NetworkHost | undefined
 }
 
@@ -33,6 +34,8 @@ export interface Office {
   rest: Rest
   /** Path of a public repository for files. */
   base: string
+  /** Starts one more node on this machine. It is not among `nodes`. */
+  join(name: string): Promise<OfficeProcess>
   /** Waits until these nodes (by default all) have applied the primary's log. */
   settled(nodes?: readonly OfficeProcess[]): Promise<void>
   /** Kills the primary, and returns when the nodes have noticed. */
@@ -57,7 +60,7 @@ export async function office(rig: Rig, { nodes, hosts = [], env = {} }: OfficeOp
     const child = await start(rig, command, rest, { env: environment })
     const url = `http://${host?.side ?? '127.0.0.1'}:${port}`
     await untilReady(child, [`${url}/ready`], READY_MS)
-    return { url, process: child, host }
+    return { url, process: child, data, host }
   }
   const address = hosts[0]?.address ?? '127.0.0.1'
   const startPrimary = () =>
@@ -65,18 +68,17 @@ export async function office(rig: Rig, { nodes, hosts = [], env = {} }: OfficeOp
   const primary: OfficeProcess = await startPrimary()
   const rest = await signIn(primary.url, password)
   await rest.createRepository(REPOSITORY, 'generic', true)
+  const startNode = async (name: string, port: number, host?: NetworkHost) =>
+    run(name, port, host, ['node', '--join', await rest.invite(name), '--mesh-host', host?.address ?? '127.0.0.1'])
   const parts: OfficeProcess[] = []
-  for (let at = 1; at <= nodes; at++) {
-    const [name, host] = [`node-${at}`, hosts[at]]
-    const args = ['node', '--join', await rest.invite(name), '--mesh-host', host?.address ?? '127.0.0.1']
-    parts.push(await run(name, port + at, host, args))
-  }
+  for (let at = 1; at <= nodes; at++) parts.push(await startNode(`node-${at}`, port + at, hosts[at]))
   const urlsOf = (some: readonly OfficeProcess[]) => some.map(({ url }) => url)
   const made = {
     primary,
     nodes: parts,
     rest,
     base: `/repository/${REPOSITORY}`,
+    join: async (name: string) => startNode(name, await freePort()),
     settled: (some: readonly OfficeProcess[] = parts) => untilSettled(primary.url, urlsOf(some)),
     cutOff: async () => {
       process.kill(primary.process.pid, 'SIGKILL')

@@ -15,6 +15,7 @@ import { peakMemory } from '../company/memory.js'
 import { newNode } from '../company/new-node.js'
 import { sizesAt } from '../company/plan.js'
 import { reads } from '../company/reads.js'
+import { soak } from '../company/soak.js'
 
 /** In the order in which they run. Those that add versions come after those that measure the company as it was planned. */
 const PARTS: readonly CompanyPart[] = [
@@ -46,7 +47,8 @@ export const company: Bench = {
 }
 
 function partNamed(name: string): CompanyPart {
-  const part = PARTS.find((one) => one.name === name)
-  if (!part) throw new Error(`there is no part ${name}, only ${PARTS.map((one) => one.name).join(', ')}`)
+  const all = [...PARTS, soak]
+  const part = all.find((one) => one.name === name)
+  if (!part) throw new Error(`there is no part ${name}, only ${all.map((one) => one.name).join(', ')}`)
   return part
 }

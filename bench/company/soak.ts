@@ -1,0 +1,53 @@
+/**
+ * Whether memory keeps growing under the mixed load of memory.ts. It takes two hours, or twelve minutes with `--quick`, so it runs only if it
+ * is named. Each figure is the median over a twelfth of that time, because garbage comes and goes.
+ */
+import type { Row } from '../bench.js'
+import { memory } from '../rig/proc.js'
+import { pause } from '../rig/until.js'
+import { median } from '../statistics.js'
+import type { CompanyPart } from './company.js'
+import { mixedLoad } from './memory.js'
+
+const PERIODS = 12
+const SAMPLES = 60
+/** The period that ends after twenty minutes of the two hours. */
+const EARLY = 1
+
+export const soak: CompanyPart = {
+  name: 'soak',
+  async run(company, { quick, say }) {
+    const { cairn, plan } = company
+    const periodMinutes = quick ? 1 : 10
+    const endMs = performance.now() + PERIODS * periodMinutes * 60_000
+    const measure = async (name: string, url: string, pid: number): Promise<Row> => {
+      const sample = async () => {
+        const medians: number[] = []
+        for (let period = 1; period <= PERIODS; period++) {
+          const samples: number[] = []
+          for (let i = 0; i < SAMPLES; i++) {
+            await pause((periodMinutes * 60_000) / SAMPLES)
+            samples.push((await memory(pid)).rss / 2 ** 20)
+          }
+          medians.push(median(samples))
+          say(`${name} after ${period * periodMinutes} minutes: ${median(samples).toFixed(0)} MiB`)
+        }
+        return medians
+      }
+      const [requests, medians] = await Promise.all([mixedLoad(url, plan, endMs), sample()])
+      const minutes = (periods: number) => periods * periodMinutes
+      return {
+        what: `memory of the ${name} after ${minutes(PERIODS)} minutes of mixed load ÷ after ${minutes(EARLY + 1)}`,
+        value: (medians.at(-1) ?? Number.NaN) / (medians[EARLY] ?? Number.NaN),
+        unit: 'x',
+        must: { be: 'at most', value: 1.05 },
+        raw: { MiB: medians, requests: [requests] },
+        notes: [],
+      }
+    }
+    return Promise.all([
+      measure('primary', cairn.primary, await cairn.primaryPid()),
+      measure('node', cairn.edges[0] ?? '', await cairn.nodePid(0)),
+    ])
+  },
+}
