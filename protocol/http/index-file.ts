@@ -35,7 +35,6 @@ export class IndexFile {
   readonly #maxBytes: number
   /** The position and length of each record, by the CRC-32 of its key, oldest first. */
   readonly #places = new Map<number, number>()
-  #oldest = this.#places.keys()
   #position = 0
   /** Where the ring ends, given the free space on the disk. */
   #end = 0
@@ -121,7 +120,14 @@ export class IndexFile {
     const hash = crc32(key) | 0
     this.#places.delete(hash)
     this.#places.set(hash, (position / ALIGNMENT) * LENGTHS + record.length)
-    if (this.#places.size > MOST_RECORDS) this.#places.delete(this.#oldest.next().value ?? 0)
+    if (this.#places.size > MOST_RECORDS) this.#forgetOldest()
+  }
+
+  #forgetOldest(): void {
+    for (const hash of this.#places.keys()) {
+      if (this.#places.size < MOST_RECORDS * 0.9) return
+      this.#places.delete(hash)
+    }
   }
 
   async #fitToDisk(): Promise<void> {
@@ -134,7 +140,6 @@ export class IndexFile {
   /** After a failed write the disk is probably full, and others need the room more. */
   async #empty(): Promise<void> {
     this.#places.clear()
-    this.#oldest = this.#places.keys()
     this.#position = 0
     this.#bytesSinceLook = Number.POSITIVE_INFINITY
     await this.#handle.truncate(0).catch(() => undefined)
