@@ -67,6 +67,7 @@ export class LevelRows implements Rows {
   ): AsyncIterable<{ key: RowKey<T>; value: Tables[T] }> {
     const head = `${this.generation}\0${table}\0${scope}\0`
     for await (const [name, text] of this.#guarded(this.#db.iterator(bounds(head, scan)))) {
+      if (scan.containing !== undefined && !text.includes(scan.containing) && isSound(name, text)) continue
       if (text.length > LARGE_ROW && pace.isDue) await pace.rest()
       const [rowName = '', sub = ''] = name.slice(head.length).split('\0')
       const key = rowKey(table, scope, rowName, sub)

@@ -7,7 +7,7 @@ import type { Gate } from '../access/gate.js'
 import type { Blobs } from '../blobs/store.js'
 import { newestOf } from '../catalogue/newest.js'
 import type { ShownVersion } from '../catalogue/reader.js'
-import { judgedVersions, judgeOf, type RefusedParts, reservedName } from '../catalogue/refused.js'
+import { judgedVersions, judgeOf, mayRefusePackage, type RefusedParts, reservedName } from '../catalogue/refused.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { splitTag } from '../format/tagged.js'
@@ -246,6 +246,7 @@ async function newestIfRefused(
   { repository, record }: RepositoryMember,
   name: string,
 ): Promise<ShownVersion | undefined> {
+  if (!mayRefusePackage(repository, name)) return undefined
   const format = formats.find((one) => one.name === record.format)
   const judged = await judgedVersions(catalogue, format, repository, name)
   const newest = judged && newestOf(judged.all.versions, format?.grammar)

@@ -10,7 +10,7 @@ import type { ShownPackage } from './reader.js'
 /** Smaller packages are read again quickly enough. */
 const LEAST_VERSIONS = 200
 /** A version takes about a kilobyte. */
-const KEPT_VERSIONS = 40_000
+const KEPT_VERSIONS = 50_000
 const KEPT_MS = 300_000
 
 interface StampedPackage {

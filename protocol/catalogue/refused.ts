@@ -73,6 +73,11 @@ export function mayRefuse(repository: Repository): boolean {
   return [repository, ...(repository.members ?? [])].some(isRuled)
 }
 
+/** False if no rule is about the package, so that its versions need not be judged one by one. */
+export function mayRefusePackage(repository: SingleRepository, name: string): boolean {
+  return isRuled(repository) && (repository.concerns?.(name) !== false || repository.reserves?.(name) === true)
+}
+
 /** A listing that is not on this machine counts as absent. */
 async function readRecorded(
   format: Format | undefined,

@@ -26,7 +26,7 @@ import {
   shownVersion,
   withNewestInFull,
 } from './reader.js'
-import { answeringFor, judgedVersions, type RefusedParts } from './refused.js'
+import { answeringFor, judgedVersions, mayRefusePackage, type RefusedParts } from './refused.js'
 
 export interface ViewParts {
   gate: Gate
@@ -152,7 +152,7 @@ export class CatalogueView {
     if (!this.#catalogue || sees === false) return []
     const refused: ShownVersion[] = []
     for (const member of await answeringFor(this.repository, name)) {
-      if (member.concerns?.(name) === false && !member.reserves?.(name)) continue
+      if (!mayRefusePackage(member, name)) continue
       refused.push(...((await judgedVersions(this.#catalogue, this.format, member, name))?.refused ?? []))
     }
     return sees ? refused : refused.filter(({ record }) => this.#sees(record))

@@ -78,6 +78,8 @@ export interface RowScan {
   anyCase?: string
   /** The number of rows after which the reader will probably stop. A store may read that many first; the scan still has all rows. */
   limit?: number
+  /** The reader wants only rows whose JSON contains this text. A store may leave out the others. */
+  containing?: string
 }
 
 /** The read operations that a store must provide. Scans return rows ordered by the bytes of name, then of sub. */

@@ -30,6 +30,8 @@ import { VersionLists } from './version-lists.js'
 
 /** The bounds of a group of versions that are read together. */
 const [FIRST_ROWS, MOST_ROWS, GROUP_CHARACTERS] = [8, 128, 512 * 1024]
+/** For this many versions of a package, one scan is quicker than a look-up for each. */
+const MANY_VERSIONS = 1000
 
 export class MetadataState implements Metadata {
   head: Position
@@ -257,7 +259,17 @@ export class MetadataState implements Metadata {
     for await (const { key, value } of this.#rows.scan('tag', scope, { name })) tags.push([key.sub, value.version])
     // A tag whose version was removed is kept for a restore, but not shown.
     const versions = [...new Set(tags.map(([, version]) => version))]
+    const removed = await this.#removedAmong(scope, name, versions)
+    return Object.fromEntries(tags.filter(([, version]) => !removed.has(version)))
+  }
+
+  async #removedAmong(scope: string, name: string, versions: readonly string[]): Promise<Set<string>> {
     const removed = new Set<string>()
+    if (versions.length >= MANY_VERSIONS) {
+      for await (const { value } of this.#rows.scan('version', scope, { name, containing: '"removedAt":' }))
+        if (value.removedAt !== undefined) removed.add(value.version)
+      return removed
+    }
     // The size of the entries is unknown, so the groups begin small and grow while the entries are.
     for (let at = 0, count = FIRST_ROWS; at < versions.length; ) {
       const group = versions.slice(at, at + count)
@@ -268,7 +280,7 @@ export class MetadataState implements Metadata {
       count = characters < GROUP_CHARACTERS ? Math.min(2 * count, MOST_ROWS) : FIRST_ROWS
       if (at < versions.length && pace.isDue) await pace.rest()
     }
-    return Object.fromEntries(tags.filter(([, version]) => !removed.has(version)))
+    return removed
   }
 
   async tag(scope: string, name: string, tag: string): Promise<string | undefined> {

@@ -211,6 +211,19 @@ export function metadataContract(name: string, make: () => Promise<Subject>): vo
       assert.deepEqual(await state(), [{ latest: '1' }, ''])
     })
 
+    it('the tags of removed versions are hidden among more than a thousand tagged versions', async () => {
+      const record = await repository()
+      const versions = Array.from({ length: 1100 }, (_, i) => String(i))
+      await commit(record, ...versions.map((version) => publish('wide', version, [], [`v${version}`])))
+      const removed = ['0', '500', '999']
+      await commit(record, ...removed.map((version): Step => ({ kind: 'remove', package: 'wide', version })))
+      const tags = await subject.metadata.tags(record.scope, 'wide')
+      assert.deepEqual(
+        versions.filter((version) => tags[`v${version}`] !== version),
+        removed,
+      )
+    })
+
     it('after a removal, a signature may return with other bytes, but the artifact may not', async () => {
       const record = await repository()
       const signed = (artifact: string, signature: string): Step => {

@@ -44,6 +44,7 @@ const SCAN_QUERY = {
   name: 'row_scan',
   text: withinPage(`select name, sub, value from record
                     where kind = $1 and scope = $2 and until is null and (name, sub) >= ($3, $4) and name <= $5
+                      and ($7::text is null or strpos(value, $7) > 0)
                     order by name, sub limit $6`),
 }
 
@@ -165,7 +166,7 @@ export class PostgresRows implements Rows {
       ;[name, sub] = [scan.name, (first.at(-1)?.sub ?? '') + FIRST]
     }
     for (let size = Math.max(1, Math.min(PAGE, scan.limit ?? PAGE)); ; size = Math.min(PAGE, GROWTH * size)) {
-      const values = [table, scope, name, sub, most, size]
+      const values = [table, scope, name, sub, most, size, scan.containing ?? null]
       const { rows } = await this.#db.query<StoredRow>({ ...SCAN_QUERY, values })
       yield rows
       const last = rows.at(-1)

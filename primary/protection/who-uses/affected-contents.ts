@@ -23,16 +23,16 @@ const TOO_MANY: Gap = {
 
 export function affectedContentsIn(parts: UseReportParts): FindAffectedContents {
   return async (principal, repositories, counts) => {
-    const scopes = repositories.map(({ scope }) => scope)
+    const scopes = new Set(repositories.map(({ scope }) => scope))
     const visible = visibleTo(parts, principal)
     const visibility = {
       ...visible,
-      repositories: visible.repositories.filter(({ record }) => scopes.includes(record.scope)),
+      repositories: visible.repositories.filter(({ record }) => scopes.has(record.scope)),
     }
     const isCurrent = await parts.inventory.catchUpBriefly()
     // Asked first, so that a version whose reading ends meanwhile is in one of the two answers.
     const unread = await unreadContents(parts, visibility)
-    const { keys, isWhole } = await containedKeys(parts.pool, scopes, MOST_ROWS)
+    const { keys, isWhole } = await containedKeys(parts.pool, [...scopes], MOST_ROWS)
     const advisories = (await advisoriesAbout(parts, keys)).filter(counts)
     const question = { packages: packagesAffectedBy(advisories, parts.formats), advisories }
     const { containing, hasMore } = await findContaining(parts.pool, question, visibility, 1)

@@ -69,7 +69,7 @@ export async function unreadContents(
           most,
         )
   const checked = await first(
-    backlog.filter((one) => !whole.includes(one)),
+    backlog.filter(({ scope }) => !seen.get(scope)?.isWhole),
     MOST_CHECKED,
   )
   const inParts = checked.filter(({ scope, path }) => {

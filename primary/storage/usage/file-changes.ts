@@ -1,5 +1,6 @@
 /** Adds what changed in the files of repositories to the tables of usage, within the caller's transaction. */
 import type pg from 'pg'
+import { isAmong } from '../../database/postgres/among.js'
 
 /** Files of one package with the same bytes that became visible, minus those that disappeared. */
 interface FileDelta {
@@ -55,13 +56,13 @@ export class FileChanges {
       name: 'usage_changes',
       text: `select scope, package, digest, size, sum(sign) as files from (
                select r.scope, now.*, 1 as sign from record r cross join lateral (${VISIBLE('r')}) as now
-               where r.kind = 'file' and r.since > $1 and r.since <= $2 and r.scope = any($3)
+               where r.kind = 'file' and r.since > $1 and r.since <= $2 and ${isAmong('r.scope', '$3')}
                union all
                select r.scope, was.*, -1 from record r cross join lateral (
                  select value, digest from record where kind = 'file' and scope = r.scope and name = r.name and sub = r.sub
                    and since < r.since and until is not null order by since desc limit 1
                ) as before cross join lateral (${VISIBLE('before')}) as was
-               where r.kind = 'file' and r.since > $1 and r.since <= $2 and r.scope = any($3)
+               where r.kind = 'file' and r.since > $1 and r.since <= $2 and ${isAmong('r.scope', '$3')}
              ) as change group by scope, package, digest, size having sum(sign) <> 0`,
       values: [after, end, scopes],
     })

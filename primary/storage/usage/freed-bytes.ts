@@ -5,6 +5,7 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { Digest, RecordedFile } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { recordedFiles } from '../../../protocol/retention.js'
+import { isAmong } from '../../database/postgres/among.js'
 
 export interface FreedBytesParts {
   pool: Pick<pg.Pool, 'query'>
@@ -47,7 +48,7 @@ async function references({ pool, metadata, seen }: FreedBytesParts, digests: Di
   const { rows } = await pool.query<{ digest: Digest; count: string }>({
     name: 'references',
     text: `select digest, count(*) as count from record
-           where kind = 'file' and until is null and digest = any($1) and scope = any($2) and value::json ->> 'removedAt' is null
+           where kind = 'file' and until is null and digest = any($1) and ${isAmong('scope', '$2')} and value::json ->> 'removedAt' is null
            group by digest`,
     values: [digests, (seen ?? metadata.repositories()).map(({ scope }) => scope)],
   })

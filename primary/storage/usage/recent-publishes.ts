@@ -12,6 +12,7 @@ import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { FileRecord, VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { withholds } from '../../../protocol/rules/review.js'
+import { isAmong } from '../../database/postgres/among.js'
 
 export interface RecentPublish {
   repository: RepositoryRecord
@@ -62,6 +63,8 @@ interface Push {
 /** Records that are read at first to find the publishes, and at most, if the principal may not see many of them. */
 const RECORDS = { first: 500, most: 32_000 }
 const GROWTH = 4
+/** How many of the registry's newest rows are searched for each one that is wanted. */
+const SEARCHED_PER_RECORD = 100
 /** Versions that are recorded under a digest, and tags for signatures of such versions. */
 const DIGEST = /^sha\d+[:-][0-9a-f]{32}/
 
@@ -89,12 +92,7 @@ async function pushesIn(
 ): Promise<{ pushes: Iterable<Push>; isEnd: boolean }> {
   const seen = metadata.repositories().filter((one) => one.type === 'local' && gate.sees(principal, one))
   const repositories = new Map(seen.map((one) => [one.scope, one]))
-  const { rows } = await pool.query<RecordedRow>({
-    name: 'recent_publishes',
-    text: `select kind, scope, name, sub, since, value from record
-           where kind in ('file', 'tag') and until is null and scope = any($1) order by since desc limit $2`,
-    values: [[...repositories.keys()], most],
-  })
+  const rows = await newestRows(pool, [...repositories.keys()], most)
   const pushes = new Map<string, Push>()
   for (const row of rows) {
     const repository = repositories.get(row.scope)
@@ -118,6 +116,25 @@ async function pushesIn(
     pushes.set(key, push)
   }
   return { pushes: pushes.values(), isEnd: rows.length < most }
+}
+
+/**
+ * Looks among the newest rows of the whole registry first. If these repositories have too few of them, all their rows are sorted.
+ */
+async function newestRows(pool: RecentPublishesParts['pool'], scopes: string[], most: number): Promise<RecordedRow[]> {
+  const current = `select kind, scope, name, sub, since, value from record where kind in ('file', 'tag') and until is null`
+  const { rows } = await pool.query<RecordedRow>(
+    `select * from (${current} order by since desc limit $3) as newest
+     where ${isAmong('scope', '$1')} order by since desc limit $2`,
+    [scopes, most, most * SEARCHED_PER_RECORD],
+  )
+  if (rows.length === most) return rows
+  const sorted = await pool.query<RecordedRow>(
+    `select own.* from unnest($1::text[]) as t(s) cross join lateral (${current} and scope = s offset 0) as own
+     order by since desc limit $2`,
+    [scopes, most],
+  )
+  return sorted.rows
 }
 
 interface RecordedPublish extends VersionKey {

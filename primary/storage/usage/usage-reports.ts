@@ -13,6 +13,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { retainable } from '../../../protocol/retention.js'
+import { isAmong } from '../../database/postgres/among.js'
 import { freedBytes } from './freed-bytes.js'
 import type { StoredUsage } from './stored-usage.js'
 
@@ -147,7 +148,7 @@ export class UsageReports {
                    and value::json ->> 'package' = t.recorded offset 0) as file
                where value::json ->> 'removedAt' is null group by 1, 2, 3) as held
              where here = (select sum(files) from blob_use
-               where blob_use.digest = held.digest and ($4::text[] is null or scope = any($4))) group by package`,
+               where blob_use.digest = held.digest and ($4::text[] is null or ${isAmong('scope', '$4')})) group by package`,
       values: [
         scope,
         names.map(([known]) => known),
