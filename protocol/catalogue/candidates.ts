@@ -85,7 +85,7 @@ export class PackageSearch {
     const { licence } = this.#question
     const queries = new Map<string, CatalogueQuery>()
     await eachSearched(this.#catalogue, this.#searched, async ({ record, view, lines }, held) => {
-      const { isWhole } = view
+      const { isWhole } = lines
       const listed = new Set<string>()
       const add = (isFromIndex: boolean) => (name: string, line: string, match: CatalogueMatch) => {
         // The index of an upstream says more about a package than the name of a cached file.
@@ -122,30 +122,32 @@ export class PackageSearch {
   }
 }
 
+/** The repositories come in the order of their scopes, which is that of the catalogue. */
 export function searchedIn(
   parts: CatalogueParts,
   principal: Principal,
   records: readonly RepositoryRecord[],
 ): Map<RepositoryRecord, Searched> {
+  const sorted = records.toSorted((a, b) => (a.scope < b.scope ? -1 : 1))
   return new Map(
-    records.map((record) => {
+    sorted.map((record) => {
       const view = CatalogueView.ofStored(parts, record, principal)
       return [record, { record, view, lines: new SeenLines(view, parts.catalogue.seen) }]
     }),
   )
 }
 
-/** Calls `visit` for one repository after another, in no particular order, with its lines as the principal sees them. */
+/** Calls `visit` for one repository after another, with its lines as the principal sees them. */
 export async function eachSearched(
   catalogue: Pick<Catalogue, 'texts' | 'needs'>,
-  searched: Iterable<Searched>,
+  searched: readonly Searched[],
   visit: (one: Searched, lines: Record<'texts' | 'needs', Blocks>) => Promise<void>,
 ): Promise<void> {
-  const sorted = [...searched].sort((a, b) => (a.record.scope < b.record.scope ? -1 : 1))
-  const sweeps = sorted.length < MANY_REPOSITORIES ? [] : [catalogue.texts.sweep(), catalogue.needs.sweep()]
+  const sweeps = searched.length < MANY_REPOSITORIES ? [] : [catalogue.texts.sweep(), catalogue.needs.sweep()]
   const [texts = catalogue.texts, needs = catalogue.needs] = sweeps
   try {
-    for (const one of sorted) await visit(one, { texts: one.lines.texts(texts), needs: one.lines.needs(texts, needs) })
+    for (const one of searched)
+      await visit(one, { texts: one.lines.texts(texts), needs: one.lines.needs(texts, needs) })
   } finally {
     await Promise.all(sweeps.map((sweep) => sweep.close()))
   }

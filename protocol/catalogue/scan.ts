@@ -65,10 +65,10 @@ export async function findSimilar(
   isMistyped: boolean,
   found: (name: string, line: string, match: CatalogueMatch) => void,
 ): Promise<void> {
-  const plain = plainName(query.words.join(''))
+  const { plain, respelt, mistyped } = similarityOf(query)
   if (plain === '') return
   const rankOf = isMistyped ? rankMistyped : rankRespelt
-  const likely = likelyPlaces(plain, isMistyped)
+  const likely = isMistyped ? mistyped : respelt
   for await (const block of texts.blocks(scope)) {
     const lower = fold(block)
     likely.lastIndex = 0
@@ -82,6 +82,18 @@ export async function findSimilar(
       found(name, block.slice(start, end), { rank, reason: 'name' })
     }
   }
+}
+
+/** A search asks about each repository with the same query. */
+const similarities = new WeakMap<CatalogueQuery, { plain: string; respelt: RegExp; mistyped: RegExp }>()
+
+function similarityOf(query: CatalogueQuery) {
+  const known = similarities.get(query)
+  if (known) return known
+  const plain = plainName(query.words.join(''))
+  const made = { plain, respelt: likelyPlaces(plain, false), mistyped: likelyPlaces(plain, true) }
+  similarities.set(query, made)
+  return made
 }
 
 /** Matches a package that was described again. */

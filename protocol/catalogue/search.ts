@@ -100,14 +100,17 @@ export async function searchDependents(
   const find = async (last: Dependent | undefined, most: number) => {
     const best = new Best<Dependent>(most, (a, b) => compare(place(a), place(b)))
     const from = last ? place(last) : start
-    await eachSearched(parts.catalogue, searched.values(), async ({ record, view }, { needs }) => {
-      const { isWhole } = view
-      await findDependents(needs, record.scope, name, (found) => {
-        const one = { record, ...found }
-        const isBefore = from !== undefined && compare(place(one), from) <= 0
-        if (!isBefore && (isWhole || view.maySee(one.name) !== false)) best.add(one)
-      })
-    })
+    await eachSearched(
+      parts.catalogue,
+      [...searched.values()],
+      async ({ record, view, lines: { isWhole } }, { needs }) => {
+        await findDependents(needs, record.scope, name, (found) => {
+          const one = { record, ...found }
+          const isBefore = from !== undefined && compare(place(one), from) <= 0
+          if (!isBefore && (isWhole || view.maySee(one.name) !== false)) best.add(one)
+        })
+      },
+    )
     return best
   }
   const show = async (one: Dependent) => {

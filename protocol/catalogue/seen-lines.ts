@@ -42,6 +42,8 @@ export function seenBlocks(): SeenBlocks {
 }
 
 export class SeenLines {
+  /** Whether the principal may see every package with all its files. */
+  readonly isWhole: boolean
   readonly #view: CatalogueView
   readonly #known: SeenBlocks
   readonly #queue = new ParallelQueue(AT_ONCE)
@@ -49,12 +51,13 @@ export class SeenLines {
   #named: Promise<ReadonlySet<string> | undefined> | undefined
 
   constructor(view: CatalogueView, known: SeenBlocks) {
+    this.isWhole = view.isWhole
     this.#view = view
     this.#known = known
   }
 
   texts(lines: Blocks): Blocks {
-    if (this.#view.isWhole) return lines
+    if (this.isWhole) return lines
     const seen = (scope: string, from?: string) => this.#seen(lines, scope, from)
     return {
       async *blocks(scope, from) {
@@ -65,7 +68,7 @@ export class SeenLines {
 
   /** `needs`: what the packages of `texts` need. */
   needs(texts: Blocks, needs: Blocks): Blocks {
-    if (this.#view.isWhole) return needs
+    if (this.isWhole) return needs
     const seen = (scope: string) => this.#seen(texts, scope)
     return {
       async *blocks(scope) {

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { recentPublishes } from '../../primary/storage/usage/recent-publishes.js'
+import type { Principal } from '../../protocol/ports.js'
 import { CONFIG, digestOf, imageOf, indexOf } from '../formats/oci/images.js'
 import { testFleet } from '../support/fleet.js'
 import { grant, MemoryFleet } from '../support/memory-fleet.js'
 import { publishDocument } from '../support/npm-package.js'
+import { testDatabase } from '../support/postgres.js'
 
 it('the newest publishes that somebody may see are found behind any number of hidden ones', async (t) => {
   const fleet = await MemoryFleet.open()
@@ -29,6 +31,26 @@ it('the newest publishes that somebody may see are found behind any number of hi
     found.map((one) => one.package),
     ['open/1', 'open/2'],
   )
+})
+
+it('the newest publishes are found in a busy repository, and in one that has been quiet while others were busy', async (t) => {
+  const [fleet, database] = [await MemoryFleet.open(), await testDatabase()]
+  t.after(() => Promise.all([fleet.close(), database.close()]))
+  const quiet = await fleet.repository('quiet', 'generic')
+  const busy = await fleet.repository('busy', 'generic', { public: false })
+  await fleet.configure([grant('bob', 'busy')])
+  await database.pool.query(
+    `insert into record (kind, scope, name, sub, since, value)
+     select 'file', case when n <= 2 then $1 else $2 end, n, '', n, json_build_object('path', n::text, 'package', n::text, 'version', '', 'publishedAt', '')
+     from generate_series(1, 50100) as n`,
+    [quiet.scope, busy.scope],
+  )
+  const { gate, ledger } = fleet
+  const parts = { pool: database.pool, metadata: ledger.state, gate, packageOf: (_: string, name: string) => name }
+  const newestFor = async (principal: Principal) =>
+    (await recentPublishes(parts, principal, 2)).map((one) => one.package)
+  assert.deepEqual(await newestFor(await gate.authenticate(`Bearer ${await fleet.token('bob')}`)), ['50100', '50099'])
+  assert.deepEqual(await newestFor(gate.anonymous), ['2', '1'])
 })
 
 it('a push is one line with its tag or version and who made it, however many parts it has', async (t) => {

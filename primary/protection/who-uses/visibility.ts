@@ -18,11 +18,24 @@ export interface UseVisibility {
 const MOST_ROWS = 50_000
 const GROWTH = 8
 
+type RankedRepositories = ReadonlyMap<string, UseVisibility['repositories'][number] & { rank: number }>
+
+/** One answer reads rows dozens of times, and there may be thousands of repositories. */
+const ranked = new WeakMap<UseVisibility['repositories'], RankedRepositories>()
+
+function byScope(repositories: UseVisibility['repositories']): RankedRepositories {
+  const found =
+    ranked.get(repositories) ??
+    new Map(repositories.map(({ record, isWhole }, rank) => [record.scope, { record, isWhole, rank }]))
+  ranked.set(repositories, found)
+  return found
+}
+
 /** Whether the caller may see a file of a repository, or without `path` the whole repository. */
 export type RowAccess = (scope: string, path?: string) => boolean
 
 export function accessIn({ repositories, seesFile }: UseVisibility): RowAccess {
-  const seen = new Map(repositories.map((one) => [one.record.scope, one]))
+  const seen = byScope(repositories)
   return (scope, path) => {
     const one = seen.get(scope)
     return one !== undefined && (one.isWhole || (path !== undefined && seesFile(one.record, path)))
@@ -45,7 +58,7 @@ export async function readVisibleRows<T>(
   limit: number,
   take: (row: DependencyRow, repository: RepositoryRecord) => T | undefined,
 ): Promise<{ found: T[]; hasMore: boolean }> {
-  const seen = new Map(visibility.repositories.map((one, rank) => [one.record.scope, { ...one, rank }]))
+  const seen = byScope(visibility.repositories)
   const rankOf = ({ scope }: Occurrence) => seen.get(scope)?.rank ?? 0
   const wanted = occurrences.filter(({ scope }) => seen.has(scope)).sort((a, b) => rankOf(a) - rankOf(b))
   const access = accessIn(visibility)

@@ -123,17 +123,19 @@ async function pushesIn(
  */
 async function newestRows(pool: RecentPublishesParts['pool'], scopes: string[], most: number): Promise<RecordedRow[]> {
   const current = `select kind, scope, name, sub, since, value from record where kind in ('file', 'tag') and until is null`
-  const { rows } = await pool.query<RecordedRow>(
-    `select * from (${current} order by since desc limit $3) as newest
+  const { rows } = await pool.query<RecordedRow>({
+    name: 'recent_publishes',
+    text: `select * from (${current} order by since desc limit $3) as newest
      where ${isAmong('scope', '$1')} order by since desc limit $2`,
-    [scopes, most, most * SEARCHED_PER_RECORD],
-  )
+    values: [scopes, most, most * SEARCHED_PER_RECORD],
+  })
   if (rows.length === most) return rows
-  const sorted = await pool.query<RecordedRow>(
-    `select own.* from unnest($1::text[]) as t(s) cross join lateral (${current} and scope = s offset 0) as own
+  const sorted = await pool.query<RecordedRow>({
+    name: 'recent_publishes_sorted',
+    text: `select own.* from unnest($1::text[]) as t(s) cross join lateral (${current} and scope = s offset 0) as own
      order by since desc limit $2`,
-    [scopes, most],
-  )
+    values: [scopes, most],
+  })
   return sorted.rows
 }
 
