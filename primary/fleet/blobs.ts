@@ -105,6 +105,11 @@ export class FleetBlobs {
   }
 
   async #whole(stored: StoredBlob, scope: string): Promise<Uint8Array> {
+    const whole = this.#parts.blobs.ready?.(stored, scope)?.whole
+    if (whole) {
+      this.#parts.onBlobBytes(whole.length)
+      return whole
+    }
     const parts: Uint8Array[] = []
     for await (const chunk of this.#counted(await this.#parts.blobs.open(stored, scope)).read()) parts.push(chunk)
     return parts.length === 1 && parts[0] ? parts[0] : Buffer.concat(parts)

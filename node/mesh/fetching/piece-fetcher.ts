@@ -73,6 +73,9 @@ export class PieceFetcher {
       for (const peer of standIns(this.#stored.digest, rest, this.#swarm))
         attempts.push((stop) => this.#fromPeer(peer, span, { fetch: true, cutOff: true }, stop))
     try {
+      // A single attempt needs no timer and no signal of its own, which cost a twentieth of the time of a small blob.
+      const [only] = attempts
+      if (only && attempts.length === 1) return await only(signal)
       return await staggered(attempts, { staggerMs: STAGGER_MS, signal })
     } catch (cause) {
       signal.throwIfAborted()
