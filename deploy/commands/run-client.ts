@@ -39,6 +39,7 @@ const READY_MS = 60_000
 const POLL_MS = 50
 /** Exit code of shells for a command that was not found. */
 const NOT_FOUND = 127
+const MOST_NAMED = 10
 const PREFERRED = ['virtual', 'remote', 'local']
 
 export function runCommand(terminal: Terminal, exit: (code: number) => void): Command {
@@ -141,7 +142,8 @@ function describeDoubt(
   const doubtful = chosen.flatMap(({ key, format, type }) => {
     const others = found.filter((one) => one.format === format && one.key !== key).map((one) => one.key)
     if (named.includes(key) || type === 'virtual' || others.length === 0) return []
-    return `${key} for ${format} (not ${others.join(', ')})`
+    const more = others.length > MOST_NAMED ? ` or ${others.length - MOST_NAMED} others` : ''
+    return `${key} for ${format} (not ${others.slice(0, MOST_NAMED).join(', ')}${more})`
   })
   return doubtful.length === 0 ? undefined : `Uses ${doubtful.join('; ')}. --repository chooses another one`
 }

@@ -15,9 +15,10 @@ interface TableBlock {
 const FOOTER_BYTES = 48
 const MAGIC = 0xdb4775248b80fb57n
 const [SNAPPY, UNKNOWN_TYPE] = [1, 0xff]
-const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte
-  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0)
+/** At 256 × n + b: the checksum of the byte b with n zero bytes behind it. A node checks gigabytes at its start, eight bytes at a time. */
+const CRC_TABLE = Int32Array.from({ length: 8 * 256 }, (_, at) => {
+  let crc = at & 0xff
+  for (let bit = 0; bit < 8 * (1 + (at >> 8)); bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0)
   return crc
 })
 
@@ -60,9 +61,23 @@ function blocksIn(index: Buffer): TableBlock[] {
 
 /** The checksum is a CRC-32C, rotated and with a constant added. */
 function isIntact(table: Buffer, { start, end }: TableBlock): boolean {
-  let crc = -1
-  for (let at = start; at <= end; at++) crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ (table[at] ?? 0)) & 0xff] ?? 0)
+  const words = new DataView(table.buffer, table.byteOffset, table.length)
+  let [crc, at] = [-1, start]
+  for (; at + 7 <= end; at += 8)
+    crc = crcOfWord(crc ^ words.getInt32(at, true), 4) ^ crcOfWord(words.getInt32(at + 4, true), 0)
+  for (; at <= end; at++) crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ (table[at] ?? 0)) & 0xff] ?? 0)
   return (((~crc >>> 15) | (~crc << 17)) + 0xa282ead8) >>> 0 === table.readUInt32LE(end + 1)
+}
+
+/** `behind`: the number of bytes that follow these four. */
+function crcOfWord(word: number, behind: number): number {
+  const last = behind << 8
+  return (
+    (CRC_TABLE[last + 768 + (word & 0xff)] ?? 0) ^
+    (CRC_TABLE[last + 512 + ((word >>> 8) & 0xff)] ?? 0) ^
+    (CRC_TABLE[last + 256 + ((word >>> 16) & 0xff)] ?? 0) ^
+    (CRC_TABLE[last + (word >>> 24)] ?? 0)
+  )
 }
 
 /** Unpacks a block whose checksum is right: a sequence of literals, and of copies of earlier output. */
