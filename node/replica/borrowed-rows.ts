@@ -2,9 +2,9 @@
  * The rows of repositories, read at the primary for as long as this node has not loaded its own (loading.ts). Everything above the rows is
  * the same as at any node: the gate, the rules, the documents, the counts, and files that come from peers and are verified.
  *
- * A row is never older than the changes that this node has applied. It may be newer; the read then waits until the node has the rights and
- * rules that preceded the row, so that all later requests are judged by them. If the primary does not answer, a read throws `unavailable`,
- * and is never taken for a missing package. Answers are remembered until their repository changes.
+ * A row is never older than the changes that this node has applied. If it is newer, the read waits until the node has applied the
+ * changes of its repository and of the fleet, so that stamps, rights and rules keep up with the rows. If the primary does not answer, a read
+ * throws `unavailable`, and is never taken for a missing package. Answers are remembered until their repository changes.
  */
 import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
@@ -48,7 +48,7 @@ const REMEMBERED_CHARACTERS = 8 * 1024 * 1024
 /** Requests that are under way. Questions that come meanwhile share the next one. */
 const AT_ONCE = 8
 const DEADLINE_MS = 30_000
-const RULES_MS = 10_000
+const APPLIED_MS = 10_000
 
 export class BorrowedRows implements RepositoryRows {
   readonly #parts: BorrowedRowsParts
@@ -177,8 +177,8 @@ export class BorrowedRows implements RepositoryRows {
     })
     if (statement.questions !== sha256(Buffer.from(body)) || statement.epoch !== epoch || statement.number < number)
       throw new RegistryError('corrupt', 'These rows answer other questions, or are older than the log of this node')
-    if (!(await replica.reached({ epoch, number: statement.configured }, RULES_MS)))
-      throw new RegistryError('unavailable', 'The newest rights and rules have not reached this node yet')
+    if (!(await replica.reached({ epoch, number: statement.newest }, APPLIED_MS)))
+      throw new RegistryError('unavailable', 'The newest changes have not reached this node yet')
     return linesOf(rest)
   }
 

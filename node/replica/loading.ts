@@ -5,7 +5,6 @@
  * half-loaded rows, and a node that is restarted meanwhile answers at once and loads again.
  */
 import { RegistryError } from '../../protocol/errors.js'
-import type { BaselineRow } from '../../protocol/log/baseline.js'
 import { Frontier } from '../../protocol/log/merkle.js'
 import { pause, wallClock } from '../../protocol/runtime/clock.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
@@ -13,7 +12,6 @@ import { FAR, type NodeBaselines, type OfferedBaseline } from './baselines.js'
 import type { BorrowedRows } from './borrowed-rows.js'
 import { repairLog } from './log-repair.js'
 import type { RangeFetch } from './range-fetch.js'
-import type { GivenRows } from './records.js'
 import type { Replica } from './replica.js'
 
 export interface RecordLoadingParts {
@@ -34,8 +32,7 @@ export interface RecordLoadingParts {
 }
 
 const RETRY_MS = 5_000
-/** About four times as long as a batch of rows takes. */
-const YIELD_MS = 20
+const [REST_FACTOR, LONGEST_REST_MS] = [4, 500]
 /** How long the node waits for the changes that a baseline already includes. */
 const NEWER_MS = 10_000
 
@@ -114,17 +111,24 @@ export class RecordLoading {
     const from = start.frontier.size
     if (start.epoch !== replica.head.epoch || !(await replica.reached({ epoch: start.epoch, number: from }, NEWER_MS)))
       throw new RegistryError('unavailable', 'The baseline is not one of the log that this node has')
-    await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY, from }, signal)
+    const giveWay = this.#givingWay(signal)
+    await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY, from, giveWay }, signal)
     // Nobody offers the part of a repository that has been deleted since the baseline was made.
     const existing = rows((scope) => replica.state.scope(scope) !== undefined)
-    await replica.load(start.frontier, this.#yielding(existing, signal), signal)
+    await replica.load(start.frontier, existing, giveWay)
   }
 
-  /** Leaves most of the time to clients while there are any. Their requests need many turns of the event loop. */
-  async *#yielding(rows: GivenRows, signal: AbortSignal): AsyncGenerator<readonly BaselineRow[], void, undefined> {
-    for await (const some of rows) {
-      yield some
-      if (this.#parts.borrowed.isInDemand) await pause(wallClock, YIELD_MS, signal)
+  /**
+   * Returns the function that the loading awaits between its steps. It leaves most of the time to clients while there are any, since their
+   * requests need many turns of the event loop, and throws once the node stops.
+   */
+  #givingWay(signal: AbortSignal): () => Promise<void> {
+    let sinceMs = performance.now()
+    return async () => {
+      const restMs = Math.min(LONGEST_REST_MS, REST_FACTOR * (performance.now() - sinceMs))
+      if (this.#parts.borrowed.isInDemand) await pause(wallClock, restMs, signal)
+      signal.throwIfAborted()
+      sinceMs = performance.now()
     }
   }
 }

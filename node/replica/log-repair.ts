@@ -18,11 +18,13 @@ export interface LogRepairOptions {
   bytesPerSecond: number
   /** Number of entries at the beginning of the log that need not be checked. Default 0. */
   from?: number
+  /** Awaited after each range. */
+  giveWay?: () => Promise<void>
 }
 
 /** Returns the number of restored entries. Throws what `RangeFetch.fetch` throws. */
 export async function repairLog(
-  { replica, ranges, bytesPerSecond, from = 0 }: LogRepairOptions,
+  { replica, ranges, bytesPerSecond, from = 0, giveWay }: LogRepairOptions,
   signal: AbortSignal,
 ): Promise<number> {
   const { epoch, number: length } = replica.head
@@ -43,6 +45,7 @@ export async function repairLog(
     start += checked.length
     const aheadMs = (read / bytesPerSecond) * 1000 - (performance.now() - begunMs)
     await setTimeout(Math.max(0, aheadMs), undefined, { signal })
+    await giveWay?.()
   }
   return repaired
 }

@@ -420,18 +420,19 @@ export class Records {
 
   /**
    * Ends the borrowing: stores the rows of a baseline, applies the stored entries after it, and switches to the result. It takes the turn
-   * for one small step at a time, so that the replica follows the log meanwhile. `start`: the edge of the tree at the baseline. Throws
-   * `unavailable` if an entry is missing, or if other rows were begun in between.
+   * for one small step at a time, so that the replica follows the log meanwhile. `start`: the edge of the tree at the baseline. `giveWay`
+   * is awaited before each step. Throws `unavailable` if an entry is missing, or if other rows were begun in between.
    */
-  async load(start: Frontier, given: GivenRows, signal: AbortSignal): Promise<void> {
+  async load(start: Frontier, given: GivenRows, giveWay: () => Promise<void>): Promise<void> {
     const { turn } = this.#options
     const { generation, rows } = await turn.run(() => this.#beginGeneration())
-    const step = <T>(work: () => Promise<T>) =>
-      turn.run(() => {
-        signal.throwIfAborted()
+    const step = async <T>(work: () => Promise<T>) => {
+      await giveWay()
+      return turn.run(() => {
         if (this.#next === rows && this.isBorrowing) return work()
         throw new RegistryError('unavailable', 'The records were replaced while others were being loaded')
       })
+    }
     const count = await this.#store(rows, given, (operations) => step(() => this.write(operations, false)))
     let stand: RecordsPosition = { ...EMPTY, generation, rows: count }
     let frontier = start

@@ -228,8 +228,8 @@ export class Replica {
   }
 
   /** Replaces borrowed rows by those of a baseline and the entries after it, which must be stored. `start`: the edge of the baseline's tree. */
-  load(start: Frontier, rows: GivenRows, signal: AbortSignal): Promise<void> {
-    return this.#records.load(start, rows, signal)
+  load(start: Frontier, rows: GivenRows, giveWay: () => Promise<void>): Promise<void> {
+    return this.#records.load(start, rows, giveWay)
   }
 
   #adopt(start: BaselineStart, rows: GivenRows, isBorrowing: boolean): Promise<boolean> {

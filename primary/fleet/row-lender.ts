@@ -44,18 +44,18 @@ export class RowLender {
   readonly #parts: RowLenderParts
   readonly #starting = new SerialQueue()
   #start: (Position & { key: Uint8Array; reply: Uint8Array }) | undefined
-  /** Number of the newest change that may have been one of the fleet's own records. */
-  #configured: number
+  /** The number of the newest change of each scope. The scopes that are missing have had none after `#since`. */
+  readonly #newest = new Map<string, number>()
+  #since: number
 
   constructor(parts: RowLenderParts) {
     const { metadata } = parts
     this.#parts = parts
-    this.#configured = metadata.head.number
-    metadata.onChange(({ scope }, number) => {
-      if (scope === FLEET) this.#configured = number
-    })
+    this.#since = metadata.head.number
+    metadata.onChange(({ scope }, number) => this.#newest.set(scope, number))
     metadata.onReplaced(() => {
-      this.#configured = metadata.head.number
+      this.#newest.clear()
+      this.#since = metadata.head.number
     })
   }
 
@@ -92,7 +92,9 @@ export class RowLender {
         return takeRoom(room, line) ? line : ASK_AGAIN
       }),
     )
-    const about = { fleet: signing.publicKeys.fleet, epoch, number, configured: this.#configured }
+    const scopes = [FLEET, ...questions.flatMap((one) => ('scope' in one ? [one.scope] : []))]
+    const newest = Math.max(...scopes.map((scope) => this.#newest.get(scope) ?? this.#since))
+    const about = { fleet: signing.publicKeys.fleet, epoch, number, newest }
     const rest = Buffer.from(lines.map((line) => `${line}\n`).join(''))
     return signReply({ ...about, questions: sha256(body) }, rest, signing.newest)
   }

@@ -72,8 +72,8 @@ export const rowsStatementShape = z.object({
   epoch: natural,
   /** The rows include at least the changes up to this one. */
   number: natural,
-  /** No change of the fleet's own records came between this one and the rows. */
-  configured: natural,
+  /** The rows include no later change than this one, of the fleet or of a scope that was asked about. */
+  newest: natural,
   /** SHA-256 of the request's body. */
   questions: digest,
 })

@@ -358,12 +358,13 @@ describe('a node that is far behind', () => {
   })
 
   it('is lent nothing of a repository that it may not hold', async () => {
-    const { replica, loading } = await node(
+    const { replica, loading, ranges } = await node(
       primary(),
       {},
       linkTo((scope) => scope !== closed.scope),
     )
     await loading(true).shorten(signal)
+    await catchUp(replica, ranges, signal)
     const file = (await replica.state.file(open.scope, 'ü-3')) ?? assert.fail()
     assert.equal(await replica.state.file(closed.scope, 'ü-3'), undefined)
     assert.deepEqual(await replica.state.packages(closed.scope, { limit: 10 }), [])
@@ -372,12 +373,13 @@ describe('a node that is far behind', () => {
 
   it('refuses borrowed rows that were altered, or that answer an earlier question', async () => {
     let change = (reply: Uint8Array) => reply
-    const { replica, loading } = await node(
+    const { replica, loading, ranges } = await node(
       primary(),
       {},
       linkTo(undefined, (reply) => change(reply)),
     )
     await loading(true).shorten(signal)
+    await catchUp(replica, ranges, signal)
     let earlier: Uint8Array | undefined
     change = (reply) => {
       earlier ??= reply
@@ -387,6 +389,24 @@ describe('a node that is far behind', () => {
     await assert.rejects(replica.state.file(open.scope, 'ü-4'), { kind: 'unavailable' })
     change = (reply) => Buffer.from(Buffer.from(reply).toString().replace('"size":', '"size":1'))
     await assert.rejects(replica.state.file(open.scope, 'ü-5'), { kind: 'unavailable' })
+  })
+
+  it('gets a borrowed row only after it has applied the changes that the row includes', async () => {
+    const events = new EventEmitter()
+    const link = linkTo(undefined, (reply) => {
+      events.emit('reply')
+      return reply
+    })
+    const { replica, loading, ranges } = await node(primary(), {}, link)
+    await loading(true).shorten(signal)
+    await catchUp(replica, ranges, signal)
+    await commit(COUNT + 30, COUNT + 31)
+    const read = replica.state.file(open.scope, `ü-${COUNT + 30}`)
+    const lag = read.then((file) => (file?.number ?? Number.NaN) - replica.head.number)
+    await once(events, 'reply')
+    await replica.receive([], signer.latest.note)
+    await catchUp(replica, ranges, signal)
+    assert.ok((await lag) <= 0)
   })
 
   it('takes a whole baseline if the primary is too old to lend rows', async () => {
