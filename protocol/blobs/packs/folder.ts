@@ -38,9 +38,12 @@ export class PackFolder {
 
   /** A pack that cannot be read is left alone. */
   async load({ verifies = false, onUnreadable = () => undefined }: PackLoading = {}): Promise<void> {
-    for (let names = await this.#newNames(); names.length > 0; names = await this.#newNames())
-      for (const name of names) {
-        const pack = new Pack(this.path, name, this.#descriptors)
+    let found = await this.#newPacks()
+    let records = 0
+    for (const pack of found) records += await pack.announcedCount().catch(() => 0)
+    this.index.expect(records)
+    for (; found.length > 0; found = await this.#newPacks())
+      for (const pack of found) {
         if (pack.number === this.#lastNumber)
           throw new Error(`Two packs in ${this.path} have the number ${pack.number}`)
         this.#lastNumber = pack.number
@@ -72,12 +75,16 @@ export class PackFolder {
     return this.index.find(digest).map(placeOf)
   }
 
-  async #newNames(): Promise<string[]> {
+  async #newPacks(): Promise<Pack[]> {
     const names = await readdir(this.path).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return []
       throw diskError(error)
     })
-    return names.filter((name) => isPackName(name) && Number.parseInt(name, 10) > this.#lastNumber).sort()
+    const packs = names
+      .filter(isPackName)
+      .sort()
+      .map((name) => new Pack(this.path, name, this.#descriptors))
+    return packs.filter(({ number }) => number > this.#lastNumber)
   }
 }
 

@@ -96,15 +96,15 @@ export class Pack {
     return this.#positions[ordinal] ?? 0
   }
 
+  /** The number of records that the end of an existing pack announces, without any check; 0 if it is not sealed. */
+  async announcedCount(): Promise<number> {
+    return Math.floor(((await this.#lengths()).length ?? 0) / (ENTRY_BYTES + 1))
+  }
+
   /** Reads an existing pack, and returns its table. undefined: the file holds something, but no record that can be read. */
   async load(verifies: boolean): Promise<Buffer | undefined> {
-    const { size } = await stat(this.path).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return { size: 0 }
-      throw diskError(error)
-    })
-    const length =
-      size < TRAILER_BYTES ? undefined : footerLength(await this.#read(size - TRAILER_BYTES, TRAILER_BYTES))
-    const footer = length && length <= size && decodeFooter(await this.#read(size - length, length), this.#salt)
+    const { size, length } = await this.#lengths()
+    const footer = length && decodeFooter(await this.#read(size - length, length), this.#salt)
     if (length && footer) {
       this.#table = undefined
       this.end = size - length
@@ -222,6 +222,17 @@ export class Pack {
   async remove(): Promise<void> {
     await removeFile(this.path)
     this.#descriptors.forget(this.path)
+  }
+
+  /** The size of the file, and the length of what its last bytes call its footer. */
+  async #lengths(): Promise<{ size: number; length: number | undefined }> {
+    const { size } = await stat(this.path).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return { size: 0 }
+      throw diskError(error)
+    })
+    const length =
+      size < TRAILER_BYTES ? undefined : footerLength(await this.#read(size - TRAILER_BYTES, TRAILER_BYTES))
+    return { size, length: length !== undefined && length <= size ? length : undefined }
   }
 
   #note(entries: Buffer): void {

@@ -19,6 +19,7 @@ const WORDS = 3
 const TABLES = 256
 const FULL = 0.8
 const AFTER_GROWTH = 0.45
+const WHEN_EXPECTED = 0.6
 const NO_SLOTS = new Uint32Array(0)
 
 export class RecordIndex {
@@ -30,6 +31,11 @@ export class RecordIndex {
 
   constructor(packs: ReadonlyMap<number, Pack>) {
     this.#packs = packs
+  }
+
+  /** Makes room for so many records in all, which is several times as fast as growing step by step. */
+  expect(records: number): void {
+    for (let table = 0; table < TABLES; table++) this.#rebuild(table, Math.ceil(records / TABLES / WHEN_EXPECTED))
   }
 
   /** Adds the live records among `entries`, which begin at an ordinal of the pack. */
@@ -66,11 +72,11 @@ export class RecordIndex {
     slots[at + 2] = ordinal
   }
 
-  #rebuild(table: number): void {
+  #rebuild(table: number, leastSlots = 0): void {
     const old = this.#slots(table)
     const live: number[] = []
     for (let at = 0; at < old.length; at += WORDS) if (this.#livePack(old, at)) live.push(at)
-    this.#tables[table] = new Uint32Array(WORDS * Math.ceil((live.length + 4) / AFTER_GROWTH))
+    this.#tables[table] = new Uint32Array(WORDS * Math.max(leastSlots, Math.ceil((live.length + 4) / AFTER_GROWTH)))
     this.#taken[table] = 0
     for (const at of live) this.#insert(table, old[at] ?? 0, old[at + 1] ?? 0, old[at + 2] ?? 0)
   }
