@@ -1,5 +1,5 @@
 /** Reads, encrypts and stores the blobs that the main thread names (sealing.ts). */
-import { constants, setPriority } from 'node:os'
+import { constants, getPriority, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
 import { BlobLayout } from '../../protocol/blobs/layout.js'
@@ -30,8 +30,8 @@ interface OpenedContent {
   close(): Promise<void>
 }
 
-// On Linux this lowers the priority of this thread alone, so requests come first.
-if (process.platform === 'linux') setPriority(constants.priority.PRIORITY_LOW)
+// On Linux this lowers the priority of this thread alone, so requests come first. At the lowest one, a busy machine would get no backup.
+if (process.platform === 'linux') setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
 
 const { place, allow, content, key, sealing, stop } = workerData as SealingThreadData
 const sealer = new FileSealer(Buffer.from(sealing, 'base64url'))
