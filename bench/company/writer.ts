@@ -40,7 +40,8 @@ export async function writeInto(
   // The server may close a connection before the pool does.
   pool.on('error', () => undefined)
   // Data that can be generated again need not survive a power cut.
-  const blobs = new DiskBlobs(join(data, 'store'), { sync: async () => undefined })
+  // Its blobs are as old as the company, so garbage collection must look each of them up.
+  const blobs = new DiskBlobs(join(data, 'store'), { sync: async () => undefined, now: () => Date.parse(FOUNDED_AT) })
   try {
     await blobs.start()
     const client = await pool.connect()

@@ -10,6 +10,7 @@ import type { Bench, Row } from '../bench.js'
 import { coldFiles } from '../company/cold-files.js'
 import { type CompanyPart, openCompany } from '../company/company.js'
 import { databaseSize } from '../company/database.js'
+import { jobs } from '../company/jobs.js'
 import { lists } from '../company/lists.js'
 import { peakMemory } from '../company/memory.js'
 import { newNode } from '../company/new-node.js'
@@ -26,6 +27,7 @@ const PARTS: readonly CompanyPart[] = [
   lists,
   peakMemory,
   reads,
+  jobs,
 ]
 
 export const company: Bench = {

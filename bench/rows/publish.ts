@@ -1,9 +1,7 @@
 /**
  * Durable publishes per second at the primary, compared with Verdaccio and with nginx's WebDAV, neither of which syncs. Cairn also unpacks and
- * checks the tarball, and syncs three times: the file, its folder, and the commit, which concurrent publishes share. Most of the time goes
- * into many small steps, none of which stands out; they cost less with many clients, whose publishes share queries and turns of the event
- * loop. On the same machine, a bare Node server that only unpacks, hashes and syncs each file takes 3 to 5 times as many packages as
- * Verdaccio, and 0.3 times as many files as nginx.
+ * checks the tarball, and syncs twice: the pack with the bytes, and the commit. Concurrent publishes share both. Most of the time goes into
+ * many small steps, none of which stands out; they cost less with many clients, whose publishes share queries and turns of the event loop.
  */
 import type { Bench, Context, Row } from '../bench.js'
 import type { SendReport } from '../load/put.js'

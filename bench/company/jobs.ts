@@ -1,0 +1,203 @@
+/**
+ * The primary's jobs with the company's small files: how fast each is by itself with its throttle off, and how much reads notice of them
+ * with the default throttles. Retention removes versions, so this part must come after those that need the company as it was planned.
+ */
+import { execFile } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { DiskBlobs } from '../../protocol/blobs/disk.js'
+import { singleChunk } from '../../protocol/runtime/chunks.js'
+import type { Context, Row } from '../bench.js'
+import { type Cairn, PROGRAM } from '../rig/cairn.js'
+import { load } from '../rig/load.js'
+import { cpuSeconds } from '../rig/proc.js'
+import { get } from '../rig/rest.js'
+import { until } from '../rig/until.js'
+import { seeded } from '../simulation/random.js'
+import { percentile } from '../statistics.js'
+import type { Company, CompanyPart } from './company.js'
+import { MAKERS } from './formats/makers.js'
+import { type CompanyPlan, FOUNDED_AT, versionName } from './plan.js'
+
+const LEAST_FILES_PER_SECOND = 5000
+const GARBAGE_BYTES = 1000
+const GARBAGE_SHARE = 0.2
+const READS_PER_SECOND = 500
+const PUBLISHES_PER_SECOND = 20
+const PATHS = 2000
+const UNTHROTTLED = { CAIRN_SCRUB_RATE: '1000GB', CAIRN_GARBAGE_RATE: '100000000' }
+const JSON_TYPE = 'application/json'
+const JOB_MS = 3_600_000
+/** `counted`: the field of the job's result that has its number of files. */
+const MEASURED = [
+  { what: 'garbage collection', kind: 'garbage', input: {}, counted: 'examined' },
+  { what: 'scrub', kind: 'scrub', input: {}, counted: 'blobs' },
+  { what: 'full backup', kind: 'backup', input: { full: true }, counted: 'added' },
+]
+const run = promisify(execFile)
+
+interface JobReport {
+  id: string
+  state: string
+  started_at: string
+  ended_at: string
+  result: Record<string, number>
+}
+
+export const jobs: CompanyPart = {
+  name: 'jobs',
+  async run(company, context) {
+    const scratch = await context.rig.directory()
+    const env = { CAIRN_BACKUP: join(scratch, 'backups') }
+    const disk = await addGarbage(company)
+    await company.restart({ ...env, ...UNTHROTTLED })
+    for (const kind of ['backup', 'scrub', 'garbage', 'retention'])
+      await company.cairn.rest.send('PATCH', `/api/v1/job-schedules/${kind}`, json({ is_paused: true }), JSON_TYPE)
+    // A key of an earlier run stays in use.
+    await command(company.cairn, ['recovery', 'status']).catch(() =>
+      command(company.cairn, ['recovery', 'create', '--out', join(scratch, 'key')]),
+    )
+    const rates: Row[] = []
+    for (const job of MEASURED) {
+      context.say(job.what)
+      rates.push(await rate(company.cairn, job))
+    }
+    context.say('reads beside jobs')
+    await addGarbage(company)
+    await rm(env.CAIRN_BACKUP, { recursive: true })
+    await company.restart(env)
+    const beside = await readsBesideJobs(company, context)
+    await company.restart()
+    return [disk, ...rates, beside]
+  },
+}
+
+/** Stops the company, and adds old blobs that no record names. Returns what the store took before that. */
+async function addGarbage({ cairn, plan }: Company): Promise<Row> {
+  await cairn.process.stop()
+  const folder = join(cairn.dir, 'primary', 'store')
+  const blobs = new DiskBlobs(folder, { now: () => Date.parse(FOUNDED_AT) })
+  await blobs.start()
+  try {
+    const [bytes, taken] = [await blobs.used(), Number.parseInt((await run('du', ['-sk', folder])).stdout, 10) * 1024]
+    const write = () => blobs.write(singleChunk(randomBytes(GARBAGE_BYTES)), { limit: GARBAGE_BYTES })
+    for (let left = plan.sizes.versions * GARBAGE_SHARE; left > 0; left -= 1000)
+      await Promise.all(Array.from({ length: Math.min(1000, left) }, write))
+    return {
+      what: 'disk ÷ bytes for small files',
+      value: taken / bytes,
+      unit: 'x',
+      must: { be: 'at most', value: 1.5 },
+      raw: { 'MiB of files, of disk': [bytes / 1024 ** 2, taken / 1024 ** 2] },
+      notes: [],
+    }
+  } finally {
+    await blobs.close()
+  }
+}
+
+async function rate(cairn: Cairn, { what, kind, input, counted }: (typeof MEASURED)[number]): Promise<Row> {
+  const pid = await cairn.primaryPid()
+  const before = (await cpuSeconds(pid)) ?? 0
+  const { started_at, ended_at, result } = await ended(cairn, await startJob(cairn, kind, input))
+  const seconds = (Date.parse(ended_at) - Date.parse(started_at)) / 1000
+  const files = result[counted] ?? 0
+  const microseconds = ((((await cpuSeconds(pid)) ?? 0) - before) * 1e6) / files
+  return {
+    what: `${what}, small files`,
+    value: files / seconds,
+    unit: '/s',
+    must: { be: 'at least', value: LEAST_FILES_PER_SECOND },
+    raw: {
+      files: [files],
+      s: [seconds],
+      'µs of the primary for each': [microseconds],
+      ...(result.deleted !== undefined && { deleted: [result.deleted] }),
+    },
+    notes: kind === 'backup' ? ['The time includes the tables of the database.'] : [],
+  }
+}
+
+async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Promise<Row> {
+  const headers = { authorization: cairn.rest.authorization }
+  const paced = { url: cairn.primary, headers, seconds: quick ? 4 : 15 }
+  const reads = { ...paced, perSecond: READS_PER_SECOND, paths: pathsToRead(plan) }
+  const { key } = plan.largestPackage.repository
+  await load('download', { ...reads, clients: 8 })
+  const alone = await load('pacedReads', reads)
+  await command(cairn, ['retention', 'add', plan.largestImage.repository.key, 'bench', '--newest', '50'])
+  const kinds = [
+    ['backup', { full: true }],
+    ['retention', {}],
+    ['garbage', {}],
+  ] as const
+  const ids = await Promise.all(kinds.map(([kind, input]) => startJob(cairn, kind, input)))
+  const publishes = { ...paced, perSecond: PUBLISHES_PER_SECOND, registry: `/repository/${key}` }
+  const [beside] = await Promise.all([
+    load('pacedReads', reads),
+    load('pacedPublishes', { ...publishes, prefix: `beside-${Date.now()}` }),
+  ])
+  const reports = await Promise.all(ids.map((id) => ended(cairn, id)))
+  await command(cairn, ['retention', 'drop', plan.largestImage.repository.key, 'bench'])
+  const p99 = [percentile(alone.ms, 0.99), percentile(beside.ms, 0.99)] as const
+  return {
+    what: 'p99 of reads beside backup, retention, garbage collection and 20 publishes a second ÷ without',
+    value: p99[1] / p99[0],
+    unit: 'x',
+    must: { be: 'at most', value: 2 },
+    raw: {
+      'p99 ms without, beside': [...p99],
+      'p50 ms without, beside': [percentile(alone.ms, 0.5), percentile(beside.ms, 0.5)],
+      's of backup, retention, garbage': reports.map(
+        (job) => (Date.parse(job.ended_at) - Date.parse(job.started_at)) / 1000,
+      ),
+    },
+    notes: [
+      `The primary itself answers ${READS_PER_SECOND} reads a second for ${paced.seconds} s, over ${PATHS} addresses.`,
+    ],
+  }
+}
+
+/** Documents and files of packages that neither retention nor the publishes change. */
+function pathsToRead({ packages, largestImage, largestPackage }: CompanyPlan): string[] {
+  const random = seeded(1)
+  const changing = [largestImage.repository, largestPackage.repository]
+  const still = packages.filter(({ repository }) => !changing.includes(repository))
+  return Array.from({ length: PATHS }, (_, number) => {
+    const one = still[Math.floor(random() * still.length)] ?? largestPackage
+    const maker = MAKERS[one.repository.format]
+    return number % 2 === 0
+      ? maker.documentPath(one)
+      : maker.filePath(one, versionName(Math.floor(random() * one.versions)))
+  })
+}
+
+async function startJob({ primary, rest }: Cairn, kind: string, input: object): Promise<string> {
+  const headers = { authorization: rest.authorization, 'content-type': JSON_TYPE }
+  const reply = await fetch(`${primary}/api/v1/jobs`, { method: 'POST', headers, body: json({ kind, input }) })
+  if (!reply.ok) throw new Error(`the job ${kind} did not start: ${await reply.text()}`)
+  return ((await reply.json()) as JobReport).id
+}
+
+async function ended({ primary, rest }: Cairn, id: string): Promise<JobReport> {
+  const read = async () =>
+    JSON.parse(
+      String((await get(`${primary}/api/v1/jobs/${id}`, { authorization: rest.authorization })).body),
+    ) as JobReport
+  const hasEnded = async () => !['waiting', 'running'].includes((await read()).state)
+  await until(hasEnded, { what: `the job ${id} ending`, deadlineMs: JOB_MS, everyMs: 250 })
+  const job = await read()
+  if (job.state !== 'done') throw new Error(`a job went wrong: ${JSON.stringify(job)}`)
+  return job
+}
+
+async function command({ primary, rest }: Cairn, words: readonly string[]): Promise<void> {
+  const env = { ...process.env, CAIRN_URL: primary, CAIRN_TOKEN: rest.authorization.slice('Bearer '.length) }
+  await run(process.execPath, [PROGRAM, ...words], { env })
+}
+
+function json(value: object): Buffer {
+  return Buffer.from(JSON.stringify(value))
+}
