@@ -13,9 +13,9 @@ import {
   createCipheriv,
   createDecipheriv,
   createHash,
+  createHmac,
   diffieHellman,
   generateKeyPairSync,
-  hkdfSync,
   type KeyObject,
   randomBytes,
 } from 'node:crypto'
@@ -31,6 +31,7 @@ const SALT_BYTES = 16
 const TAG_BYTES = 16
 const SUM_BYTES = 32
 const HEADER_BYTES = KEY_BYTES + SALT_BYTES
+const RANDOM_BYTES = 4096
 const MARK = Buffer.from('crc32sum')
 
 type Chunks = AsyncIterable<Uint8Array>
@@ -38,6 +39,8 @@ type Chunks = AsyncIterable<Uint8Array>
 export class FileSealer {
   readonly #ephemeral: Buffer
   readonly #secret: Buffer
+  /** Random bytes that were not used yet. Asking for few costs as much as asking for many. */
+  #unused = Buffer.alloc(0)
 
   /** `to`: public half of the recovery key, 32 raw bytes. */
   constructor(to: Uint8Array) {
@@ -48,7 +51,7 @@ export class FileSealer {
 
   /** `size`: bytes of the contents. Throws `corrupt` if they have another size. */
   async *seal(path: string, contents: Chunks, size: number): AsyncGenerator<Uint8Array, void, undefined> {
-    const salt = Buffer.concat([MARK, randomBytes(SALT_BYTES - MARK.length)])
+    const salt = Buffer.concat([MARK, this.#random(SALT_BYTES - MARK.length)])
     const key = fileKey(this.#secret, salt, path)
     const sum = new Crc32(path)
     const last = lastFrame(size)
@@ -84,6 +87,13 @@ export class FileSealer {
     if (done !== size) throw new RegistryError('corrupt', `${path} has another size than expected`)
     yield end()
     yield sum.digest()
+  }
+
+  #random(length: number): Buffer {
+    if (this.#unused.length < length) this.#unused = randomBytes(RANDOM_BYTES)
+    const bytes = this.#unused.subarray(0, length)
+    this.#unused = this.#unused.subarray(length)
+    return bytes
   }
 }
 
@@ -213,8 +223,10 @@ class ExactReader {
   }
 }
 
+/** HKDF-SHA-256 (RFC 5869) for one block of output. Node's `hkdfSync` gives the same key, but takes longer than encrypting a small file. */
 function fileKey(secret: Buffer, salt: Uint8Array, path: string): Buffer {
-  return Buffer.from(hkdfSync('sha256', secret, salt, `cairn backup\n${path}`, KEY_BYTES))
+  const extracted = createHmac('sha256', salt).update(secret).digest()
+  return createHmac('sha256', extracted).update(`cairn backup\n${path}\x01`).digest()
 }
 
 function nonce(number: number, isLast: boolean): Buffer {

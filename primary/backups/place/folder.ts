@@ -1,5 +1,5 @@
 /** Backups in a folder of a disk. */
-import { randomBytes } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import { access, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { type Sync, syncFolder } from '../../../protocol/blobs/descriptor.js'
@@ -43,7 +43,7 @@ export class FolderFiles implements VaultFiles {
 
   async write(path: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
     const target = join(this.#root, path)
-    const draft = `${target}.${randomBytes(6).toString('hex')}${UNFINISHED}`
+    const draft = `${target}.${randomUUID().slice(-12)}${UNFINISHED}`
     try {
       await this.#makeFolder(dirname(target))
       const descriptor = await disk.open(draft, 'wx', 0o600)
