@@ -1,6 +1,9 @@
 /**
  * Small files that a node does not have yet, beside the same kind of files at the primary. No file is asked for twice, at either of them,
  * and the files come from all over the company's repositories.
+ *
+ * On shared cores this is a ratio of processor time. The node does what the primary does for a request, and also verifies and stores the
+ * file, while the primary still looks it up and reads it.
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
