@@ -30,6 +30,7 @@ import { repositoryRecord } from '../contracts/metadata.js'
 import { contentsOf } from '../support/database-contents.js'
 import { until } from '../support/fleet.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
+import { isStored } from '../support/stored-blobs.js'
 
 const ARMED = new URL('../support/armed.js', import.meta.url).href
 const RESTORING = fileURLToPath(new URL('../support/restoring.js', import.meta.url))
@@ -142,7 +143,7 @@ describe('a restore in place', () => {
         return
       }
       assert.deepEqual(await paths(), ['a', 'b'])
-      for (const digest of digests) assert.equal(await blobs.has(digest), true)
+      for (const digest of digests) assert.equal(await isStored(join(settings.data, 'store'), digest), true)
     })
 
   it('an interrupted restore is completed by repeating it, and the registry continues in a new epoch', async () => {
