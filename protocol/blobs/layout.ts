@@ -19,8 +19,8 @@ import type { Digest } from '../records/files.js'
 /** Blobs up to this size are read as a whole to verify them, so they need no leaf hashes on disk. */
 export const TREE_ABOVE_BYTES = 256 * 1024
 
-/** Blobs up to this size are kept in packs. */
-export const PACKED_BYTES = TREE_ABOVE_BYTES
+/** Blobs up to this size are kept in packs. They must be small enough to need no leaf hashes. */
+export const PACKED_BYTES = 256 * 1024
 
 export class BlobLayout {
   readonly packs: string
