@@ -1,9 +1,13 @@
 /** Sizes and downloads of packages, for lists that are sorted by them. */
 import type pg from 'pg'
 import type { PackageUses, SizeAndDownloads, UsedPackage, UsePage } from '../../../protocol/catalogue/uses.js'
+import { isAmong } from '../../database/postgres/among.js'
 import type { StoredUsage } from './stored-usage.js'
 
 type Row = Record<'scope' | 'package' | 'bytes' | 'downloads', string>
+
+/** For this many repositories, one pass over all packages is quicker than a look into the index for each. */
+const MANY_SCOPES = 500
 
 export function packageUses(pool: Pick<pg.Pool, 'query'>, stored: Pick<StoredUsage, 'recount'>): PackageUses {
   return {
@@ -32,10 +36,12 @@ export function packageUses(pool: Pick<pg.Pool, 'query'>, stored: Pick<StoredUsa
     ): Promise<UsedPackage[]> {
       await stored.recount()
       const [order, beyond] = isDescending ? ['desc', '<'] : ['asc', '>']
+      const isMany = scopes.length >= MANY_SCOPES
       const { rows } = await pool.query<Row>({
-        name: `sorted_packages_${by}_${order}`,
+        name: `sorted_packages_${by}_${order}${isMany ? '_of_many' : ''}`,
         text: `select scope, package, bytes, downloads from package_use
-               where scope = any($1) and starts_with(package, $2) and ($3::bigint is null or (${by}, package) ${beyond} ($3, $4))
+               where ${isMany ? isAmong('scope', '$1') : 'scope = any($1)'}
+                 and starts_with(package, $2) and ($3::bigint is null or (${by}, package) ${beyond} ($3, $4))
                order by ${by} ${order}, package ${order} limit $5`,
         values: [scopes, prefix, after?.value ?? null, after?.name ?? '', limit],
       })
