@@ -11,7 +11,7 @@ import type { Format } from '../format.js'
 import { changedPackage } from '../metadata/reduce.js'
 import type { Metadata } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import type { Change } from '../records/changes.js'
+import type { Change, Position } from '../records/changes.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { PackageRecords, Repository } from '../repository.js'
 import { byBytes } from '../runtime/byte-order.js'
@@ -167,7 +167,19 @@ export class Catalogue {
   async close(): Promise<void> {
     this.#stop.abort()
     await this.#running
+    // Changes such as log-ins move the log on. Without this position, the next start would compare every repository with the records.
+    if (this.isComplete && this.#written >= this.#noted)
+      await this.#writePosition(this.#options.metadata.head).catch((error: unknown) =>
+        this.#options.onError(error, 'its position'),
+      )
     await this.#options.store.close()
+  }
+
+  /** Notes that the catalogue has all changes up to this position. */
+  #writePosition({ epoch, number }: Position): Promise<void> {
+    const { store, formats } = this.#options
+    const position = [VERSION, epoch, number, ...formats.map(({ name }) => name)]
+    return store.write(new Map([[POSITION, JSON.stringify(position)]]))
   }
 
   #update(): void {
@@ -188,7 +200,7 @@ export class Catalogue {
 
   /** Writes all changes that were noted so far, then pauses. */
   async #run(): Promise<void> {
-    const { everyMs = EVERY_MS, metadata, store, formats } = this.#options
+    const { everyMs = EVERY_MS, metadata } = this.#options
     const startedMs = performance.now()
     // Both are read before anything else can happen, so the changes up to this position are among the noted ones.
     const { epoch, number } = metadata.head
@@ -201,9 +213,7 @@ export class Catalogue {
         await this.#compare(scope, since).catch((error) => this.#retrySnapshot(scope, error))
       for (const scope of this.#listed)
         await this.#readOffers(scope).catch((error) => this.#retrySnapshot(scope, error))
-      await store.write(
-        new Map([[POSITION, JSON.stringify([VERSION, epoch, number, ...formats.map(({ name }) => name)])]]),
-      )
+      await this.#writePosition({ epoch, number })
       this.#isComplete = true
       this.#report(noted)
     } catch (error) {

@@ -125,7 +125,7 @@ describe('the catalogue', () => {
         steps: [publish(name, version, [`${name}/file-${version}`], tags)],
         by: 'test',
       })
-    return { open, put, remove, release, repository: new RecordedRepository(record, state, blobs) }
+    return { ledger, open, put, remove, release, repository: new RecordedRepository(record, state, blobs) }
   }
 
   async function linesOf({ texts }: Catalogue): Promise<string> {
@@ -179,6 +179,25 @@ describe('the catalogue', () => {
     await third.catalogue.settled()
     assert.deepEqual(third.read, [])
     assert.equal(third.catalogue.isComplete, true)
+  })
+
+  it('after a restart, the catalogue compares no repository if only rights have changed since its last update', async () => {
+    const { ledger, open, put } = await world()
+    const store = new MemoryCatalogueStore()
+    const first = open(store)
+    await put('a')
+    await first.catalogue.settled()
+    await ledger.commit({
+      scope: FLEET,
+      steps: [{ kind: 'access', subject: 'token', id: 'x', record: null }],
+      by: 'test',
+    })
+    await first.catalogue.close()
+    const listed = mock.method(ledger.state, 'packages')
+    const second = open(store)
+    await second.catalogue.settled()
+    assert.deepEqual([listed.mock.callCount(), second.catalogue.isComplete], [0, true])
+    assert.deepEqual(await names(second.catalogue), ['a'])
   })
 
   it('after an upgrade, the catalogue answers from its earlier entries until it has read all packages again', async () => {
