@@ -22,13 +22,13 @@ export const peakMemory: CompanyPart = {
   async run(company, { quick, full }) {
     await company.restart()
     const { cairn, plan } = company
-    const endMs = performance.now() + (quick ? 10_000 : full ? 300_000 : 90_000)
     for (const kind of JOBS)
       await cairn.rest.send('POST', '/api/v1/jobs', Buffer.from(JSON.stringify({ kind })), 'application/json')
     const machines = [
       { name: 'primary', url: cairn.primary, pid: await cairn.primaryPid() },
       { name: 'node', url: cairn.edges[0] ?? '', pid: await cairn.nodePid(0) },
     ] as const
+    const endMs = performance.now() + (quick ? 10_000 : full ? 300_000 : 90_000)
     const measure = async ({ name, url, pid }: (typeof machines)[number]): Promise<Row> => {
       const before = await memory(pid)
       const requests = await mixedLoad(url, plan, endMs)

@@ -6,6 +6,7 @@
 import type pg from 'pg'
 import { pageFrom } from '../../protocol/api/page.js'
 import type { Digest } from '../../protocol/records/files.js'
+import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { endOfSample } from '../../protocol/wire/holdings.js'
 import type { HoldingsSurvey } from './holdings-survey.js'
 
@@ -62,6 +63,7 @@ interface LocatedBlob {
 
 const PRIMARY = 'primary'
 const SAMPLE = 20_000
+const CHECKED_AT_ONCE = 8
 const DEADLINE_MS = 5_000
 
 export async function whereabouts(options: WhereaboutsOptions): Promise<Whereabouts> {
@@ -126,7 +128,9 @@ async function locate({ pool, holdings, has, sample = SAMPLE }: WhereaboutsOptio
   const blobs = await recorded(pool, bits)
   const { told, silent } = await holdings.ask(bits, DEADLINE_MS)
   const nodes = new Map<string, number>([[PRIMARY, 1]])
-  for (const [digest, blob] of blobs) if (await has(digest)) put(blob, PRIMARY)
+  const queue = new ParallelQueue(CHECKED_AT_ONCE)
+  const check = async (digest: Digest) => (await queue.run(() => has(digest))) && put(blobs.get(digest), PRIMARY)
+  await Promise.all([...blobs.keys()].map(check))
   for (const { node, site, digests } of told) {
     const place = site ?? node.name
     nodes.set(place, (nodes.get(place) ?? 0) + 1)
