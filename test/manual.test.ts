@@ -21,6 +21,8 @@ const root = packageRoot()
 const FOLDERS = ['protocol', 'formats', 'primary', 'node', 'admin', 'migrations', 'deploy', 'bench', 'test']
 /** Variables that are no settings of a part. */
 const OTHER_VARIABLES = new Set([
+  'CAIRN_BENCH_COMPANY',
+  'CAIRN_BENCH_PARTS',
   'CAIRN_CONFIG',
   'CAIRN_DATABASE_PASSWORD',
   'CAIRN_DATABASE_URL_FILE',
