@@ -93,10 +93,10 @@ export class NodeBaselines {
   }
 
   /** Asks one source after the other for its baseline. The primary is asked first, since it has the newest one. */
-  async *offered(signal: AbortSignal): AsyncGenerator<OfferedBaseline, void, undefined> {
+  async *offered(signal: AbortSignal, giveWay = () => pace.rest()): AsyncGenerator<OfferedBaseline, void, undefined> {
     for (const source of [...this.#options.sources()].reverse())
       try {
-        const found = await this.#ask(source, signal)
+        const found = await this.#ask(source, signal, giveWay)
         const part = found?.parts.get(FLEET)?.part
         if (!found || !part) continue
         const start = { epoch: part.epoch, frontier: frontierOf(part) }
@@ -107,7 +107,11 @@ export class NodeBaselines {
       }
   }
 
-  async #ask({ baseline }: LogSource, signal: AbortSignal): Promise<FoundBaseline | undefined> {
+  async #ask(
+    { baseline }: LogSource,
+    signal: AbortSignal,
+    giveWay: () => Promise<void>,
+  ): Promise<FoundBaseline | undefined> {
     if (!baseline) return undefined
     const { fleet, replica } = this.#options
     const keys = replica.keys.at(new Date(replica.highest?.time ?? 0))
@@ -115,7 +119,7 @@ export class NodeBaselines {
     const opened: { part: BaselinePart; signed: SignedJson }[] = []
     // Verifying the signatures of thousands of parts takes a second, and clients may be waiting.
     for (const signed of decodeParts(answer)) {
-      if (pace.isDue) await pace.rest()
+      if (pace.isDue) await giveWay()
       opened.push({ part: openPart(signed, fleet, keys), signed })
     }
     const [first] = opened

@@ -6,6 +6,7 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import { Frontier } from '../../protocol/log/merkle.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { pause, wallClock } from '../../protocol/runtime/clock.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { FAR, type NodeBaselines, type OfferedBaseline } from './baselines.js'
@@ -95,7 +96,7 @@ export class RecordLoading {
   /** Without a baseline, the rows are made from the whole log. */
   async #loadFromAny(signal: AbortSignal): Promise<void> {
     const { replica, baselines, onError } = this.#parts
-    for await (const baseline of baselines.offered(signal))
+    for await (const baseline of baselines.offered(signal, this.#givingWay(signal)))
       try {
         return await this.#load(baseline, signal)
       } catch (error) {
@@ -127,6 +128,7 @@ export class RecordLoading {
     return async () => {
       const restMs = Math.min(LONGEST_REST_MS, REST_FACTOR * (performance.now() - sinceMs))
       if (this.#parts.borrowed.isInDemand) await pause(wallClock, restMs, signal)
+      else if (pace.isDue) await pace.rest()
       signal.throwIfAborted()
       sinceMs = performance.now()
     }
