@@ -117,7 +117,7 @@ async function largeFiles({ rig, quick, full, say }: Context): Promise<Row[]> {
       what: what(rival),
       value: 1 / median(ratios),
       unit: 'x',
-      must: { be: 'at least', value: 0.7 },
+      must: { be: 'at least', value: rival === 'rclone' ? 0.7 : 0.9 },
       raw,
       notes: [],
     })
