@@ -32,14 +32,18 @@ export const peakMemory: CompanyPart = {
     const measure = async ({ name, url, pid }: (typeof machines)[number]): Promise<Row> => {
       const before = await memory(pid)
       const requests = await mixedLoad(url, plan, endMs)
-      const { peak } = await memory(pid)
+      const { peak, own } = await memory(pid)
       return {
         what: `peak memory of the ${name}, under mixed load and with jobs`,
         value: peak / 2 ** 20,
         unit: 'MiB',
         must: { be: 'at most', value: MOST_MIB[name] },
-        raw: { 'MiB before the load': [before.rss / 2 ** 20], requests: [requests] },
-        notes: [],
+        raw: {
+          'MiB before the load': [before.rss / 2 ** 20],
+          'MiB at the end, without mapped files': [own / 2 ** 20],
+          requests: [requests],
+        },
+        notes: ['The peak includes the files that LevelDB has mapped, which the system can take back at any time.'],
       }
     }
     return Promise.all(machines.map(measure))
