@@ -11,6 +11,11 @@ import { hasRoom } from './room.js'
 
 /** Size of a write buffer; LevelDB holds two. With its default of 4 MiB, a node that catches up writes a third more in total. */
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024
+/**
+ * LevelDB maps each open table of 2 MiB into memory. With its default of 1,000 files, a node in a large registry seems to need gigabytes.
+ * This is the least that it accepts. A row in a table that is not open takes about 0.1 ms instead of 0.03.
+ */
+const OPEN_FILES = 74
 /** Number of bytes read from LevelDB at a time. */
 const READ_BYTES = 256 * 1024
 const AS_BYTES = { valueEncoding: 'view' } as const
@@ -27,7 +32,7 @@ export class LevelDatabase implements OpenDatabase {
   /** Throws a refusal (disk-refusal.ts) if the disk accepts no writes, which opening requires. */
   static async open(path: string): Promise<LevelDatabase> {
     await markDamagedBlocks(path)
-    const level = new Level<string, string>(path, { writeBufferSize: WRITE_BUFFER_BYTES })
+    const level = new Level<string, string>(path, { writeBufferSize: WRITE_BUFFER_BYTES, maxOpenFiles: OPEN_FILES })
     try {
       await level.open()
     } catch (error) {

@@ -36,7 +36,8 @@ export class LargePackages {
   ): Promise<ShownPackage | undefined> {
     if (repository.record.type === 'remote' || repository.hasRemoteMember) return read()
     if (((await repository.package(name))?.versions ?? 0) < LEAST_VERSIONS) return read()
-    const key = `${repository.record.scope}\0${name}`
+    // A stamp does not cover the parts of a package, which other members of a virtual repository may provide.
+    const key = `${repository.record.scope}\0${name}\0${repository.readableMembers ?? ''}`
     // The stamp is taken first, so that what is kept is never older than its stamp.
     const stamp = await repository.stamp(name)
     const known = this.#kept.get(key)

@@ -142,9 +142,5 @@ function siteOf(request: HttpRequest): string {
 }
 
 function isSameForm(one: RequestForm, other: RequestForm): boolean {
-  return (
-    one.site === other.site &&
-    one.accept === other.accept &&
-    one.query === other.query
-  )
+  return one.site === other.site && one.accept === other.accept && one.query === other.query
 }
