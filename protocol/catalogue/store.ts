@@ -2,6 +2,7 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { Level } from 'level'
 import { byBytes } from '../runtime/byte-order.js'
+import { entriesOf } from '../runtime/level-entries.js'
 
 export interface CatalogueRange {
   /** Inclusive. */
@@ -58,7 +59,8 @@ export class LevelCatalogueStore implements CatalogueStore {
   }
 
   entries({ from, to }: CatalogueRange): AsyncIterable<readonly [string, string]> {
-    return this.#level.iterator({ gte: from, lt: to, highWaterMarkBytes: READ_BYTES })
+    const iterator = this.#level.iterator({ gte: from, lt: to, highWaterMarkBytes: READ_BYTES })
+    return entriesOf(iterator, ([, text]) => text.length)
   }
 
   first({ from, to }: CatalogueRange): Promise<string | undefined> {
