@@ -109,7 +109,7 @@ describe('a downgrade', () => {
     // The copy is made as if the upgrade had brought the migration of packs.
     await inDatabase(async (pool) => {
       const client = await pool.connect()
-      await client.query("begin; delete from migration where name = '0060_packs.sql'")
+      await client.query("begin; delete from migration where name = '0061_packs.sql'")
       await copyBeforeUpgrade(DECLARED, { warn: () => undefined })(client, [])
       await client.query('commit')
       client.release()

@@ -47,7 +47,7 @@ export interface DowngradePlan extends ChangesSince {
 }
 
 /** Versions without this migration cannot read packs. */
-const PACKS_MIGRATION = '0060_packs.sql'
+const PACKS_MIGRATION = '0061_packs.sql'
 
 export async function downgrade(settings: PrimarySettings, options: DowngradeOptions): Promise<DowngradePlan> {
   if (!options.shareKeys) await demandPrimary(settings.data)
