@@ -113,7 +113,7 @@ async function signedIn(place: CairnSite, child: RigProcess): Promise<Cairn> {
     meshed: () => untilMeshed(place.edges),
   }
   await rest.onDemand()
-  await cairn.settled()
+  await cairn.settled(START_MS)
   return cairn
 }
 
