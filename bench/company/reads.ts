@@ -41,6 +41,8 @@ const PROXY_HEADERS = {
   'x-forwarded-proto': 'https',
   'x-forwarded-host': 'registry.example.com',
 }
+/** The daily scrub would run beside the measurements. jobs.ts measures that. */
+const QUIET = { CAIRN_SCRUB_RATE: '0' }
 const CONNECTIONS = 32
 
 export const reads: CompanyPart = {
@@ -50,6 +52,7 @@ export const reads: CompanyPart = {
     const nginx = missing === undefined ? await startNginx(context.rig) : undefined
     if (!nginx) return [{ what: 'reads over a long tail', skipped: missing ?? NGINX_MISSING }]
     const all = await longTail(company, context.quick ? 8000 : 50_000)
+    await company.restart(QUIET)
     const office = all.slice(0, 4000)
     const bench = new ReadBench(company, context, nginx)
     const rows: Row[] = []
@@ -59,7 +62,7 @@ export const reads: CompanyPart = {
       rows.push(await bench.besideNginx('at a node', FILES, packages, 0.25))
       for (const kind of [GZIP, FILES]) rows.push(await bench.throughVirtual(kind, packages))
     }
-    await company.restart({ CAIRN_TRUSTED_PROXIES: '127.0.0.1' })
+    await company.restart({ ...QUIET, CAIRN_TRUSTED_PROXIES: '127.0.0.1' })
     for (const kind of [GZIP, FILES]) {
       const proxied = { ...kind, headers: { ...kind.headers, ...PROXY_HEADERS } }
       rows.push(await bench.besideNginx('at a node behind a trusted proxy', proxied, office, 0.4))
@@ -74,6 +77,7 @@ class ReadBench {
   readonly #company: Company
   readonly #context: Context
   readonly #nginx: Nginx
+  #rows = 0
 
   constructor(company: Company, context: Context, nginx: Nginx) {
     this.#company = company
@@ -84,8 +88,9 @@ class ReadBench {
   async besideNginx(where: string, kind: ReadKind, packages: readonly TailPackage[], atLeast: number): Promise<Row> {
     const { primary } = this.#company.cairn
     const ours = this.#direct(where === 'at the primary' ? primary : this.#node, kind, packages)
-    // A package's document has the name of the folder that its files are in.
-    const staticPath = (path: string) => (kind.of === 'document' ? `${path}.json` : path)
+    // Each row has its own folder, since nginx remembers the sizes of files. A document must not have the name of its package's folder.
+    const folder = `/${++this.#rows}`
+    const staticPath = (path: string) => folder + (kind.of === 'document' ? `${path}.json` : path)
     await readAll(ours, async (path, body, isGzip) => {
       const file = join(this.#nginx.root, staticPath(path) + (isGzip ? '.gz' : ''))
       await mkdir(dirname(file), { recursive: true })
@@ -121,13 +126,13 @@ class ReadBench {
   async #compare(what: string, ours: ReadLoad, theirs: ReadLoad, atLeast: number): Promise<Row> {
     const { rig, quick, say } = this.#context
     const { cairn } = this.#company
-    say(what)
     const measurer = async ({ url, requests, headers }: ReadLoad) =>
       wrkOver(url, requests, await rig.directory(), { seconds: quick ? 1 : 2, connections: CONNECTIONS, headers })
     const [ourRate, theirRate] = [await measurer(ours), await measurer(theirs)]
     for (const warmUp of [ourRate, theirRate, ourRate]) await warmUp()
     const cost = new CpuCost(await (ours.url === cairn.primary ? cairn.primaryPid() : cairn.nodePid(0)))
     const measured = await pairs(pairCount(this.#context), () => cost.of(ourRate), theirRate)
+    say(`${what}: ${median(measured.ratios).toFixed(2)}`)
     return {
       what,
       value: median(measured.ratios),

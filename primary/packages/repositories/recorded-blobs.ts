@@ -4,6 +4,7 @@ import type { PlacedBlob } from '../../../protocol/blobs/scrub.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 
 const PAGE = 1000
+const FILES = `record where kind = 'file' and until is null`
 
 /** `onDone`: called when the reader asks for the next blob, so it is done with this one. */
 export async function* recordedBlobs(
@@ -12,15 +13,18 @@ export async function* recordedBlobs(
   onDone: (digest: Digest) => void,
 ): AsyncGenerator<PlacedBlob, void, undefined> {
   for (let last = after; ; ) {
-    const { rows } = await pool.query<{ digest: Digest; scope: string; value: string }>({
+    // The page is chosen by the index alone. With the condition on the value beside it, Postgres sorts all later files for each page.
+    const { rows } = await pool.query<{ digest: Digest; scope: string; value: string | null }>({
       name: 'recorded_blobs',
-      text: `select distinct on (digest) digest, scope, value from record
-             where kind = 'file' and until is null and digest > $1 and value::json ->> 'removedAt' is null
-             order by digest, scope limit ${PAGE}`,
+      text: `select page.digest, file.scope, file.value
+             from (select distinct digest from ${FILES} and digest > $1 order by digest limit ${PAGE}) as page
+             left join lateral (select scope, value from ${FILES} and digest = page.digest and value::json ->> 'removedAt' is null
+                                order by scope limit 1) as file on true
+             order by page.digest`,
       values: [last],
     })
     for (const { digest, scope, value } of rows) {
-      yield { stored: JSON.parse(value) as StoredBlob, scope }
+      if (value !== null) yield { stored: JSON.parse(value) as StoredBlob, scope }
       onDone(digest)
       last = digest
     }
