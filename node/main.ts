@@ -14,7 +14,7 @@ import { drainPorts } from '../protocol/app/drain.js'
 import { Scrubber } from '../protocol/blobs/scrub.js'
 import { Cache } from '../protocol/cache/cache.js'
 import { openCatalogue } from '../protocol/catalogue/open.js'
-import type { AccessLogEntry } from '../protocol/http/dispatcher.js'
+import type { AccessLogEntry, HotHandler } from '../protocol/http/dispatcher.js'
 import { chooseEngine, type Preference } from '../protocol/http/engine/choice.js'
 import { advertisedUrl } from '../protocol/http/origin.js'
 import { rateLimited } from '../protocol/http/rate-limit.js'
@@ -402,8 +402,8 @@ async function compose(
   })
   const userOf = (authorization: string) => gate.known(authorization)?.name
   const freshness = new FreshnessHeaders(replica, link)
-  const hot = (request: HttpRequest) => {
-    const reply = registry.hot(request)
+  const hot: HotHandler = (request, scratch) => {
+    const reply = registry.hot(request, scratch)
     return reply && freshness.addTo(reply)
   }
   const served = new TrafficTally()

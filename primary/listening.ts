@@ -9,7 +9,7 @@ import { withOwnApiPath } from '../protocol/api/foreign-paths.js'
 import { type AppHandler, type AppOptions, clientPort, createApp } from '../protocol/app/app.js'
 import { inBuildStep } from '../protocol/builds.js'
 import { RegistryError } from '../protocol/errors.js'
-import type { AccessLogEntry, HttpHandler } from '../protocol/http/dispatcher.js'
+import type { AccessLogEntry, HotHandler, HttpHandler } from '../protocol/http/dispatcher.js'
 import { type ChosenEngine, chooseEngine, type Preference } from '../protocol/http/engine/choice.js'
 import { prefixOf } from '../protocol/http/forwarded.js'
 import { isConsolePath, withPrefixedLinks } from '../protocol/http/path.js'
@@ -91,7 +91,7 @@ export async function listen(
     ...answering,
     handlers: [(request) => (isFleetRequest(request) ? fleet.handle(request) : forwarded(fleet, request, toClients))],
   })
-  const hot = (request: HttpRequest) => answering.registry.hot(request)
+  const hot: HotHandler = (request, scratch) => answering.registry.hot(request, scratch)
   const port = clientPort(settings, { ...answering, engine: engine.engine, hot })
   const observeNodes = (line: AccessLogEntry) => {
     // The node may now wait for a change that its request has caused.

@@ -18,17 +18,22 @@ const SENTENCE =
 export class NodeRemoval {
   readonly #path: string
   readonly #node: string
-  readonly #metadata: Pick<Metadata, 'access'>
+  readonly #metadata: Pick<Metadata, 'access' | 'configured'>
   #isRefused = false
   #isSaved = true
+  #logged = { configured: -1, isRevoked: false }
 
-  private constructor(path: string, node: string, metadata: Pick<Metadata, 'access'>) {
+  private constructor(path: string, node: string, metadata: Pick<Metadata, 'access' | 'configured'>) {
     this.#path = path
     this.#node = node
     this.#metadata = metadata
   }
 
-  static async open(dir: string, node: string, metadata: Pick<Metadata, 'access'>): Promise<NodeRemoval> {
+  static async open(
+    dir: string,
+    node: string,
+    metadata: Pick<Metadata, 'access' | 'configured'>,
+  ): Promise<NodeRemoval> {
     const removal = new NodeRemoval(join(dir, FILE), node, metadata)
     removal.#isRefused = (await readFile(removal.#path, 'utf8').catch(() => undefined)) === node
     return removal
@@ -36,7 +41,11 @@ export class NodeRemoval {
 
   /** Why the node serves nothing; undefined: it is a member, as far as it knows. */
   get reason(): string | undefined {
-    return this.#isRefused || this.#metadata.access('node', this.#node)?.revoked ? SENTENCE : undefined
+    const { configured } = this.#metadata
+    // A request to a virtual repository asks this for each member.
+    if (configured !== this.#logged.configured)
+      this.#logged = { configured, isRevoked: this.#metadata.access('node', this.#node)?.revoked === true }
+    return this.#isRefused || this.#logged.isRevoked ? SENTENCE : undefined
   }
 
   /** Throws `unavailable` if the node was removed, so that clients try another one. */

@@ -36,7 +36,7 @@ export class StandbyPort {
     port.#listening = await serve(
       {
         ...options,
-        hot: (request) => port.#here?.options.hot?.(request),
+        hot: (request, scratch) => port.#here?.options.hot?.(request, scratch),
         log: (entry) => (port.#here?.options.log ?? log)?.(entry),
       },
       (request) => port.#answer(request),

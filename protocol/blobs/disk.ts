@@ -36,7 +36,7 @@ export interface DiskBlobsOptions {
   reverifyMs?: number
   /** Memory for hash trees, 64 bytes per leaf. Default 32 MiB, enough for 32 GiB of blobs. */
   treeBytes?: number
-  /** Memory for small blobs that were read recently. Default 32 MiB. */
+  /** Memory for small blobs that were read recently. Default 16 MiB. */
   recentBytes?: number
   /** Milliseconds since 1970, by the clock that sets the times of files. It also dates packed blobs. */
   now?: () => number
@@ -70,7 +70,7 @@ export class DiskBlobs implements ContentStore {
     } = options
     this.#shelf = new Shelf(folder, { sync, usesPacks, onFault, reverifyMs, now })
     const trust = new Trust({ reverifyMs, now })
-    this.#recent = new RecentBlobs(trust, options.recentBytes ?? 32 * 1024 * 1024)
+    this.#recent = new RecentBlobs(trust, options.recentBytes ?? 16 * 1024 * 1024)
     this.#reading = {
       shelf: this.#shelf,
       trust,

@@ -10,13 +10,19 @@ import type { RequestFault } from './engine/engine.js'
 import { type ExchangeContext, type ExchangeOutcome, HttpExchange, type Patience, SOURCE_HEADER } from './exchange.js'
 import type { IncomingRequest } from './incoming.js'
 import type { Outlet } from './outlet.js'
-import { isSmall, nextOf, type Reply, sizeOf } from './reply.js'
+import { isSmall, nextOf, type Reply, SMALL_BYTES, sizeOf } from './reply.js'
 import { checkHeaders, ReplyHead } from './reply-head.js'
 import type { HttpRequest } from './request.js'
 import { problem, refusal } from './status.js'
 import { sendWhole, sentSize } from './writer.js'
 
 export type HttpHandler = (request: HttpRequest) => Reply | Promise<Reply>
+
+/**
+ * Returns a reply with frozen headers in the right encoding, if one is available at once. undefined: the handler is called. The body may lie
+ * in `scratch`, which is used again for the next request. Fresh buffers for thousands of replies a second would keep the collector busy.
+ */
+export type HotHandler = (request: HttpRequest, scratch?: Buffer) => Reply | undefined
 
 export interface AccessLogEntry {
   /** The object that the handler got. */
@@ -47,8 +53,7 @@ export interface DispatchOptions {
   maxBodies: number
   log: ((entry: AccessLogEntry) => void) | undefined
   failed: ((error: unknown, request: HttpRequest) => Reply) | undefined
-  /** Returns a reply with frozen headers in the right encoding, if one is available at once. undefined: the handler is called. */
-  hot?: ((request: HttpRequest) => Reply | undefined) | undefined
+  hot?: HotHandler | undefined
 }
 
 /** Interval between checks for idle clients. Shorter than the 10 s after which uWebSockets.js closes connections on its own. */
@@ -69,6 +74,8 @@ export class Dispatcher implements ExchangeContext {
   readonly #ticker: NodeJS.Timeout
   /** Buffer for a chunk of a file. The chunk is sent before the next request is processed. */
   readonly #memory = Buffer.allocUnsafeSlow(MEMORY_BYTES)
+  /** Every body that fits in here is small, and so is sent at once. */
+  readonly #scratch = this.#memory.subarray(0, SMALL_BYTES)
   #bodies = 0
 
   constructor(handle: HttpHandler, options: DispatchOptions) {
@@ -87,7 +94,7 @@ export class Dispatcher implements ExchangeContext {
       this.#acceptBody(out, incoming, fault)
       return
     }
-    const hot = this.#hot(incoming)
+    const hot = this.#hot(incoming, out.copiesAtOnce ? this.#scratch : undefined)
     if (hot && this.#sendNow(out, incoming, hot)) return
     const reply = hot ?? this.#now(incoming)
     if (reply instanceof Promise || !isSmall(reply)) this.#run(new HttpExchange(out, incoming, this), reply, false)
@@ -134,9 +141,9 @@ export class Dispatcher implements ExchangeContext {
   }
 
   /** The reply that is available without calling the handler, checked and negotiated. */
-  #hot(incoming: IncomingRequest): Reply | undefined {
+  #hot(incoming: IncomingRequest, scratch: Buffer | undefined): Reply | undefined {
     try {
-      const hot = this.#options.hot?.(incoming)
+      const hot = this.#options.hot?.(incoming, scratch)
       if (!hot) return undefined
       const reply = conditional(incoming, hot)
       checkHeaders(reply.headers)

@@ -3,9 +3,9 @@
  * rendered once at a time, and other requests for it wait. Keys contain the version of the data, so nothing is ever invalidated.
  */
 import { LRUCache } from 'lru-cache'
-import { Lottery } from '../runtime/lottery.js'
+import { Turnover } from '../runtime/turnover.js'
 import type { IndexFile } from './index-file.js'
-import { alone, type PreparedReply, preparedOf } from './prepared.js'
+import { type PreparedReply, preparedOf } from './prepared.js'
 
 /** In bytes. Larger indexes are streamed, and rendered for each request. */
 const LARGEST_BYTES = 8 * 1024 * 1024
@@ -15,21 +15,22 @@ export class IndexCache {
   readonly maxEntryBytes: number
   readonly #kept: LRUCache<string, PreparedReply>
   readonly #file: IndexFile | undefined
-  readonly #lottery = new Lottery()
+  readonly #turnover: Turnover
   readonly #flights = new Map<string, Promise<PreparedReply | undefined>>()
 
   constructor(maxBytes: number, file?: IndexFile) {
     this.maxEntryBytes = Math.min(LARGEST_BYTES, Math.ceil(maxBytes / (file ? 3 : 8)))
     this.#file = file
+    this.#turnover = new Turnover(maxBytes)
     this.#kept = new LRUCache({
       maxSize: maxBytes,
       sizeCalculation: (prepared, key) => prepared.size + key.length * 2,
     })
   }
 
-  /** Does not wait. undefined: use `once`. */
-  get(key: string): PreparedReply | undefined {
-    return this.#kept.get(key) ?? this.#offered(key, this.#file?.readNow(key))
+  /** Does not wait. `scratch`: memory that the body may lie in. undefined: use `once`. */
+  get(key: string, scratch?: Buffer): PreparedReply | undefined {
+    return this.#kept.get(key) ?? this.#offered(key, this.#file?.readNow(key, scratch))
   }
 
   set(key: string, prepared: PreparedReply): void {
@@ -59,9 +60,11 @@ export class IndexCache {
 
   /** Offers an index from the file to the memory. */
   #offered(key: string, prepared: PreparedReply | undefined): PreparedReply | undefined {
-    const kept = this.#kept
-    if (prepared && (kept.calculatedSize + 2 * prepared.size < kept.maxSize || this.#lottery.wins()))
-      kept.set(key, preparedOf(prepared.reply.headers, alone(prepared.reply.body), prepared.file))
-    return prepared
+    if (!prepared || !this.#turnover.allowsMore) return prepared
+    const { reply, file, size } = prepared
+    const kept = preparedOf(reply.headers, new Uint8Array(reply.body), file)
+    this.#kept.set(key, kept)
+    this.#turnover.spend(size)
+    return kept
   }
 }

@@ -58,11 +58,12 @@ export class IndexFile {
     return handle && new IndexFile(path, handle, maxBytes)
   }
 
-  /** Does not wait. The body may be a view of a larger buffer. undefined: the record is not there, or only `read` can get it. */
-  readNow(key: string): PreparedReply | undefined {
+  /** Does not wait. The body may be a view of `scratch` or of another buffer. undefined: the record is not there, or only `read` can get it. */
+  readNow(key: string, scratch?: Buffer): PreparedReply | undefined {
     const place = this.#places.get(crc32(key) | 0)
     if (place === undefined || place % LENGTHS > AT_ONCE_BYTES) return undefined
-    const record = this.#memoryFor(place % LENGTHS)
+    const length = place % LENGTHS
+    const record = scratch && length <= scratch.length ? scratch.subarray(0, length) : this.#memoryFor(length)
     try {
       const read = this.#reads.run(() => readSync(this.#handle.fd, record, 0, record.length, positionOf(place)))
       return read === record.length ? decode(record, key) : undefined

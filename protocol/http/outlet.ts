@@ -8,6 +8,8 @@ import type { ReplyHead } from './reply-head.js'
 export interface Outlet {
   /** The engine's parser reliably finds the end of a chunked body, so the next request on the connection can be trusted. */
   readonly strict: boolean
+  /** `end` copies the body before it returns, so that its buffer can be used again. */
+  readonly copiesAtOnce?: true
   /** Address of the peer; '' if the connection is closed. */
   readonly address: string
   /** Sends the complete response. The engine buffers what the client does not accept at once, so `body` must be small. */

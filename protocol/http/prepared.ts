@@ -73,6 +73,6 @@ function tagOf(hash: ReturnType<typeof createHash>): string {
 }
 
 /** Copies the bytes if they are a view of a larger buffer, which would otherwise stay in memory. */
-export function alone(bytes: Uint8Array): Uint8Array {
+function alone(bytes: Uint8Array): Uint8Array {
   return bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)
 }

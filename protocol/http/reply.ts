@@ -51,7 +51,7 @@ export function sizeOf(body: Reply['body']): number | undefined {
 }
 
 /** Larger bodies are not passed to the HTTP library as a whole, because it would copy what a slow client does not take. */
-const SMALL_BYTES = 64 * 1024
+export const SMALL_BYTES = 64 * 1024
 
 /** Whether the body is in memory and small enough to be copied for a slow client. */
 export function isSmall({ body }: Reply): boolean {

@@ -3,7 +3,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { addressList } from './address.js'
-import { type AccessLogEntry, Dispatcher, type HttpHandler } from './dispatcher.js'
+import { type AccessLogEntry, Dispatcher, type HotHandler, type HttpHandler } from './dispatcher.js'
 import type { Engine } from './engine/engine.js'
 import { nodeEngine } from './engine/node.js'
 import type { Patience } from './exchange.js'
@@ -33,8 +33,8 @@ export interface ServeOptions {
   patience?: Partial<Patience>
   /** Called once for each request, when its reply has been sent. Must not throw. */
   log?: (entry: AccessLogEntry) => void
-  /** Called before the handler. Returns a reply with frozen headers in the right encoding, if one is available at once. */
-  hot?: (request: HttpRequest) => Reply | undefined
+  /** Called before the handler. */
+  hot?: HotHandler
   /** Creates the reply for an error that a handler threw. Default: problem+json. */
   failed?: (error: unknown, request: HttpRequest) => Reply
 }

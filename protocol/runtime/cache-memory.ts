@@ -15,6 +15,6 @@ const DEFAULT_BYTES = 96 * 1024 * 1024
 const LEAST_BYTES = 16 * 1024 * 1024
 
 export function cacheShares(bytes = DEFAULT_BYTES): CacheShares {
-  const twelfths = (count: number) => Math.floor((Math.max(bytes, LEAST_BYTES) * count) / 12)
-  return { memos: twelfths(3), replies: twelfths(2), indexes: twelfths(3), listings: twelfths(4) }
+  const quarter = Math.floor(Math.max(bytes, LEAST_BYTES) / 4)
+  return { memos: quarter, replies: quarter, indexes: quarter, listings: quarter }
 }

@@ -11,7 +11,7 @@ import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import { Lottery } from '../runtime/lottery.js'
+import { Turnover } from '../runtime/turnover.js'
 import type { CountFor } from './counting.js'
 import type { IndexProgress } from './index-progress.js'
 import type { Repeatable } from './repeatable.js'
@@ -62,7 +62,7 @@ export class HotReplies {
   /** Keyed by path only: hashing a longer key would cost more than comparing the few replies for one path. */
   readonly #hot: LRUCache<string, HotReply[]>
   readonly #parts: HotParts
-  readonly #lottery = new Lottery()
+  readonly #turnover: Turnover
   /** The forms of recent requests. Most replies share one of a few. */
   #forms: RequestForm[] = []
 
@@ -70,28 +70,27 @@ export class HotReplies {
     this.#parts = parts
     this.#hot = new LRUCache({
       maxSize: parts.maxBytes,
-      sizeCalculation: (replies, path) =>
-        replies.reduce((sum, { repeatable }) => sum + ENTRY_BYTES + COPIES_OF_PATH * path.length + repeatable.bytes, 0),
+      sizeCalculation: (replies, path) => replies.reduce((sum, hot) => sum + bytesOf(hot, path), 0),
     })
+    this.#turnover = new Turnover(parts.maxBytes)
   }
 
-  /** undefined: the request must be handled in full, which also explains refusals. */
-  reply(request: HttpRequest): Reply | undefined {
+  /** undefined: the request must be handled in full, which also explains refusals. `scratch`: memory that the body may lie in. */
+  reply(request: HttpRequest, scratch?: Buffer): Reply | undefined {
     if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
     const replies = this.#hot.get(request.path)
     if (!replies) return undefined
     const form = formOf(request)
     for (const hot of replies) {
-      const reply = isSameForm(hot.form, form) ? this.#again(hot, request) : undefined
+      const reply = isSameForm(hot.form, form) ? this.#again(hot, request, scratch) : undefined
       if (reply) return reply
     }
     return undefined
   }
 
   /** Whether the reply to this request should be remembered. */
-  wants({ method, path }: HttpRequest): boolean {
-    const hot = this.#hot
-    return method === 'GET' && (hot.calculatedSize < hot.maxSize * 0.95 || hot.has(path) || this.#lottery.wins())
+  wants({ method }: HttpRequest): boolean {
+    return method === 'GET' && this.#turnover.allowsMore
   }
 
   remember(request: HttpRequest, made: MadeReply): void {
@@ -102,10 +101,11 @@ export class HotReplies {
     const others = this.#hot.get(request.path)?.filter((other) => !isOutdated(other)) ?? []
     const { configured, record, format, subject, drawnFrom, repeatable, progress } = made
     const hot = { configured, record, format, subject, drawnFrom, repeatable, progress, form }
+    this.#turnover.spend(bytesOf(hot, request.path))
     this.#hot.set(request.path, [hot].concat(others.slice(0, FORMS - 1)))
   }
 
-  #again(hot: HotReply, request: HttpRequest): Reply | undefined {
+  #again(hot: HotReply, request: HttpRequest, scratch: Buffer | undefined): Reply | undefined {
     const { metadata, gate, views, countFor } = this.#parts
     const { record } = hot
     if (hot.configured !== metadata.configured || hot.progress?.isBehind(record)) return undefined
@@ -113,7 +113,7 @@ export class HotReplies {
     if (!principal || !gate.decide(principal, 'read', record, hot.subject).allowed) return undefined
     if (touches(gate.deniedPaths(principal, 'read', record), hot.drawnFrom)) return undefined
     const virtual = record.type === 'virtual' ? views.forRepeats(record, principal) : undefined
-    return hot.repeatable.again(request, virtual, countFor(principal, request))
+    return hot.repeatable.again(request, virtual, countFor(principal, request), scratch)
   }
 
   #principal(request: HttpRequest, format: Format): Principal | undefined {
@@ -127,6 +127,10 @@ export class HotReplies {
     if (!known) this.#forms = [form, ...this.#forms.slice(0, 2 * FORMS)]
     return known ?? form
   }
+}
+
+function bytesOf({ repeatable }: HotReply, path: string): number {
+  return ENTRY_BYTES + COPIES_OF_PATH * path.length + repeatable.bytes
 }
 
 function formOf(request: HttpRequest): RequestForm {

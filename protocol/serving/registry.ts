@@ -139,9 +139,9 @@ export class Registry {
     this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request), options.publicUrls)
   }
 
-  /** A reply that was given before and is still right. Much faster than `handle`, which gives the same one. */
-  hot(request: HttpRequest): Reply | undefined {
-    return this.#hot.reply(request)
+  /** A reply that was given before and is still right. Much faster than `handle`, which gives the same one. `scratch`: as in `HotHandler`. */
+  hot(request: HttpRequest, scratch?: Buffer): Reply | undefined {
+    return this.#hot.reply(request, scratch)
   }
 
   /** undefined: the path is that of no repository and of no format's own routes. */

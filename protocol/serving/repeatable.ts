@@ -20,7 +20,12 @@ export interface Repeatable {
   /** Tells apart replies to one request that are all valid: by their encoding, and by the members of a virtual repository that provide them. */
   readonly variant: string
   /** Does not wait. `virtual`: the virtual repository as the client sees it. undefined: a new reply must be made. */
-  again(request: HttpRequest, virtual: Repository | undefined, count: CountDownload | undefined): Reply | undefined
+  again(
+    request: HttpRequest,
+    virtual: Repository | undefined,
+    count: CountDownload | undefined,
+    scratch?: Buffer,
+  ): Reply | undefined
 }
 
 export interface IndexParts {
@@ -51,12 +56,17 @@ export class RepeatableIndex implements Repeatable {
     return `${isGzipWanted} ${repository ? '' : stamp}`
   }
 
-  again(request: HttpRequest, virtual: Repository | undefined, count: CountDownload | undefined): Reply | undefined {
+  again(
+    request: HttpRequest,
+    virtual: Repository | undefined,
+    count: CountDownload | undefined,
+    scratch?: Buffer,
+  ): Reply | undefined {
     const { name, reference, stamp, indexes, key, isGzipWanted, repository: plain = virtual } = this.#parts
     if (wantsGzip(request) !== isGzipWanted) return undefined
     const repository = plain && honourCacheControl(request, plain)
     if (!repository || atOnce(repository.stamp(name, reference)) !== stamp) return undefined
-    const kept = repository.freshness?.(name, reference)?.stale ? undefined : indexes.get(key)
+    const kept = repository.freshness?.(name, reference)?.stale ? undefined : indexes.get(key, scratch)
     return kept && countedReply(request, kept, repository, count)
   }
 }

@@ -22,6 +22,7 @@ function asUtf8(text: string): string | Uint8Array {
 export class UwsOutlet implements Outlet {
   /** The parser accepts chunks that other parsers reject, and continues after them. */
   readonly strict = false
+  readonly copiesAtOnce = true
   /** The connection is closed after this response, whatever the caller says. */
   isLast = false
   /** Takes over the connection after a large body with a known length. undefined: the client does not need that. */
