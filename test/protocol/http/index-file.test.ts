@@ -52,7 +52,20 @@ test('an index that has left the memory is read from the file, and not rendered 
   const names = Array.from({ length: 50 }, (_, i) => `stone-${i}`)
   for (const name of names) await cache.once(name, async () => indexOf(name))
   await file.write('last', indexOf('last'))
-  for (const name of names) assert.deepEqual(await cache.once(name, () => assert.fail('rendered')), indexOf(name))
+  for (const name of names) {
+    const { reply } = (await cache.once(name, () => assert.fail('rendered'))) ?? assert.fail(name)
+    assert.deepEqual({ ...reply, body: Buffer.from(reply.body) }, indexOf(name).reply)
+  }
+})
+
+test('an index that was read into borrowed memory stays right in the cache when that memory is used again', async (t) => {
+  const { file } = await opened(t, 1_000_000)
+  await file.write('stone', indexOf('stone'))
+  const [cache, scratch] = [new IndexCache(100_000, file), Buffer.alloc(4096)]
+  cache.get('stone', scratch)
+  scratch.fill(0)
+  const { reply } = (await cache.once('stone', () => assert.fail('rendered'))) ?? assert.fail('absent')
+  assert.deepEqual(Buffer.from(reply.body), indexOf('stone').reply.body)
 })
 
 test('the file of indexes is removed at the end, and a place that takes no file leaves the cache in memory', async (t) => {
