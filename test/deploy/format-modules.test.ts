@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { after, before, it } from 'node:test'
 import { promisify } from 'node:util'
 import { built } from '../../deploy/root.js'
-import { formats } from '../../formats/index.js'
+import { formats, isBuiltIn } from '../../formats/index.js'
 import { cairn, scripted } from './scripted.js'
 
 let folder: string
@@ -16,7 +16,11 @@ before(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'cairn-modules-')))
   await writeFile(join(folder, 'package.json'), '{ "type": "commonjs" }')
 })
-after(() => rm(folder, { recursive: true, force: true }))
+after(async () => {
+  // Other test files share this process, and its list of formats.
+  Object.assign(formats, { length: formats.filter(({ name }) => isBuiltIn(name)).length })
+  await rm(folder, { recursive: true, force: true })
+})
 
 const exporting = (fields: string) => `export const mine = { name: 'mine', hashes: [], routes: [], ${fields} }`
 

@@ -84,7 +84,8 @@ describe('the pages about repositories', () => {
     // The catalogue follows the log in the background.
     await until(async () => (await listed()).length > 0)
     assert.deepEqual((await listed())[0]?.tags, ['latest', '1.10', '1.9', 'pr-7'])
-    assert.match(await words('/browse/images'), /violet .*1\.9 pr-7/)
+    // The page names the newest version first, and the catalogue may not have seen all tags yet.
+    await until(async () => /violet .*1\.9 pr-7/.test(await words('/browse/images')), 30_000)
   })
 
   it('the page of a file links to its package only if that has a page, which indexes and layers have not', async () => {
