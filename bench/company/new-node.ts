@@ -1,9 +1,7 @@
 /**
  * A new node and `cairn run`, from the start of the program to the end of a real `npm install` with an empty cache. The install goes through
  * the private virtual repository, with a token. The new node then goes on until it has everything, which shows its peak memory.
- *
- * That peak misses its aim. LevelDB maps each table that it reads into memory, up to a thousand of 2 MiB, and making the catalogue reads
- * them all. With 64 open tables the mapped part would stay small, but reading a row from any other table would take four times as long.
+ * That peak includes the tables that LevelDB has mapped.
  */
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,6 +1,9 @@
 /**
  * Reads over a long tail: npm's requests, evenly over thousands of packages, beside nginx with the same bytes as files. Every address is
  * read before the clock starts, so the node has fetched each file and rendered each document.
+ *
+ * Most rows miss their aims. A reply that is not repeated from memory passes the gate and reads its records, at several times the cost.
+ * Over 50,000 packages a document takes about as long as its first rendering, for a reason that is not known.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
