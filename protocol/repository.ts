@@ -99,7 +99,7 @@ export interface Repository {
    * repositories only.
    */
   fileStamp?(file: FileRecord): string | undefined
-  /** Who has provided a file that this object has returned. undefined: more than records decides that. Virtual repositories only. */
+  /** Returns who provided a file that this virtual repository has returned, or undefined if that depends on more than records. */
   providerOf?(file: FileRecord): FileProvider | undefined
   /** Whether it is known without waiting that the same member provides the file here and now. Virtual repositories only. */
   agreesWith?(provider: FileProvider): boolean

@@ -1,7 +1,7 @@
 /**
  * A new node and `cairn run`, from the start of the program to the end of a real `npm install` with an empty cache. The install goes through
  * the private virtual repository, with a token. The new node then goes on until it has everything, which shows its peak memory.
- * That peak includes the tables that LevelDB has mapped.
+ * The peak memory includes the tables that LevelDB has mapped.
  */
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

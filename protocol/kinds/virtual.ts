@@ -30,7 +30,7 @@ type Find<T> = (member: Repository) => Promise<T | undefined>
 interface FoundFile<T> {
   member: Repository
   file: T
-  /** As in `FileProvider`. undefined: more than the records of the local members can make another member provide the file. */
+  /** The names of `FileProvider`, or undefined if the choice of the member depends on more than the local members' records. */
   names: readonly string[] | undefined
 }
 

@@ -85,7 +85,7 @@ export function countedReply(
 export interface FileParts {
   /** The repository that the client has asked. */
   record: RepositoryRecord
-  /** That repository, or the member that has provided the file. */
+  /** The repository that holds the file: the one that was asked, or one of its members. */
   holder: Repository
   /** undefined unless the repository is virtual. */
   provider: FileProvider | undefined

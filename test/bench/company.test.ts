@@ -13,7 +13,7 @@ import { type TestDatabase, testDatabase } from '../support/postgres.js'
 const plan = planCompany({ ...sizesAt(0), versions: 200, largestPackage: 3, largestImage: 3 })
 
 describe('the plan of the company', () => {
-  it('has the promised numbers of versions and repositories, and a long tail', () => {
+  it('plans the promised numbers of versions and repositories, and a long tail', () => {
     const { packages, repositories, virtual, largestImage, largestPackage } = planCompany(sizesAt(1))
     const versionsOf = (format: string) =>
       packages.reduce((sum, { repository, versions }) => sum + (repository.format === format ? versions : 0), 0)

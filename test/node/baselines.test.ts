@@ -357,7 +357,7 @@ describe('a node that is far behind', () => {
     assert.ok(Math.max(...sizes) < 6_000_000, String(sizes))
   })
 
-  it('is lent nothing of a repository that it may not hold', async () => {
+  it('a new node borrows no rows of a repository that it may not hold', async () => {
     const { replica, loading, ranges } = await node(
       primary(),
       {},

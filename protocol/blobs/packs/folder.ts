@@ -26,7 +26,7 @@ export interface PackLoading {
 
 export class PackFolder {
   readonly path: string
-  /** By number, in ascending order. */
+  /** The packs by their numbers, in ascending order. */
   readonly packs = new Map<number, Pack>()
   readonly index = new RecordIndex(this.packs)
   readonly #descriptors = new PackDescriptors()
