@@ -13,6 +13,13 @@ import { type PreparedReply, preparedOf } from './prepared.js'
 
 type RecordHead = [key: string, headers: Record<string, string>, file: string | null]
 
+interface WaitingRecord {
+  hash: number
+  /** With room up to the next multiple of `ALIGNMENT`. */
+  padded: Buffer
+  length: number
+}
+
 const PREFIX_BYTES = 8
 /** Records begin at multiples of this, so that a position and a length fit into one number. */
 const ALIGNMENT = 64
@@ -39,6 +46,8 @@ export class IndexFile {
   /** Where the ring ends, given the free space on the disk. */
   #end = 0
   #bytesSinceLook = Number.POSITIVE_INFINITY
+  /** The records for the next write. */
+  #waiting: WaitingRecord[] = []
   #waitingBytes = 0
   #writing = Promise.resolve()
   readonly #reads = new BlockingReads()
@@ -80,15 +89,16 @@ export class IndexFile {
     return read?.bytesRead === record.length ? decode(record, key) : undefined
   }
 
-  /** Resolves when the record can be read, or was given up. Never rejects. */
+  /**
+   * Resolves when the record can be read, or was given up. Never rejects. All waiting records are written together, since a busy process
+   * renders many indexes in the time that one write takes to come back.
+   */
   write(key: string, prepared: PreparedReply): Promise<void> {
-    const { size } = prepared
-    if (this.#isClosed || this.#waitingBytes > WAITING_BYTES || size >= LENGTHS / 2) return this.#writing
-    this.#waitingBytes += size
-    this.#writing = this.#writing.then(async () => {
-      await this.#append(key, prepared).catch(() => this.#empty())
-      this.#waitingBytes -= size
-    })
+    if (this.#isClosed || this.#waitingBytes > WAITING_BYTES || prepared.size >= LENGTHS / 2) return this.#writing
+    const record = encode(key, prepared)
+    this.#waitingBytes += record.length
+    if (this.#waiting.push(record) === 1)
+      this.#writing = this.#writing.then(() => this.#writeWaiting().catch(() => this.#empty()))
     return this.#writing
   }
 
@@ -110,18 +120,36 @@ export class IndexFile {
     return this.#slab.subarray(this.#slabUsed - bytes, this.#slabUsed)
   }
 
-  async #append(key: string, prepared: PreparedReply): Promise<void> {
-    const record = encode(key, prepared)
+  async #writeWaiting(): Promise<void> {
+    const records = this.#waiting
+    this.#bytesSinceLook += this.#waitingBytes
+    this.#waiting = []
+    this.#waitingBytes = 0
     if (this.#bytesSinceLook >= LOOK_BYTES) await this.#fitToDisk()
-    this.#bytesSinceLook += record.length
-    if (record.length > this.#end) return
-    const position = this.#position + record.length > this.#end ? 0 : this.#position
-    await this.#handle.write(record, 0, record.length, position)
-    this.#position = Math.ceil((position + record.length) / ALIGNMENT) * ALIGNMENT
-    const hash = crc32(key) | 0
-    this.#places.delete(hash)
-    this.#places.set(hash, (position / ALIGNMENT) * LENGTHS + record.length)
+    let run: WaitingRecord[] = []
+    let end = this.#position
+    for (const record of records.filter(({ padded }) => padded.length <= this.#end)) {
+      if (end + record.padded.length > this.#end) {
+        await this.#append(run)
+        run = []
+        this.#position = end = 0
+      }
+      run.push(record)
+      end += record.padded.length
+    }
+    await this.#append(run)
     if (this.#places.size > MOST_RECORDS) this.#forgetOldest()
+  }
+
+  /** The records must fit before the end of the ring. */
+  async #append(records: readonly WaitingRecord[]): Promise<void> {
+    const buffers = records.map(({ padded }) => padded)
+    if (buffers.length > 0) await this.#handle.writev(buffers, this.#position)
+    for (const { hash, padded, length } of records) {
+      this.#places.delete(hash)
+      this.#places.set(hash, (this.#position / ALIGNMENT) * LENGTHS + length)
+      this.#position += padded.length
+    }
   }
 
   #forgetOldest(): void {
@@ -151,12 +179,13 @@ function positionOf(place: number): number {
   return Math.floor(place / LENGTHS) * ALIGNMENT
 }
 
-function encode(key: string, { reply: { headers, body }, file }: PreparedReply): Buffer {
+function encode(key: string, { reply: { headers, body }, file }: PreparedReply): WaitingRecord {
   const head = Buffer.from(JSON.stringify([key, headers, file ?? null] satisfies RecordHead))
-  const record = Buffer.concat([Buffer.alloc(PREFIX_BYTES), head, body])
-  record.writeUInt32LE(head.length, 4)
-  record.writeUInt32LE(crc32(record.subarray(4)), 0)
-  return record
+  const length = PREFIX_BYTES + head.length + body.length
+  const padded = Buffer.concat([Buffer.alloc(PREFIX_BYTES), head, body], Math.ceil(length / ALIGNMENT) * ALIGNMENT)
+  padded.writeUInt32LE(head.length, 4)
+  padded.writeUInt32LE(crc32(padded.subarray(4, length)), 0)
+  return { hash: crc32(key) | 0, padded, length }
 }
 
 function decode(record: Buffer, key: string): PreparedReply | undefined {

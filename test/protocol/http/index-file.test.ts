@@ -34,11 +34,29 @@ test('the file of indexes stays within its limit, keeps the newest ones, and nev
   assert.equal(await file.read('stone-0'), undefined)
 })
 
+test('the file of indexes loses none of them when a busy process renders many in each turn of its event loop', async (t) => {
+  const { file } = await opened(t, 100_000_000)
+  const names = Array.from({ length: 3000 }, (_, i) => `stone-${i}`)
+  for (let at = 0; at < names.length; at += 100) {
+    const writes = names.slice(at, at + 100).map((name) => file.write(name, indexOf(name, 18_000)))
+    await writes[0]
+  }
+  for (const name of names) assert.deepEqual(await file.read(name), indexOf(name, 18_000))
+})
+
+test('indexes that are written together go on at the beginning when they reach the end of the file', async (t) => {
+  const { file, path } = await opened(t, 20_000)
+  const names = Array.from({ length: 30 }, (_, i) => `stone-${i}`)
+  await Promise.all(names.map((name) => file.write(name, indexOf(name))))
+  assert.ok((await stat(path)).size <= 20_000)
+  for (const name of names.slice(-15)) assert.deepEqual(await file.read(name), indexOf(name))
+})
+
 test('an index with a flipped bit on disk counts as absent, wherever the bit is', async (t) => {
   const { file, path } = await opened(t, 20_000)
   await file.write('stone', indexOf('stone', 20))
   const sound = await readFile(path)
-  for (let at = 0; at < sound.length; at++) {
+  for (let at = 0; at <= sound.findLastIndex((byte) => byte !== 0); at++) {
     await writeFile(path, Buffer.from(sound).fill((sound[at] ?? 0) ^ 4, at, at + 1))
     assert.deepEqual([file.readNow('stone'), await file.read('stone')], [undefined, undefined], `byte ${at}`)
   }
