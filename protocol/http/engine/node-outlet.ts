@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { constants, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
-import type { Readable, Writable } from 'node:stream'
+import type { Readable } from 'node:stream'
 import type { Outlet } from '../outlet.js'
 import type { ReplyHead } from '../reply-head.js'
 import type { RequestFault } from './engine.js'
@@ -20,18 +20,17 @@ const NOTHING = new Uint8Array()
 const ignore = (): void => undefined
 
 interface NodeOutletOptions {
-  request: Readable
-  response: Writable
+  /** undefined: the request has no body. */
+  request: Readable | undefined
   address: string
   /** The client waits for "100 Continue" before it sends the body. */
   sendContinue: (() => void) | undefined
 }
 
-abstract class NodeOutlet implements Outlet {
+export abstract class NodeOutlet implements Outlet {
   readonly strict = true
   readonly address: string
-  readonly #request: Readable
-  readonly #response: Writable
+  readonly #request: Readable | undefined
   readonly #sendContinue: (() => void) | undefined
   #alive = true
   #complete = false
@@ -39,18 +38,19 @@ abstract class NodeOutlet implements Outlet {
   #wake: (() => void) | undefined
   #gone: (() => void) | undefined
 
-  constructor({ request, response, address, sendContinue }: NodeOutletOptions) {
+  constructor({ request, address, sendContinue }: NodeOutletOptions) {
     this.#request = request
-    this.#response = response
     this.address = address
     this.#sendContinue = sendContinue
     // The same events close the response.
-    request.on('error', ignore)
-    response.on('error', ignore)
+    request?.on('error', ignore)
   }
 
   /** `length` undefined: no Content-Length. `close`: the connection will not be used for another request. */
   protected abstract writeHead(head: ReplyHead, length: number | string | undefined, close: boolean): void
+  protected abstract writeSlice(slice: Uint8Array, written: () => void): void
+  /** `body`: the complete body, if no slice was written. */
+  protected abstract writeEnd(body?: Uint8Array): void
   /** Sends the complete body while the client is still sending. The connection must stay open. */
   protected abstract writeEarly(text: Uint8Array): void
   /** `complete`: the client has received the whole response, or is about to. */
@@ -61,14 +61,14 @@ abstract class NodeOutlet implements Outlet {
     this.#alive = false
     this.writeHead(head, typeof body === 'string' ? Buffer.byteLength(body) : body.byteLength, close)
     // Node would send a string together with the headers, using one encoding for both.
-    this.#response.end(typeof body === 'string' ? Buffer.from(body) : body)
+    this.writeEnd(typeof body === 'string' ? Buffer.from(body) : body)
   }
 
   endWithoutBody(head: ReplyHead, length: string | undefined, close: boolean): void {
     if (!this.#alive) return
     this.#alive = false
     this.writeHead(head, length, close)
-    this.#response.end()
+    this.writeEnd()
   }
 
   endEarly(head: ReplyHead, text: Uint8Array): number {
@@ -90,7 +90,7 @@ abstract class NodeOutlet implements Outlet {
       const begunAt = performance.now()
       await new Promise<void>((resolve) => {
         this.#wake = resolve
-        this.#response.write(slice, () => resolve())
+        this.writeSlice(slice, () => resolve())
       })
       this.#slice = performance.now() - begunAt < QUICK_MS ? LARGE_SLICE : SMALL_SLICE
       at += slice.byteLength
@@ -101,7 +101,7 @@ abstract class NodeOutlet implements Outlet {
   finish(): void {
     if (!this.#alive) return
     this.#alive = false
-    this.#response.end()
+    this.writeEnd()
   }
 
   /** Nothing to do: Node's own timeouts apply only to connections without a request. */
@@ -113,16 +113,16 @@ abstract class NodeOutlet implements Outlet {
 
   onData(receive: (chunk: Uint8Array, last: boolean) => void): void {
     this.#sendContinue?.()
-    this.#request.on('data', (chunk: Buffer) => receive(chunk, false))
-    this.#request.once('end', () => receive(NOTHING, true))
+    this.#request?.on('data', (chunk: Buffer) => receive(chunk, false))
+    this.#request?.once('end', () => receive(NOTHING, true))
   }
 
   pause(): void {
-    this.#request.pause()
+    this.#request?.pause()
   }
 
   resume(): void {
-    this.#request.resume()
+    this.#request?.resume()
   }
 
   close(): void {
@@ -147,14 +147,9 @@ export class Http1Outlet extends NodeOutlet {
   readonly #request: IncomingMessage
 
   constructor(request: IncomingMessage, response: ServerResponse, address: string, expectsContinue: boolean) {
-    super({
-      request,
-      response,
-      address,
-      sendContinue: expectsContinue ? () => response.writeContinue() : undefined,
-    })
+    super({ request, address, sendContinue: expectsContinue ? () => response.writeContinue() : undefined })
     this.#request = request
-    this.#response = response
+    this.#response = response.on('error', ignore)
   }
 
   protected override writeHead(
@@ -165,6 +160,14 @@ export class Http1Outlet extends NodeOutlet {
     if (length !== undefined) headers.push('content-length', String(length))
     if (close) headers.push('connection', 'close')
     this.#response.writeHead(status, reason, headers)
+  }
+
+  protected override writeSlice(slice: Uint8Array, written: () => void): void {
+    this.#response.write(slice, written)
+  }
+
+  protected override writeEnd(body?: Uint8Array): void {
+    this.#response.end(body)
   }
 
   /** Writes the body without ending the response, because Node would then close the connection. */
@@ -191,7 +194,7 @@ export class Http2Outlet extends NodeOutlet {
 
   constructor(stream: ServerHttp2Stream, address: string, expectsContinue: boolean) {
     const sendContinue = () => stream.additionalHeaders({ ':status': constants.HTTP_STATUS_CONTINUE })
-    super({ request: stream, response: stream, address, sendContinue: expectsContinue ? sendContinue : undefined })
+    super({ request: stream, address, sendContinue: expectsContinue ? sendContinue : undefined })
     this.#stream = stream
     stream.once('close', () => this.abandon())
   }
@@ -202,6 +205,14 @@ export class Http2Outlet extends NodeOutlet {
     for (let i = 0; i < pairs.length; i += 2) headers[pairs[i] ?? ''] = pairs[i + 1]
     if (length !== undefined) headers['content-length'] = length
     this.#stream.respond(headers)
+  }
+
+  protected override writeSlice(slice: Uint8Array, written: () => void): void {
+    this.#stream.write(slice, written)
+  }
+
+  protected override writeEnd(body?: Uint8Array): void {
+    this.#stream.end(body)
   }
 
   protected override writeEarly(text: Uint8Array): void {

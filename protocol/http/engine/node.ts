@@ -1,6 +1,7 @@
 /**
- * The engine on Node's own HTTP modules. It runs wherever Node does, parses strictly, and supports HTTP/1.0 and, over TLS, HTTP/2. Small
- * replies take several times as long as with uWebSockets.js.
+ * The engine on Node's own HTTP modules. It runs wherever Node does, parses strictly, and supports HTTP/1.0 and, over TLS, HTTP/2. With
+ * those modules a small reply takes nearly three times as long as with uWebSockets.js, so connections that only download do without them
+ * (plain-connection.ts).
  */
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -22,6 +23,7 @@ import type { Accept, Engine, ListenOptions, OpenPort, RequestFault, RequestHead
 import { HeaderFields } from './fields.js'
 import { inheritedSockets } from './inherited.js'
 import { faultOfError, Http1Outlet, Http2Outlet } from './node-outlet.js'
+import { PlainConnection, type PlainOptions } from './plain-connection.js'
 
 export const nodeEngine: Engine = { name: 'node', listen }
 
@@ -50,6 +52,7 @@ const OPTIONS = {
 
 async function listen({ host, port, tls, maxHeaderBytes }: ListenOptions, accept: Accept): Promise<OpenPort> {
   const server = tls === undefined ? createServer(OPTIONS) : await secureServer(tls)
+  const plain = plainConnections(server, tls ? 'secureConnection' : 'connection', { accept, maxHeaderBytes })
   const sockets = new Set<Socket>()
   const turns = new WeakMap<Socket, RequestQueue>()
   const turnsOf = (socket: Socket) => {
@@ -100,11 +103,33 @@ async function listen({ host, port, tls, maxHeaderBytes }: ListenOptions, accept
       server.close()
       // Requests that are being answered continue.
       for (const session of sessions) session.close()
+      for (const connection of plain) connection.closeIfIdle()
     },
     sever() {
       for (const socket of sockets) socket.destroy()
     },
   }
+}
+
+/** Takes the place of the server's own listener for new connections, which is called later or never. Returns the open ones. */
+function plainConnections(
+  server: Server,
+  event: 'connection' | 'secureConnection',
+  parts: Pick<PlainOptions, 'accept' | 'maxHeaderBytes'>,
+): ReadonlySet<PlainConnection> {
+  const listeners = server.listeners(event)
+  const parse = (socket: Socket) => {
+    for (const listener of listeners) listener.call(server, socket)
+  }
+  const options = { ...parts, parse, firstMs: HEAD_MS, idleMs: IDLE_MS }
+  const open = new Set<PlainConnection>()
+  server.removeAllListeners(event).on(event, (socket: Socket) => {
+    if ('alpnProtocol' in socket && socket.alpnProtocol === 'h2') return parse(socket)
+    const connection = new PlainConnection(socket, options)
+    open.add(connection)
+    socket.once('close', () => open.delete(connection))
+  })
+  return open
 }
 
 /** HTTP/2 for clients that offer it (ALPN), HTTP/1.1 for all others. */
