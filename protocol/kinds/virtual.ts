@@ -74,8 +74,9 @@ export class VirtualRepository implements Repository {
     this.record = record
     this.#parts = parts
     const { members, indexes, merging } = parts
-    this.#local = members.filter((member) => member.record.type === 'local')
-    this.#remote = members.filter((member) => member.record.type !== 'local')
+    const { local, remote } = byKind(members)
+    this.#local = local
+    this.#remote = remote
     this.#sets = indexes && merging && new MergedSets(merging, indexes, this.#remote)
   }
 
@@ -468,6 +469,20 @@ export class VirtualRepository implements Repository {
   #recordedName(name: string): string {
     return this.#parts.grammar?.name?.(name) ?? name
   }
+}
+
+type MembersByKind = Record<'local' | 'remote', readonly Repository[]>
+
+const sorted = new WeakMap<readonly Repository[], MembersByKind>()
+
+/** Many requests share one list of members. */
+function byKind(members: readonly Repository[]): MembersByKind {
+  const known = sorted.get(members)
+  if (known) return known
+  const local = members.filter(({ record }) => record.type === 'local')
+  const kinds = { local, remote: members.filter(({ record }) => record.type !== 'local') }
+  sorted.set(members, kinds)
+  return kinds
 }
 
 /** The first member that has a name provides its entry. */

@@ -3,8 +3,8 @@
  * they are used, and cost more than they save. Within the limit, which ordinary traffic never reaches, the cache takes everything.
  */
 
-/** The cache may take in as much as it holds within this time. */
-const TURNOVER_MS = 10_000
+/** The cache may be filled at once, and then take in as much again within this time. */
+const TURNOVER_MS = 60_000
 
 export class Turnover {
   readonly #bytesPerMs: number

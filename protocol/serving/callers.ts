@@ -21,7 +21,9 @@ export class Callers {
   /** `format`: the one that the address names, if it names one. Throws `unauthenticated`. */
   authenticate(request: HttpRequest, format: Format | undefined): Principal | Promise<Principal> {
     const credentials = this.#credentials(request, format)
-    return credentials === undefined ? this.#access.anonymous : this.#access.authenticate(credentials, request.remote)
+    if (credentials === undefined) return this.#access.anonymous
+    // Known credentials seldom need the client's address, which is slow to get.
+    return this.#access.known(credentials, request) ?? this.#access.authenticate(credentials, request.remote)
   }
 
   /**

@@ -318,8 +318,9 @@ export class Registry {
     if (reply !== made?.reply || call.isBeyondStamps) return reply
     const denied = access.deniedPaths(principal, 'read', record)
     // With denies, the members of a virtual repository are not those that others see.
-    if (record.type === 'virtual' ? denied.length === 0 : !touches(denied, made.drawnFrom))
-      this.#hot.remember(request, { ...made, configured, record, format, subject, progress })
+    const { repeatable, drawnFrom } = made
+    if (record.type === 'virtual' ? denied.length === 0 : !touches(denied, drawnFrom))
+      this.#hot.remember(request, { repeatable, drawnFrom, configured, record, format, subject, progress })
     return reply
   }
 

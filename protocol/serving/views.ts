@@ -12,7 +12,7 @@ import { ListedFiles } from '../kinds/listed-files.js'
 import { LocalHolders } from '../kinds/local-holders.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
 import { type ScreenParts, screen } from '../kinds/screen.js'
-import { VirtualRepository } from '../kinds/virtual.js'
+import { type VirtualParts, VirtualRepository } from '../kinds/virtual.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { Digest } from '../records/files.js'
 import type { RepositoryRecord, RepositoryRules } from '../records/repositories.js'
@@ -91,8 +91,14 @@ interface SharedVirtual {
   holders: LocalHolders
   /** The result of `#lettersOf` for each principal, while no member is stale. */
   letters: WeakMap<Principal, string>
-  /** The results of `forRepeats`, by their letters. */
-  repeating: Memo<Repository>
+  /** What principals with the same letters share. */
+  sights: Memo<VirtualSight>
+}
+
+interface VirtualSight {
+  parts: VirtualParts
+  /** The result of `forRepeats`. */
+  repeating: Repository
 }
 
 /** Number of wrappers that one repository keeps. Those for outdated safeguards count too. */
@@ -125,9 +131,38 @@ export class RepositoryViews {
     const all = this.members(record, local)
     if (record.type !== 'virtual' && all[0]) return all[0].repository
     this.#refuseHalfKnown(record, all)
+    const letters = this.#lettersOf(record, principal)
+    // The refusal of a stale member says how old it is now.
+    const isOwn = local.length > 0 || letters.includes('s')
+    const parts = isOwn ? this.#partsOf(record, principal, all, letters) : this.#sight(record, principal, letters).parts
+    return new VirtualRepository(record, parts)
+  }
+
+  /** A virtual repository that many requests share, only to tell whether a reply can be repeated. */
+  forRepeats(record: RepositoryRecord, principal: Principal): Repository {
+    return this.#sight(record, principal, this.#lettersOf(record, principal)).repeating
+  }
+
+  #sight(record: RepositoryRecord, principal: Principal, letters: string): VirtualSight {
+    const { sights } = this.#shared(record)
+    const known = sights.get(letters)
+    if (known) return known
+    const all = this.members(record)
+    this.#refuseHalfKnown(record, all)
+    const parts = this.#partsOf(record, principal, all, letters)
+    const sight = { parts, repeating: new VirtualRepository(record, parts) }
+    sights.set(letters, sight)
+    return sight
+  }
+
+  #partsOf(
+    record: RepositoryRecord,
+    principal: Principal,
+    all: readonly RepositoryMember[],
+    readableMembers: string,
+  ): VirtualParts {
     const members: Repository[] = []
     const hidden: Repository[] = []
-    const readableMembers = this.#lettersOf(record, principal)
     for (const [place, { record: member, repository }] of all.entries()) {
       const letter = readableMembers[place]
       if (letter === 'y') members.push(repository)
@@ -145,27 +180,7 @@ export class RepositoryViews {
     const merging =
       support && buildIndexes ? { support, build, listed, generations, files: this.#listedFiles } : undefined
     const { holders } = this.#shared(record)
-    return new VirtualRepository(record, {
-      members,
-      hidden,
-      merges,
-      grammar,
-      indexes,
-      merging,
-      holders,
-      readableMembers,
-    })
-  }
-
-  /** A virtual repository that many requests share, only to tell whether a reply can be repeated. */
-  forRepeats(record: RepositoryRecord, principal: Principal): Repository {
-    const { repeating } = this.#shared(record)
-    const letters = this.#lettersOf(record, principal)
-    const known = repeating.get(letters)
-    if (known) return known
-    const repository = this.repository(record, principal)
-    repeating.set(letters, repository)
-    return repository
+    return { members, hidden, merges, grammar, indexes, merging, holders, readableMembers }
   }
 
   /** A repository for clients that change it. They see its held versions, to which they may add files, and the parts of refused ones. */
@@ -261,8 +276,8 @@ export class RepositoryViews {
     const holders = known?.holders.isFor(holding)
       ? known.holders
       : new LocalHolders(metadata, holding, grammar(record)?.name)
-    const repeating = new Memo<Repository>(600 + 32 * members.length)
-    const shared = { configured: metadata.configured, holders, letters: new WeakMap<Principal, string>(), repeating }
+    const sights = new Memo<VirtualSight>(1000 + 32 * members.length)
+    const shared = { configured: metadata.configured, holders, letters: new WeakMap<Principal, string>(), sights }
     this.#virtuals.set(record, shared)
     return shared
   }
