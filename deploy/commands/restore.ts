@@ -67,7 +67,7 @@ export async function restore(
         migrations: join(packageRoot(), 'migrations'),
         begin: async () => empty?.begin(),
         ...(opener && !flags.discard && { backUp: (database) => backUpFirst(vault, settings, database, opener) }),
-        onChosen: (moment) => terminal.err.write(`${momentText(moment, target)}\n`),
+        onChosen: (moment) => terminal.err.write(`${chosenText(moment)}\n`),
         log: logger('primary', settings.logLevel, terminal.err as NodeJS.WritableStream),
         now: () => new Date().toISOString(),
         onProgress: (sentence) => progress(terminal, sentence),
@@ -110,6 +110,11 @@ async function backUpFirst(
       { cause },
     )
   }
+}
+
+/** Lets somebody stop a restore to the wrong moment before it counts. */
+function chosenText({ at, changes, lost: taken }: RestoredMoment): string {
+  return `Restoring up to change ${changes} of ${at}${taken ? `, which takes back ${taken.changes} later changes` : ''} …`
 }
 
 function momentText({ at, changes, lost: taken }: RestoredMoment, target: RestoreTarget | undefined): string {

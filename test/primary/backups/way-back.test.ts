@@ -116,7 +116,9 @@ describe('a restore in place', () => {
     const { code, out, err } = await restore('--to-time', typed)
     assert.equal(code, 0, err)
     const said = `State at ${moment} (UTC): 3 changes, the last one made at ${moment}; 2 later changes are taken back, made from `
-    for (const text of [err, out]) assert.ok(text.includes(said), text)
+    assert.ok(out.includes(said), out)
+    assert.ok(err.includes(`Restoring up to change 3 of ${moment}, which takes back 2 later changes`), err)
+    assert.doesNotMatch(err, /^State/m)
     assert.equal(await paths(), 'a')
     back =
       /go back to the state before: cairn (backup restore --in-place --backup-id \S+ --recovery-key-file key)\n$/
