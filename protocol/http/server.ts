@@ -2,6 +2,7 @@
  * An HTTP port: an engine that reads requests and writes replies, a dispatcher that calls the handler, and automatic certificate renewal.
  */
 import { randomBytes } from 'node:crypto'
+import { countRequest } from '../runtime/giving-way.js'
 import { addressList } from './address.js'
 import { type AccessLogEntry, Dispatcher, type HotHandler, type HttpHandler } from './dispatcher.js'
 import type { Engine } from './engine/engine.js'
@@ -74,9 +75,10 @@ export async function serve(options: ServeOptions, handle: HttpHandler): Promise
   let surroundings: RequestContext = { ...around, origins: origins({ ...options, scheme }) }
   // A port that the system chose cannot be opened again while it has connections.
   const renewal = await (tls && options.port !== 0 ? TlsRenewal.of(tls) : undefined)
-  const open = await engine.listen({ host, port: options.port, tls, maxHeaderBytes: MAX_HEADER_BYTES }, (out, head) =>
-    dispatcher.accept(out, new IncomingRequest(head, out, surroundings), head.fault ?? faultOf(head)),
-  )
+  const open = await engine.listen({ host, port: options.port, tls, maxHeaderBytes: MAX_HEADER_BYTES }, (out, head) => {
+    countRequest()
+    dispatcher.accept(out, new IncomingRequest(head, out, surroundings), head.fault ?? faultOf(head))
+  })
   const { port } = open
   surroundings = { ...around, origins: origins({ ...options, scheme, port }) }
   const renew = async () => {

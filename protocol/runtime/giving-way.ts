@@ -1,37 +1,86 @@
 /**
- * Lets a long job give way to requests. The job works in slices of a few milliseconds, and pauses after each. If the process had other work
- * during a pause, the pause goes on, up to nine times the slice. So the job has nearly all of an idle process, and a tenth of a busy one.
+ * Lets a long job give way to requests: `if (pace.isDue) await pace.pause()`. The job works in slices that are about as short as a request,
+ * and lets the event loop turn after each. The more requests arrive, the longer it also rests, which leaves the processor, the disk and
+ * Postgres to them. A job has nearly all the time of an idle process, and at least a tenth of that of a busy one, so it always ends.
  */
-import { setTimeout as delay } from 'node:timers/promises'
+import { setTimeout as delay, setImmediate } from 'node:timers/promises'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 
-const SLICE_MS = 5
-const PAUSE_MS = 1
-const MOST_PAUSE_MS = 9 * SLICE_MS
-/** Waking up from a pause takes less than this, so more activity was other work. */
-const OTHER_WORK_MS = 0.25
+const SLICE_MS = 0.5
+/** At this rate of requests, a job rests for as long as it has worked. */
+const EVEN_PER_SECOND = 50
+const MOST_REST_PER_WORK = 9
+/** A step that took long has mostly waited, for a bucket or a large file, and is not followed by a longer rest than this. */
+const MOST_REST_MS = 50
+/** Timers know no shorter time, so shorter rests are saved up. */
+const LEAST_REST_MS = 1
+/** The rate of requests is measured over this time. */
+const WINDOW_MS = 50
+const SHARED_AS = 'cairn requests'
+
+const requests = (getEnvironmentData(SHARED_AS) as Int32Array | undefined) ?? new Int32Array(new SharedArrayBuffer(4))
+
+/** The HTTP server calls this for every request that arrives. */
+export function countRequest(): void {
+  Atomics.add(requests, 0, 1)
+}
+
+/** Makes jobs in threads that are started from now on, and in their threads, give way to the requests of this one. */
+export function shareRequestCount(): void {
+  setEnvironmentData(SHARED_AS, requests)
+}
+
+export interface RestingClock {
+  nowMs(): number
+  /** With 0, it waits only for the next turn of the event loop. */
+  rest(ms: number): Promise<void>
+}
+
+const REAL_CLOCK: RestingClock = {
+  nowMs: () => performance.now(),
+  rest: (ms) => (ms > 0 ? delay(ms) : setImmediate()),
+}
 
 export class GivingWay {
   readonly #signal: AbortSignal | undefined
-  #sliceEndMs = performance.now() + SLICE_MS
+  readonly #clock: RestingClock
+  #sliceBeganMs: number
+  #window: { beganMs: number; count: number }
+  #perSecond = 0
+  #owedMs = 0
 
-  constructor(signal?: AbortSignal) {
+  constructor(signal?: AbortSignal, clock = REAL_CLOCK) {
     this.#signal = signal
+    this.#clock = clock
+    this.#sliceBeganMs = clock.nowMs()
+    this.#window = { beganMs: this.#sliceBeganMs, count: Atomics.load(requests, 0) }
   }
 
   /** Whether the slice is over, so that the job should call `pause`. */
   get isDue(): boolean {
-    return performance.now() >= this.#sliceEndMs
+    return this.#clock.nowMs() - this.#sliceBeganMs >= SLICE_MS
   }
 
   /** Throws the reason of the signal. */
   async pause(): Promise<void> {
-    const endMs = performance.now() + MOST_PAUSE_MS
-    for (let ms = PAUSE_MS; ms > 0; ms = Math.min(2 * ms, endMs - performance.now())) {
-      const before = performance.eventLoopUtilization()
-      await delay(ms)
-      this.#signal?.throwIfAborted()
-      if (performance.eventLoopUtilization(before).active < OTHER_WORK_MS) break
-    }
-    this.#sliceEndMs = performance.now() + SLICE_MS
+    const nowMs = this.#clock.nowMs()
+    const restPerWork = Math.min(MOST_REST_PER_WORK, this.#requestRate(nowMs) / EVEN_PER_SECOND)
+    this.#owedMs = Math.min(MOST_REST_MS, this.#owedMs + (nowMs - this.#sliceBeganMs) * restPerWork)
+    const restMs = this.#owedMs < LEAST_REST_MS ? 0 : Math.floor(this.#owedMs)
+    await this.#clock.rest(restMs)
+    this.#signal?.throwIfAborted()
+    this.#sliceBeganMs = this.#clock.nowMs()
+    // A rest that took longer than it should shortens the next ones.
+    if (restMs > 0) this.#owedMs = Math.max(-MOST_REST_MS, this.#owedMs - (this.#sliceBeganMs - nowMs))
+  }
+
+  #requestRate(nowMs: number): number {
+    const { beganMs, count: before } = this.#window
+    if (nowMs - beganMs < WINDOW_MS) return this.#perSecond
+    const count = Atomics.load(requests, 0)
+    // The difference is right even after the count has overflowed.
+    this.#perSecond = (((count - before) | 0) * 1000) / (nowMs - beganMs)
+    this.#window = { beganMs: nowMs, count }
+    return this.#perSecond
   }
 }

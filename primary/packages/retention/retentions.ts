@@ -144,7 +144,7 @@ export class Retentions {
     for await (const first of search.all()) {
       if (pace.isDue) await pace.pause()
       for (let found = first; found.victims.length > 0; found = await search.of(found.package)) {
-        job.signal.throwIfAborted()
+        await pace.pause()
         const some = upTo(MAX_STEPS, found.victims)
         if (!(await this.#commit(record, { ...found, victims: some }, job))) break
         total.removed += some.length
