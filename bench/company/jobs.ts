@@ -41,6 +41,8 @@ const run = promisify(execFile)
 interface JobReport {
   id: string
   state: string
+  error: string | null
+  progress: { unit?: string } | null
   started_at: string
   ended_at: string
   result: Record<string, number>
@@ -101,8 +103,9 @@ async function addGarbage({ cairn, plan }: Company): Promise<Row> {
 async function rate(cairn: Cairn, { what, kind, input, counted }: (typeof MEASURED)[number]): Promise<Row> {
   const pid = await cairn.primaryPid()
   const before = (await cpuSeconds(pid)) ?? 0
-  const { started_at, ended_at, result } = await ended(cairn, await startJob(cairn, kind, input))
-  const seconds = (Date.parse(ended_at) - Date.parse(started_at)) / 1000
+  const job = await ended(cairn, await startJob(cairn, kind, input))
+  const { result } = job
+  const seconds = secondsOf(job)
   const files = result[counted] ?? 0
   const microseconds = ((((await cpuSeconds(pid)) ?? 0) - before) * 1e6) / files
   return {
@@ -120,42 +123,45 @@ async function rate(cairn: Cairn, { what, kind, input, counted }: (typeof MEASUR
   }
 }
 
+/** Jobs give way, so a backup is still at its tables when the first window ends. The second one begins when it has reached the files. */
 async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Promise<Row> {
   const headers = { authorization: cairn.rest.authorization }
-  const paced = { url: cairn.primary, headers, seconds: quick ? 4 : 15 }
+  const paced = { url: cairn.primary, headers, seconds: quick ? 3 : 8 }
   const reads = { ...paced, perSecond: READS_PER_SECOND, paths: pathsToRead(plan) }
-  const { key } = plan.largestPackage.repository
+  const registry = `/repository/${plan.largestPackage.repository.key}`
+  const besidePublishes = async () => {
+    const publishes = { ...paced, perSecond: PUBLISHES_PER_SECOND, registry, prefix: `beside-${Date.now()}` }
+    const [{ ms }] = await Promise.all([load('pacedReads', reads), load('pacedPublishes', publishes)])
+    return ms
+  }
   await load('download', { ...reads, clients: 8 })
-  const alone = await load('pacedReads', reads)
+  const { ms: alone } = await load('pacedReads', { ...reads, seconds: 2 * paced.seconds })
+  const withoutJobs = await besidePublishes()
+
   await command(cairn, ['retention', 'add', plan.largestImage.repository.key, 'bench', '--newest', '50'])
-  const kinds = [
-    ['backup', { full: true }],
-    ['retention', {}],
-    ['garbage', {}],
-  ] as const
-  const ids = await Promise.all(kinds.map(([kind, input]) => startJob(cairn, kind, input)))
-  const publishes = { ...paced, perSecond: PUBLISHES_PER_SECOND, registry: `/repository/${key}` }
-  const [beside] = await Promise.all([
-    load('pacedReads', reads),
-    load('pacedPublishes', { ...publishes, prefix: `beside-${Date.now()}` }),
-  ])
+  const backup = await startJob(cairn, 'backup', { full: true })
+  const ids = [backup, await startJob(cairn, 'retention', {}), await startJob(cairn, 'garbage', {})]
+  const first = await besidePublishes()
+  await untilJob(cairn, backup, (job) => job.progress?.unit === 'files' || hasEnded(job))
+  const second = await besidePublishes()
   const reports = await Promise.all(ids.map((id) => ended(cairn, id)))
   await command(cairn, ['retention', 'drop', plan.largestImage.repository.key, 'bench'])
-  const p99 = [percentile(alone.ms, 0.99), percentile(beside.ms, 0.99)] as const
+
+  const p99 = (ms: readonly number[]) => percentile(ms, 0.99)
+  const beside = [...first, ...second]
   return {
     what: 'p99 of reads beside backup, retention, garbage collection and 20 publishes a second ÷ without',
-    value: p99[1] / p99[0],
+    value: p99(beside) / p99(alone),
     unit: 'x',
     must: { be: 'at most', value: 2 },
     raw: {
-      'p99 ms without, beside': [...p99],
-      'p50 ms without, beside': [percentile(alone.ms, 0.5), percentile(beside.ms, 0.5)],
-      's of backup, retention, garbage': reports.map(
-        (job) => (Date.parse(job.ended_at) - Date.parse(job.started_at)) / 1000,
-      ),
+      'p99 ms without, beside': [p99(alone), p99(beside)],
+      'p99 ms beside the publishes alone, in the first window, in the second': [withoutJobs, first, second].map(p99),
+      'p50 ms without, beside': [percentile(alone, 0.5), percentile(beside, 0.5)],
+      's of backup, retention, garbage': reports.map(secondsOf),
     },
     notes: [
-      `The primary itself answers ${READS_PER_SECOND} reads a second for ${paced.seconds} s, over ${PATHS} addresses.`,
+      `The primary itself answers ${READS_PER_SECOND} reads a second over ${PATHS} addresses: for ${paced.seconds} s from the start of the jobs, and again while the backup copies files.`,
     ],
   }
 }
@@ -181,16 +187,32 @@ async function startJob({ primary, rest }: Cairn, kind: string, input: object): 
   return ((await reply.json()) as JobReport).id
 }
 
-async function ended({ primary, rest }: Cairn, id: string): Promise<JobReport> {
+async function untilJob(
+  { primary, rest }: Cairn,
+  id: string,
+  isReached: (job: JobReport) => boolean,
+): Promise<JobReport> {
   const read = async () =>
     JSON.parse(
       String((await get(`${primary}/api/v1/jobs/${id}`, { authorization: rest.authorization })).body),
     ) as JobReport
-  const hasEnded = async () => !['waiting', 'running'].includes((await read()).state)
-  await until(hasEnded, { what: `the job ${id} ending`, deadlineMs: JOB_MS, everyMs: 250 })
-  const job = await read()
+  await until(async () => isReached(await read()), { what: `the job ${id} going on`, deadlineMs: JOB_MS, everyMs: 500 })
+  return await read()
+}
+
+async function ended(cairn: Cairn, id: string): Promise<JobReport> {
+  const job = await untilJob(cairn, id, hasEnded)
   if (job.state !== 'done') throw new Error(`a job went wrong: ${JSON.stringify(job)}`)
   return job
+}
+
+/** A job that is postponed has an error, and would wait for minutes. */
+function hasEnded({ state, error }: JobReport): boolean {
+  return error !== null || !['waiting', 'running'].includes(state)
+}
+
+function secondsOf({ started_at, ended_at }: JobReport): number {
+  return (Date.parse(ended_at) - Date.parse(started_at)) / 1000
 }
 
 async function command({ primary, rest }: Cairn, words: readonly string[]): Promise<void> {
