@@ -23,6 +23,7 @@ const PROGRAMS = {
   'program/format-hooks': 'deploy/format-modules/format-hooks.ts',
   'program/scrypt-worker': 'primary/people/accounts/scrypt-worker.ts',
   'program/plugin-worker': 'primary/integrations/plugins/sandbox/plugin-worker.ts',
+  'program/job-thread': 'primary/backups/job-thread.ts',
   'program/sealing-thread': 'primary/backups/sealing-thread.ts',
   'program/unpacking-worker': 'protocol/runtime/unpacking-worker.ts',
   'program/hashing-worker': 'protocol/blobs/hashing-worker.ts',

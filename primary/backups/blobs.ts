@@ -5,7 +5,8 @@ import type { Digest } from '../../protocol/records/files.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { DeclaredState } from '../database/declared-state.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
-import { Sealing, type SealingOutcome, type SealingSetup } from './sealing.js'
+import { PackedBlobs } from './contents/packed-blobs.js'
+import { type Sealing, type SealingOutcome, type SealingSetup, withSealing } from './sealing.js'
 import { ahead } from './streams.js'
 import { blobPath, type Vault } from './vault.js'
 
@@ -23,7 +24,7 @@ export interface AddedBlobs {
   leftOut: Digest[]
 }
 
-export interface AddBlobsOptions extends Pick<SealingSetup, 'content' | 'key' | 'sealing'> {
+export interface AddBlobsOptions extends Pick<SealingSetup, 'content' | 'key' | 'sealing' | 'usesPacks'> {
   /** Lists from `listBlobs`. */
   recorded: readonly Digest[]
   /** Lists what the place has, which is faster than to ask for each. */
@@ -43,7 +44,7 @@ const BATCH = { blobs: 256, bytes: 16 * 1024 * 1024 }
 export async function listBlobs(
   vault: Vault,
   client: pg.Client,
-  declared: DeclaredState,
+  declared: Pick<DeclaredState, 'blobsForBackup'>,
   after: number,
 ): Promise<Digest[]> {
   const kept = await declared.blobsForBackup(client, after)
@@ -67,8 +68,14 @@ export async function listBlobs(
   return lists
 }
 
-export async function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<AddedBlobs> {
-  const { recorded, isFull, signal, onProgress, ...setup } = options
+export function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<AddedBlobs> {
+  const { content, key, sealing, usesPacks, signal } = options
+  const setup = { place: vault.place, allow: vault.allow, content, key, sealing, usesPacks }
+  return withSealing(setup, signal, (threads) => addUnknown(vault, threads, options))
+}
+
+async function addUnknown(vault: Vault, threads: Sealing, options: AddBlobsOptions): Promise<AddedBlobs> {
+  const { recorded, isFull, signal, onProgress, key, usesPacks } = options
   const done: AddedBlobs = {
     count: 0,
     bytes: 0,
@@ -79,7 +86,6 @@ export async function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<
     damaged: [],
     leftOut: [],
   }
-  const threads = new Sealing({ place: vault.place, allow: vault.allow, ...setup })
   const pace = new GivingWay(signal)
   const add = async (batch: ComparedBlob[]): Promise<[RecordedBlob, SealingOutcome | 'known'][]> => {
     signal?.throwIfAborted()
@@ -88,44 +94,35 @@ export async function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<
     const outcomeOf = new Map(unknown.map(({ digest }, index) => [digest, outcomes[index]]))
     return batch.map(({ blob }) => [blob, outcomeOf.get(blob.digest) ?? 'known'])
   }
-  const stop = () => threads.stop()
-  signal?.addEventListener('abort', stop)
-  try {
-    const isKnown = comparison(vault, setup.key, isFull)
-    for (const list of recorded) {
-      const blobs = await vault.list(list)
-      const kept: RecordedBlob[] = []
-      for await (const batch of ahead(inBatches(blobs, isKnown), threads.atOnce, add))
-        for (const [blob, outcome] of batch) {
-          if (pace.isDue) await pace.pause()
-          if (outcome === 'absent') done.absent++
-          if (outcome === 'damaged') done.damaged.push(blob.digest)
-          if (outcome === 'absent' || outcome === 'damaged') {
-            done.leftOut.push(blob.digest)
-            continue
-          }
-          if (outcome === 'added') {
-            done.added++
-            done.addedBytes += blob.size
-          }
-          done.count++
-          done.bytes += blob.size
-          onProgress(done.count, 'files')
-          kept.push(blob)
-        }
-      if (kept.length > 0) done.lists.push(kept.length === blobs.length ? list : await vault.addList(kept))
-    }
-    await threads.end()
-    return done
-  } catch (error) {
-    signal?.throwIfAborted()
-    throw error
-  } finally {
-    signal?.removeEventListener('abort', stop)
-    // After a failure, no thread may have unfinished files.
-    threads.stop()
-    await threads.end().catch(() => undefined)
+  const hasFile = comparison(vault, key, isFull)
+  const isPacked = usesPacks ? packComparison(vault, key) : undefined
+  const isKnown = async (blob: RecordedBlob) => {
+    if (pace.isDue) await pace.pause()
+    return (await hasFile(blob)) || (await isPacked?.(blob)) === true
   }
+  for (const list of recorded) {
+    const blobs = await vault.list(list)
+    const kept: RecordedBlob[] = []
+    for await (const batch of ahead(inBatches(blobs, isKnown), threads.atOnce, add))
+      for (const [blob, outcome] of batch) {
+        if (outcome === 'absent') done.absent++
+        if (outcome === 'damaged') done.damaged.push(blob.digest)
+        if (outcome === 'absent' || outcome === 'damaged') {
+          done.leftOut.push(blob.digest)
+          continue
+        }
+        if (outcome === 'added') {
+          done.added++
+          done.addedBytes += blob.size
+        }
+        done.count++
+        done.bytes += blob.size
+        onProgress(done.count, 'files')
+        kept.push(blob)
+      }
+    if (kept.length > 0) done.lists.push(kept.length === blobs.length ? list : await vault.addList(kept))
+  }
+  return done
 }
 
 interface ComparedBlob {
@@ -152,7 +149,19 @@ async function* inBatches(
   if (batch.length > 0) yield batch
 }
 
-/** Returns a function that tells whether the place has a blob. For a full backup, call it in the order of the digests. */
+/** Returns a function that tells whether a pack has a blob. A damaged record does not count, so the blob is added again. */
+function packComparison({ files }: Vault, key: string): (blob: RecordedBlob) => Promise<boolean> {
+  const packed = new PackedBlobs(files, key)
+  const found = new Set<string>()
+  return async (blob) => {
+    const { pack } = (await packed.find(blob)) ?? {}
+    // An interrupted backup may have left a pack whose name is not durable. `has` makes the next `settle` cover it.
+    if (pack !== undefined && !found.has(pack) && (await files.has(pack))) found.add(pack)
+    return pack !== undefined && found.has(pack)
+  }
+}
+
+/** Returns a function that tells whether a blob has a file of its own in the place. For a full backup, call it in the order of the digests. */
 function comparison({ files }: Vault, key: string, isFull: boolean): (blob: RecordedBlob) => Promise<boolean> {
   if (!isFull) return ({ digest }) => files.has(blobPath(key, digest))
   const listed = files.list(`${key}/blobs`)[Symbol.asyncIterator]()

@@ -23,6 +23,7 @@ import { gained, isBackedUp, rowChunks } from './contents/table-rows.js'
 import { type LostPackageFile, lostFiles } from './lost-files.js'
 import { withVaultLock } from './place/lock.js'
 import { readKeys } from './rescue/key-files.js'
+import { type SealingSetup, withSealing } from './sealing.js'
 import { ahead } from './streams.js'
 import { keyName, type Vault } from './vault.js'
 
@@ -31,7 +32,7 @@ export interface VaultCreateOptions {
   settings: Pick<PrimarySettings, 'data'> & { storage?: Pick<PrimarySettings['storage'], 'allow'> }
   /** URL of the database. */
   database: string
-  declared: DeclaredState
+  declared: Pick<DeclaredState, 'derivedTables' | 'placeTables' | 'blobsForBackup'>
   version: string
   /** Reads everything, instead of what has changed since the last backup. */
   isFull: boolean
@@ -57,42 +58,46 @@ export interface VaultReport extends Pick<AddedBlobs, 'added' | 'addedBytes' | '
 interface DatabasePart extends Omit<VaultManifest, 'layout' | 'cairn' | 'fleet' | 'at' | 'reason' | 'blobs' | 'keys'> {
   base: VaultManifest | undefined
   sealer: FileSealer
-  /** Public half of the key that opens the backup, base64url. */
-  sealing: string
-  /** Where the files of packages are. */
-  place: string
+  setup: SealingSetup
   /** Lists of blobs that may be new. */
   recorded: Digest[]
   bytes: number
 }
 
-const ROWS_AT_ONCE = 4
+/** Enough chunks to keep the threads busy while Postgres sends the next ones. */
+const ROWS_AT_ONCE = 16
+/** Fewer rows are not worth starting a thread. */
+const THREAD_ROWS_BYTES = 64 * 1024
 /** Backups that are looked at to find one on which the next can build. */
 const MOST_BASES = 20
 /** Afterwards a backup is full, so that blobs that were deleted long ago can leave the place. */
 const FULL_EVERY_MS = 30 * 86_400_000
+/**
+ * Versions without this migration cannot read packs in a backup. They neither restore nor continue a backup that has it, so only such a
+ * backup uses packs. One of a database that is not upgraded yet stays readable for the version that wrote the database.
+ */
+const PACKS_MIGRATION = '0061'
 
 export async function addBackup(vault: Vault, options: VaultCreateOptions): Promise<VaultReport> {
   const { settings, database: url, now, version: cairn, reason = 'schedule', signal, onProgress } = options
-  const { data, storage } = settings
+  const { data } = settings
   const fleet = await demandPrimary(data)
   return await withVaultLock(vault.files, 'write', async (checkLock) => {
     const at = now().toISOString()
     // The snapshot ends before blobs are copied, since Postgres can remove no old rows while it is open.
-    const { base, sealer, sealing, place, recorded, bytes, ...database } = await withSnapshot(url, (client) =>
+    const { base, sealer, setup, recorded, bytes, ...database } = await withSnapshot(url, (client) =>
       readDatabase(client, vault, { ...options, fleet, at }),
     )
     const { key, without } = database
     const files = without.includes('keys') ? {} : await readKeys(join(data, 'keys'))
     const keys = await vault.addRows(key, Buffer.from(JSON.stringify(files)), sealer)
-    const content = { place, data, allow: storage?.allow ?? [], database: url }
     // Bytes that somebody has uploaded again have no new record.
     const retried = base?.blobs.lost ?? []
     if (retried.length > 0) {
       recorded.push(await vault.addList(retried))
       await vault.files.settle()
     }
-    const blobs = await addBlobs(vault, { content, key, sealing, recorded, isFull: !base, signal, onProgress })
+    const blobs = await addBlobs(vault, { ...setup, recorded, isFull: !base, signal, onProgress })
     const lost = blobs.leftOut.length === 0 ? [] : await withSnapshot(url, (client) => lostFiles(client, blobs.leftOut))
     const lostBlobs = [...new Map(lost.map(({ digest, size }) => [digest, { digest, size }])).values()]
     checkLock()
@@ -137,8 +142,11 @@ interface KnownPrimary {
 async function readDatabase(
   client: pg.Client,
   vault: Vault,
-  { declared, fleet, at, isFull, without = [], sealing: given, signal, onProgress }: VaultCreateOptions & KnownPrimary,
+  options: VaultCreateOptions & KnownPrimary,
 ): Promise<DatabasePart> {
+  const { settings, database, declared, fleet, at, isFull, without = [], sealing: given, signal, onProgress } = options
+  // Postgres must not take further cores for a backup.
+  await client.query('set local max_parallel_workers_per_gather = 0')
   const state = await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 })
   const sealing = given ?? state.access('recovery', 'key')?.sealing
   if (sealing === undefined)
@@ -154,23 +162,29 @@ async function readDatabase(
   const before = await newestFitting(vault, client, { fleet, key, shape, at })
   const hasBlobs = !without.includes('blobs')
   const base = isFull || !hasBlobs ? undefined : before
+  const { data, storage } = settings
+  const content = { place: (await readPlace(client))?.url ?? DISK, data, allow: storage?.allow ?? [], database }
+  const usesPacks = vault.isFolder && shape.migrations.some(({ name }) => name >= PACKS_MIGRATION)
+  const setup = { place: vault.place, allow: vault.allow, content, key, sealing, usesPacks }
   const tables: VaultTable[] = []
   const pace = new GivingWay(signal)
   let bytes = 0
-  for (const table of shape.tables.filter(({ name }) => isBackedUp(declared, name, hasBlobs))) {
-    signal?.throwIfAborted()
-    const condition = base && gained(table.name, base)
-    const known = condition === undefined ? [] : (base?.tables.find(({ name }) => name === table.name)?.chunks ?? [])
-    const chunks = [...known]
-    const store = (rows: Buffer) => vault.addRows(key, rows, sealer)
-    for await (const added of ahead(rowChunks(client, table, condition), ROWS_AT_ONCE, store)) {
-      chunks.push(added.digest)
-      bytes += added.bytes
-      if (pace.isDue) await pace.pause()
+  await withSealing(setup, signal, async (threads) => {
+    const store = (rows: Buffer) =>
+      rows.length < THREAD_ROWS_BYTES ? vault.addRows(key, rows, sealer) : threads.addRows(rows)
+    for (const table of shape.tables.filter(({ name }) => isBackedUp(declared, name, hasBlobs))) {
+      signal?.throwIfAborted()
+      const condition = base && gained(table.name, base)
+      const known = condition === undefined ? [] : (base?.tables.find(({ name }) => name === table.name)?.chunks ?? [])
+      const chunks = [...known]
+      for await (const added of ahead(rowChunks(client, table, condition, pace), ROWS_AT_ONCE, store)) {
+        chunks.push(added.digest)
+        bytes += added.bytes
+      }
+      tables.push({ ...table, chunks })
+      onProgress(tables.length, 'tables')
     }
-    tables.push({ ...table, chunks })
-    onProgress(tables.length, 'tables')
-  }
+  })
   return {
     key,
     without,
@@ -180,8 +194,7 @@ async function readDatabase(
     tables,
     base,
     sealer,
-    sealing,
-    place: (await readPlace(client))?.url ?? DISK,
+    setup,
     recorded: hasBlobs ? await listBlobs(vault, client, declared, base?.number ?? 0) : [],
     bytes,
   }

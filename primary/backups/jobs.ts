@@ -5,13 +5,11 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { BackupSettings, PrimarySettings } from '../../protocol/settings.js'
 import type { DeclaredState } from '../database/declared-state.js'
 import { connectionUrlOf } from '../database/postgres/pool.js'
-import { jobKind } from '../jobs/job.js'
+import { jobKind, type RunningJob } from '../jobs/job.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { PrimaryStorage } from '../storage/open.js'
-import { addBackup } from './create.js'
-import { pruneVault } from './prune.js'
+import { inThread, type VaultTask } from './in-thread.js'
 import { timeOf, Vault, type VaultBackup } from './vault.js'
-import { verifyBackup } from './verify.js'
 
 export interface VaultJobsParts {
   declared: DeclaredState
@@ -136,6 +134,14 @@ export function defineVaultJobs(
     watch.recallFrom(jobs)
     return
   }
+  const database = connectionUrlOf(storage.pool)
+  const run = <T extends VaultTask>(vault: Vault, task: T, job: RunningJob) =>
+    inThread(vault, task, {
+      declared,
+      database,
+      signal: job.signal,
+      onProgress: (done, unit) => job.progress({ done, unit }),
+    })
   jobs.define(
     jobKind({
       name: BACKUP,
@@ -144,22 +150,23 @@ export function defineVaultJobs(
       schedule: { everySeconds: DAY_S, atMinute: AT_MINUTE, firstSeconds: FIRST_S },
       run: ({ full }, job) =>
         watch.use(async (vault, { keep }) => {
-          const { damaged, lost, ...report } = await addBackup(vault, {
-            settings,
-            declared,
-            database: connectionUrlOf(storage.pool),
+          const task: VaultTask = {
+            kind: 'add',
+            settings: { data: settings.data, storage: { allow: settings.storage.allow } },
+            database,
+            derivedTables: declared.derivedTables,
+            placeTables: declared.placeTables,
             version,
             isFull: full,
             reason: job.by === 'schedule' ? 'schedule' : 'request',
-            now: () => new Date(nowMs()),
-            signal: job.signal,
-            onProgress: (done, unit) => job.progress({ done, unit }),
-          })
+            at: new Date(nowMs()),
+          }
+          const { damaged, lost, ...report } = await run(vault, task, job)
           watch.note(report.id)
           for (const digest of damaged.slice(0, SHOWN)) job.log(`${digest} is damaged here and was left out`)
           for (const { repository, path } of lost.slice(0, SHOWN))
             job.log(`${repository}/${path} is lost here and was left out`)
-          const { removed } = await pruneVault(vault, keep, job.signal)
+          const { removed } = await run(vault, { kind: 'prune', keep }, job)
           return { ...report, damaged: damaged.length, lost: lost.length, removed: removed.length }
         }),
     }),
@@ -171,7 +178,7 @@ export function defineVaultJobs(
       input: z.strictObject({}),
       run: (_, job) =>
         watch.use(async (vault, { keep }) => {
-          const { removed, kept, files } = await pruneVault(vault, keep, job.signal)
+          const { removed, kept, files } = await run(vault, { kind: 'prune', keep }, job)
           return { removed: removed.length, kept: kept.length, files }
         }),
     }),
@@ -188,10 +195,7 @@ export function defineVaultJobs(
           const backup = await vault.backup(id)
           for (const { digest } of backup.manifest.blobs.lost?.slice(0, SHOWN) ?? [])
             job.log(`${digest} is not in the backup, because the primary had lost it`)
-          const { damaged, ...report } = await verifyBackup(vault, backup, {
-            signal: job.signal,
-            onProgress: (done) => job.progress({ done, unit: 'files' }),
-          })
+          const { damaged, ...report } = await run(vault, { kind: 'verify', backup: id }, job)
           for (const path of damaged.slice(0, SHOWN)) job.log(`${path} is missing or damaged`)
           if (damaged.length === 0) return { ...report }
           throw new RegistryError(

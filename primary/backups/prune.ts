@@ -1,11 +1,16 @@
 /**
- * Removes backups that are not kept any more, and then every file that only they needed.
+ * Removes backups that are not kept any more, and then every file that only they needed. Packs that hold such files are
+ * written again without them.
  *
  * The newest backup of each of the last days, weeks and months that have one is kept. A restore takes changes back, which later backups
  * lack; so the newest backup of each epoch counts by itself. Backups that somebody asked for are all kept for a week.
  */
 
+import type { Digest } from '../../protocol/records/files.js'
+import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { VaultManifest } from './contents/manifest.js'
+import { isPackPath, keyOfPack, prunePack } from './contents/sealed-packs.js'
+import type { ListedVaultFile } from './place/files.js'
 import { withVaultLock } from './place/lock.js'
 import { blobPath, listPath, manifestPath, rowsPath, timeOf, type Vault } from './vault.js'
 
@@ -13,7 +18,7 @@ export interface PruneReport {
   /** Ids of the backups. */
   removed: string[]
   kept: string[]
-  /** Number of files that no other backup needs. */
+  /** Number of files that no other backup needs, in packs or not. */
   files: number
 }
 
@@ -74,19 +79,32 @@ export async function pruneVault(vault: Vault, keep: KeptBackups, signal?: Abort
       if (report.kept.includes(id)) manifests.push((await vault.backup(id)).manifest)
       else report.removed.push(id)
     const parts = Math.ceil(Math.max(1, ...manifests.map(({ blobs }) => blobs.count)) / PATHS_AT_ONCE)
+    const pace = new GivingWay(signal)
     for (let part = 0; part < parts; part++) {
-      const isInPart = (path: string) => Number.parseInt(path.slice(-64, -60), 16) % parts === part
-      const needed = await neededBy(vault, manifests, isInPart)
+      // A part is a range of digests, so most packs of a full backup belong to a single one.
+      const isInPart = (path: string) => (Number.parseInt(path.slice(-64, -60), 16) * parts) >> 16 === part
+      const needed = await neededBy(vault, manifests, isInPart, pace)
+      const stays = (path: string) => !isInPart(path) || needed.has(short(path))
       if (part === 0) for (const id of report.removed) await vault.files.delete(manifestPath(id))
       // An interrupted run leaves files that nobody needs; the next one finds them.
       await vault.files.settle()
-      for await (const { path } of vault.files.list('')) {
+      const packs: ListedVaultFile[] = []
+      for await (const file of vault.files.list('')) {
+        const { path } = file
         signal?.throwIfAborted()
+        if (pace.isDue) await pace.pause()
+        if (isPackPath(path)) packs.push(file)
         // The folder may hold files of others.
-        if (!SHARED.test(path) || !isInPart(path) || needed.has(short(path))) continue
+        if (!SHARED.test(path) || stays(path)) continue
         checkLock()
         await vault.files.delete(path)
         report.files++
+      }
+      // Packs come last, since they need some of the space that was just freed.
+      for (const pack of packs) {
+        await pace.pause()
+        const isNeeded = (digest: Digest) => stays(blobPath(keyOfPack(pack.path), digest))
+        report.files += await prunePack(vault.files, pack, isNeeded, checkLock)
       }
     }
     return report
@@ -97,6 +115,7 @@ async function neededBy(
   vault: Vault,
   manifests: readonly VaultManifest[],
   isInPart: (path: string) => boolean,
+  pace: GivingWay,
 ): Promise<Set<string>> {
   const needed = new Set<string>()
   const add = (path: string) => isInPart(path) && needed.add(short(path))
@@ -106,8 +125,12 @@ async function neededBy(
     for (const list of blobs.lists) {
       add(listPath(list))
       // Incremental backups share the lists of those before them.
-      if (!lists.has(list)) for (const { digest } of await vault.list(list)) add(blobPath(key, digest))
-      lists.add(list)
+      if (lists.has(`${key} ${list}`)) continue
+      lists.add(`${key} ${list}`)
+      for (const { digest } of await vault.list(list)) {
+        if (pace.isDue) await pace.pause()
+        add(blobPath(key, digest))
+      }
     }
   }
   return needed

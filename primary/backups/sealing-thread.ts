@@ -1,14 +1,15 @@
-/** Reads, encrypts and stores the blobs that the main thread names (sealing.ts). */
-import { constants, getPriority, setPriority } from 'node:os'
+/** Reads, encrypts and stores the blobs and rows that it is given (sealing.ts). */
 import { join } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
-import { BlobLayout } from '../../protocol/blobs/layout.js'
+import { BlobLayout, PACKED_BYTES } from '../../protocol/blobs/layout.js'
 import { PackDescriptors } from '../../protocol/blobs/packs/descriptors.js'
 import type { PackedPlace } from '../../protocol/blobs/packs/folder.js'
 import { HEADER_BYTES, isZeros } from '../../protocol/blobs/packs/format.js'
 import { BufferPool, READ_BYTES } from '../../protocol/blobs/writing.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest } from '../../protocol/records/files.js'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import { openPool } from '../database/postgres/pool.js'
 import { guard } from '../network/guard.js'
 import { DISK } from '../storage/content/place.js'
@@ -18,10 +19,20 @@ import { bucketLocation } from '../storage/s3/location.js'
 import { BlobPlaces } from '../storage/s3/places.js'
 import { COPY, copiedBlob } from './contents/earlier-copy.js'
 import { FileSealer } from './contents/sealed-file.js'
+import { SealedPackWriter } from './contents/sealed-packs.js'
 import type { LocatedBlob } from './packed-places.js'
 import { chunksOf } from './place/disk.js'
-import type { SealingAnswer, SealingOrder, SealingOutcome, SealingThreadData, StoredContent } from './sealing.js'
+import { lowerPriority } from './priority.js'
+import type {
+  SealingAnswer,
+  SealingOrder,
+  SealingOutcome,
+  SealingResult,
+  SealingThreadData,
+  StoredContent,
+} from './sealing.js'
 import { begun, verified } from './streams.js'
+import { failureOf } from './thread-failure.js'
 import { blobPath, Vault } from './vault.js'
 
 interface OpenedContent {
@@ -30,13 +41,14 @@ interface OpenedContent {
   close(): Promise<void>
 }
 
-// On Linux this lowers the priority of this thread alone, so requests come first. At the lowest one, a busy machine would get no backup.
-if (process.platform === 'linux') setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
+lowerPriority()
 
-const { place, allow, content, key, sealing, stop } = workerData as SealingThreadData
+const { place, allow, content, key, sealing, usesPacks, stop } = workerData as SealingThreadData
 const sealer = new FileSealer(Buffer.from(sealing, 'base64url'))
 const vault = await Vault.open(place, allow)
 const packs = new PackDescriptors()
+const packWriter = new SealedPackWriter(vault.files, key)
+const pace = new GivingWay()
 const hasCopy = await vault.files.has(COPY)
 const { read, close } = content.place === DISK ? onDisk(content) : await inBucket(content)
 parentPort?.on('message', async (order: SealingOrder) => {
@@ -73,14 +85,28 @@ async function inBucket({ place: url, allow: allowed, database }: StoredContent)
 
 async function answer(order: SealingOrder): Promise<SealingAnswer> {
   try {
-    const outcomes: SealingOutcome[] = []
-    if (order === 'end') await vault.files.settle()
-    else for (const blob of order) outcomes.push(await add(blob))
-    return outcomes
+    return { result: await carryOut(order) }
   } catch (error) {
-    const { kind, code } = error instanceof RegistryError ? error : {}
-    return { message: String((error as Error).message), ...(kind && { kind }), ...(code && { code }) }
+    return { failure: failureOf(error) }
   }
+}
+
+async function carryOut(order: SealingOrder): Promise<SealingResult> {
+  if (order === 'end') {
+    await packWriter.flush()
+    await vault.files.settle()
+    return []
+  }
+  if ('rows' in order) {
+    await pace.pause()
+    return await vault.addRows(key, order.rows, sealer)
+  }
+  const outcomes: SealingOutcome[] = []
+  for (const blob of order) {
+    if (pace.isDue) await pace.pause()
+    outcomes.push(await add(blob))
+  }
+  return outcomes
 }
 
 async function add({ digest, size, places }: LocatedBlob): Promise<SealingOutcome> {
@@ -91,7 +117,9 @@ async function add({ digest, size, places }: LocatedBlob): Promise<SealingOutcom
   for (const source of [...inPacks, read, ...(hasCopy ? [readCopy] : [])])
     try {
       const bytes = await begun(verified(untilStopped(source(digest)), digest))
-      await vault.files.write(path, sealer.seal(path, bytes, size))
+      const sealed = sealer.seal(path, bytes, size)
+      if (usesPacks && size <= PACKED_BYTES) await packWriter.add(digest, await collect(sealed))
+      else await vault.files.write(path, sealed)
       return 'added'
     } catch (error) {
       const { kind } = error instanceof RegistryError ? error : {}

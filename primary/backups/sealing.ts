@@ -1,16 +1,17 @@
 /**
- * Adds blobs to a backup in threads of their own (sealing-thread.ts), since reading, hashing and encrypting a gibibyte takes seconds in which
- * the primary would answer nobody. Threads start when there is work for them.
+ * Adds blobs and rows to a backup in threads of low priority (sealing-thread.ts), which read, hash, compress and encrypt side by side.
+ * Threads start when there is work for them.
  */
 import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
 import { Worker } from 'node:worker_threads'
-import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { DISK } from '../storage/content/place.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 import { type LocatedBlob, PackedPlaces } from './packed-places.js'
+import { errorOf, type ThreadFailure } from './thread-failure.js'
+import type { AddedRows } from './vault.js'
 
 /** What became of a blob; `absent`: the content store lacks it. */
 export type SealingOutcome = 'added' | 'absent' | 'damaged'
@@ -35,15 +36,42 @@ export interface SealingSetup {
   key: string
   /** Its public half, base64url. */
   sealing: string
+  /** Whether small blobs share files in the backup. */
+  usesPacks: boolean
 }
 
 /** `stop`: one number, which is not 0 once the thread should give up. */
 export type SealingThreadData = SealingSetup & { stop: Int32Array }
 /** `end`: makes everything durable, after which the thread ends. */
-export type SealingOrder = readonly LocatedBlob[] | 'end'
-export type SealingAnswer = SealingOutcome[] | { message: string; kind?: ErrorKind; code?: string }
+export type SealingOrder = readonly LocatedBlob[] | { rows: Uint8Array } | 'end'
+export type SealingResult = SealingOutcome[] | AddedRows
+export type SealingAnswer = { result: SealingResult } | { failure: ThreadFailure }
 
 const THREADS = Math.min(4, availableParallelism())
+
+/** Everything that `work` adds is durable when this returns. No thread outlives it. */
+export async function withSealing<T>(
+  setup: SealingSetup,
+  signal: AbortSignal | undefined,
+  work: (threads: Sealing) => Promise<T>,
+): Promise<T> {
+  const threads = new Sealing(setup)
+  const stop = () => threads.stop()
+  signal?.addEventListener('abort', stop)
+  try {
+    const result = await work(threads)
+    await threads.end()
+    return result
+  } catch (error) {
+    signal?.throwIfAborted()
+    throw error
+  } finally {
+    signal?.removeEventListener('abort', stop)
+    // After a failure, no thread may have unfinished files.
+    threads.stop()
+    await threads.end().catch(() => undefined)
+  }
+}
 
 export class Sealing {
   /** Number of calls of `add` that should run at the same time, so that one with large blobs does not keep other threads waiting. */
@@ -64,9 +92,19 @@ export class Sealing {
     return await this.#addLocated((await this.#packed?.locate(blobs)) ?? blobs.map((blob) => ({ ...blob, places: [] })))
   }
 
+  /** Like `Vault.addRows`. The rows are durable after `end`. */
+  addRows(rows: Uint8Array): Promise<AddedRows> {
+    // A message would carry all of the memory that the rows are a part of.
+    return this.#run({ rows: new Uint8Array(rows) })
+  }
+
+  #run<R extends SealingResult>(order: SealingOrder): Promise<R> {
+    return this.#queue.run(async () => (await this.#ask(this.#idle.pop() ?? this.#start(), order)) as R)
+  }
+
   /** A packed blob that could not be read may have been moved by the primary, and is followed for as long as its places change. */
   async #addLocated(blobs: readonly LocatedBlob[]): Promise<SealingOutcome[]> {
-    const outcomes = await this.#queue.run(() => this.#ask(this.#idle.pop() ?? this.#start(), blobs))
+    const outcomes = await this.#run<SealingOutcome[]>(blobs)
     const failed = blobs.filter(({ places }, at) => places.length > 0 && outcomes[at] !== 'added')
     if (!this.#packed || failed.length === 0) return outcomes
     this.#packed.forget()
@@ -79,7 +117,9 @@ export class Sealing {
 
   /** Makes all blobs durable, and ends the threads. Call it when no `add` runs. */
   async end(): Promise<void> {
-    await Promise.all(this.#idle.splice(0).map((thread) => this.#ask(thread, 'end')))
+    const ending = this.#idle.splice(0).map((thread) => this.#ask(thread, 'end'))
+    await Promise.allSettled(ending)
+    await Promise.all(ending)
   }
 
   /** Makes calls of `add` that have not ended fail soon. */
@@ -94,12 +134,11 @@ export class Sealing {
     return thread.on('error', () => undefined)
   }
 
-  async #ask(thread: Worker, order: SealingOrder): Promise<SealingOutcome[]> {
+  async #ask(thread: Worker, order: SealingOrder): Promise<SealingResult> {
     thread.postMessage(order)
     const [answer] = (await once(thread, 'message')) as [SealingAnswer]
     if (order !== 'end') this.#idle.push(thread)
-    if (Array.isArray(answer)) return answer
-    const { message, kind, code } = answer
-    throw kind ? new RegistryError(kind, message, code === undefined ? {} : { code }) : new Error(message)
+    if ('failure' in answer) throw errorOf(answer.failure)
+    return answer.result
   }
 }

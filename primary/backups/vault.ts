@@ -5,6 +5,7 @@
  *     lists/ab/ab12…                     lists of blobs
  *     <key>/rows/ab/ab12…                rows of tables and the primary's keys, sealed to the key <key> (contents/sealed-file.ts)
  *     <key>/blobs/ab/ab12…               blobs, sealed likewise
+ *     <key>/packs/12ab…                  many small blobs, each sealed likewise; only written to folders (contents/sealed-packs.ts)
  *     epochs/2                           beginning of an epoch by a restore, so that a second restore does not begin the same one
  *     locks/                             who uses the place (place/lock.ts)
  *     recovery.key                       the key, in a folder that was named on the command line (contents/folder-key.ts)
@@ -13,7 +14,8 @@ import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { gzip } from 'node:zlib'
+import { isMainThread } from 'node:worker_threads'
+import { gzip, gzipSync } from 'node:zlib'
 import { RegistryError } from '../../protocol/errors.js'
 import { parseNote } from '../../protocol/log/checkpoint.js'
 import type { Digest } from '../../protocol/records/files.js'
@@ -43,13 +45,20 @@ export interface BegunEpoch {
   note: string
 }
 
+export interface AddedRows {
+  digest: Digest
+  /** Bytes that were written. */
+  bytes: number
+}
+
 const BACKUPS = 'backups'
 const EPOCHS = 'epochs'
 const LISTS = 'lists'
 /** The fastest level, since the primary needs the processor. */
 const GZIP = { level: 1 }
 
-const pack = promisify<Uint8Array, { level: number }, Buffer>(gzip)
+/** Other threads keep their work out of the thread pool, which requests need and which has their priority. */
+const compress = isMainThread ? promisify<Uint8Array, { level: number }, Buffer>(gzip) : gzipSync
 
 export class Vault {
   readonly files: VaultFiles
@@ -67,6 +76,10 @@ export class Vault {
   static async open(place: string, allow: readonly string[]): Promise<Vault> {
     const files = place.startsWith('s3://') ? await BucketFiles.open(place, allow) : new FolderFiles(resolve(place))
     return new Vault(files, place, allow)
+  }
+
+  get isFolder(): boolean {
+    return this.files instanceof FolderFiles
   }
 
   close(): Promise<void> {
@@ -191,12 +204,12 @@ export class Vault {
       .catch(() => undefined)
   }
 
-  /** Stores rows, unless an earlier backup has them. Returns their name, and the bytes that were written. */
-  async addRows(key: string, rows: Uint8Array, sealer: FileSealer): Promise<{ digest: Digest; bytes: number }> {
+  /** Stores rows, unless an earlier backup has them. */
+  async addRows(key: string, rows: Uint8Array, sealer: FileSealer): Promise<AddedRows> {
     const digest = digestOf(rows)
     const path = rowsPath(key, digest)
     if (await this.files.has(path)) return { digest, bytes: 0 }
-    const packed = await pack(rows, GZIP)
+    const packed = await compress(rows, GZIP)
     await this.files.write(path, sealer.seal(path, singleChunk(packed), packed.length))
     return { digest, bytes: packed.length }
   }

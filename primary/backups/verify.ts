@@ -1,6 +1,7 @@
 /** Reads a backup without restoring it. Everybody can find damage; with the recovery key, the contents are opened and compared, too. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RecoveryKey } from '../../protocol/recovery/key.js'
+import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import { openBackup } from './contents/sealed-backup.js'
 import { withVaultLock } from './place/lock.js'
 import { ahead } from './streams.js'
@@ -40,7 +41,8 @@ export async function verifyBackup(
       }
       onProgress(++report.files)
     })
-    for await (const _ of checked);
+    const pace = new GivingWay(signal)
+    for await (const _ of checked) if (pace.isDue) await pace.pause()
     return report
   })
 }

@@ -19,6 +19,9 @@ export const RESTORE_STEPS = [
   'restore-unmarked',
 ] as const
 
+/** Steps at which a backup has written a pack, and at which pruning has made the successor of one durable (primary/backups/). */
+export const BACKUP_STEPS = ['backup-pack-written', 'backup-pack-replaced'] as const
+
 /** Steps at which records in packs are destroyed (protocol/blobs/packs/): by deletion, by compaction, and for a downgrade. */
 export const PACK_UPKEEP_STEPS = ['records-erased', 'records-moved', 'pack-cut', 'pack-unpacked'] as const
 
@@ -41,6 +44,7 @@ export const FAILPOINTS = [
   // have, but the client has not been told.
   'copied',
   'taken',
+  ...BACKUP_STEPS,
   ...RESTORE_STEPS,
   ...PACK_UPKEEP_STEPS,
 ] as const

@@ -31,6 +31,16 @@ export function vaultFilesContract(open: () => Promise<VaultFiles>): void {
     assert.deepEqual(listed, ['a/0', 'a/1', `a/${LARGE}`])
   })
 
+  it('gives back a part of a file, and lists its size', async () => {
+    const bytes = randomBytes(1000)
+    await files.write('e/part', singleChunk(bytes))
+    await files.settle()
+    assert.deepEqual(await collect(files.read('e/part', { start: 10, end: 900 })), bytes.subarray(10, 900))
+    const sizes: number[] = []
+    for await (const { size } of files.list('e')) sizes.push(size)
+    assert.deepEqual(sizes, [1000])
+  })
+
   it('leaves no file when the source of its bytes fails', async () => {
     const broken = async function* () {
       yield randomBytes(LARGE)

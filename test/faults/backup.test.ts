@@ -8,7 +8,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { Vault } from '../../primary/backups/vault.js'
 import { stopEmbedded } from '../../primary/database/postgres/stop.js'
+import type { Failpoint } from '../../protocol/runtime/failpoint.js'
 import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
@@ -17,6 +19,7 @@ import { freePort } from '../support/ports.js'
 import { damageBlob } from '../support/stored-blobs.js'
 
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
+const ARMED = new URL('../support/armed.js', import.meta.url).href
 const START_MS = 120_000
 const WRITERS = 3
 
@@ -115,6 +118,45 @@ describe('a backup in a folder', () => {
     assert.equal((await run('verify', 'backup')).code, 0)
     const back = await run('restore', 'backup', '--data', at('back'), '--to-number', '9')
     assert.deepEqual([back.code, /name it with --recovery-key-file/.test(back.err)], [2, true])
+  })
+
+  async function killedAt(step: Failpoint, ...args: string[]): Promise<void> {
+    const child = spawn(process.execPath, ['--import', ARMED, PROGRAM, 'backup', ...args], {
+      stdio: ['ignore', 'ignore', 'inherit'],
+      env: { ...process.env, CAIRN_FAILPOINT: `${step}:crash` },
+    })
+    assert.deepEqual(await once(child, 'exit'), [null, 'SIGKILL'], step)
+  }
+
+  it('a backup that is killed while it writes packs does not count, and the next one has its files', async () => {
+    const vault = await Vault.open(at('backup'), [])
+    const before = await vault.ids()
+    // The first of the two packs of these files is complete at the kill.
+    for (let n = 0; n < 20; n++) await book.put(original.url, `interrupted-${n}`, randomBytes(250_000))
+    await killedAt('backup-pack-written', 'create', at('backup'), '--data', at('original'))
+    assert.deepEqual(await vault.ids(), before)
+    const made = await run('create', 'backup', '--data', at('original'), '--json')
+    assert.ok((JSON.parse(made.out) as { added: number }).added < 20, made.out)
+    assert.equal((await run('verify', 'backup')).code, 0)
+  })
+
+  it('pruning that is killed while it replaces a pack loses nothing, and the next run completes it', async () => {
+    const vault = await Vault.open(at('backup'), [])
+    const { manifest } = await vault.choose(undefined)
+    // A backup of a later year needs every second blob of the others.
+    const all = (await Promise.all(manifest.blobs.lists.map((list) => vault.list(list)))).flat()
+    const lists = [await vault.addList(all.filter((_, index) => index % 2 === 0))]
+    const later = new Date(Date.now() + 400 * 86_400_000).toISOString()
+    const earlier = await vault.ids()
+    await vault.add({ ...manifest, at: later, blobs: { ...manifest.blobs, lists } })
+    for (const id of earlier) await rm(join(at('backup'), 'backups', `${id}.json`))
+    const prune = async () => JSON.parse((await run('prune', 'backup', '--json')).out) as { files: number }
+    for (const step of ['backup-pack-written', 'backup-pack-replaced'] as const) {
+      await killedAt(step, 'prune', at('backup'))
+      assert.equal((await run('verify', 'backup')).code, 0, step)
+    }
+    assert.deepEqual([(await prune()).files > 0, (await prune()).files], [true, 0])
+    assert.equal((await run('verify', 'backup')).code, 0)
   })
 
   it('a restore without keys and blobs needs the keys, and reports missing blobs', async () => {

@@ -9,7 +9,13 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
 import { withDatabase } from '../../primary/backups/database.js'
-import { FAILPOINTS, type Failpoint, PACK_UPKEEP_STEPS, RESTORE_STEPS } from '../../protocol/runtime/failpoint.js'
+import {
+  BACKUP_STEPS,
+  FAILPOINTS,
+  type Failpoint,
+  PACK_UPKEEP_STEPS,
+  RESTORE_STEPS,
+} from '../../protocol/runtime/failpoint.js'
 import { Book, sha256 } from '../support/book.js'
 import { until } from '../support/fleet.js'
 import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
@@ -19,11 +25,11 @@ import { storedBytes } from '../support/stored-blobs.js'
 const AT_NODE: Failpoint[] = ['before-apply', 'applied']
 /** Tested by lease-copies.test.ts. */
 const ON_LEASE: Failpoint[] = ['copied', 'taken']
-/** Tested by interrupted-restore.test.ts. */
-const IN_RESTORE: readonly Failpoint[] = RESTORE_STEPS
+/** Tested by backup.test.ts and interrupted-restore.test.ts. */
+const IN_BACKUPS: readonly Failpoint[] = [...BACKUP_STEPS, ...RESTORE_STEPS]
 /** Tested by packs.test.ts. */
 const IN_UPKEEP: readonly Failpoint[] = PACK_UPKEEP_STEPS
-const AT_PRIMARY = FAILPOINTS.filter((name) => ![...AT_NODE, ...ON_LEASE, ...IN_RESTORE, ...IN_UPKEEP].includes(name))
+const AT_PRIMARY = FAILPOINTS.filter((name) => ![...AT_NODE, ...ON_LEASE, ...IN_BACKUPS, ...IN_UPKEEP].includes(name))
 /** Steps of a node that stores the bytes of a download in its cache. */
 const IN_CACHE: Failpoint[] = ['pack-created', 'pack-written', 'bytes-synced', 'blob-renamed', 'names-synced']
 const LARGE = 300_000

@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../deploy/root.js'
+import { isPackPath, recordsIn, tableOf } from '../../primary/backups/contents/sealed-packs.js'
 import { withDatabase } from '../../primary/backups/database.js'
 import { restoreFromVault } from '../../primary/backups/restore.js'
 import { Vault } from '../../primary/backups/vault.js'
@@ -74,6 +75,20 @@ describe('backups at a place', () => {
     return reply.status === 200
   }
 
+  /** Where the sealed file of each small blob lies. */
+  const packedRecords = async () => {
+    const { files } = await Vault.open(join(dir, 'place'), [])
+    const found = new Map<string, { path: string; position: number }>()
+    for await (const file of files.list(''))
+      for (const { digest, position } of isPackPath(file.path) ? recordsIn(await tableOf(files, file)) : [])
+        found.set(digest, { path: file.path, position })
+    return found
+  }
+  const flipBit = async (path: string, position: number) => {
+    const bytes = await readFile(join(dir, 'place', path))
+    await writeFile(join(dir, 'place', path), bytes.with(position, bytes.readUInt8(position) ^ 1))
+  }
+
   before(async () => {
     dir = await mkdtemp(join(tmpdir(), 'cairn-vault-'))
     const backups = { place: join(dir, 'place'), keep: { days: 9, weeks: 0, months: 0 }, alarmHours: 36 }
@@ -130,7 +145,7 @@ describe('backups at a place', () => {
     stop.abort()
     await Promise.all(writers)
     assert.equal(made.absent, 0)
-    const stored = new Set((await readdir(join(dir, 'place'), { recursive: true })).map((path) => path.slice(-64)))
+    const stored = await packedRecords()
     assert.deepEqual(
       known.filter((digest) => !stored.has(digest)),
       [],
@@ -169,22 +184,21 @@ describe('backups at a place', () => {
       assert.deepEqual([whole.code, /is undamaged, but incomplete/.test(whole.out)], [0, true], whole.err)
       assert.match(whole.out, /^It lacks files that the primary had lost.*\n {2}[0-9a-f]{64}\n$/m)
     }
-    const all = (await readdir(join(dir, 'place'), { recursive: true })).filter((path) =>
-      /(rows|blobs)\/..\/\w+/.test(path),
-    )
+    const all = (await readdir(join(dir, 'place'), { recursive: true })).filter((path) => /rows\/..\/\w+/.test(path))
     const writtenMs = new Map<string, number>()
     for (const path of all) writtenMs.set(path, (await stat(join(dir, 'place', path))).mtimeMs)
     // Older backups are kept, too, and not verified. The newest one needs what was written last.
     const newest = all.sort((a, b) => (writtenMs.get(b) ?? 0) - (writtenMs.get(a) ?? 0))
-    for (const kind of ['rows', 'blobs']) {
-      const path = newest.find((one) => one.includes(kind)) ?? assert.fail()
-      const bytes = await readFile(join(dir, 'place', path))
-      const flipped = Buffer.from(bytes)
-      flipped.writeUInt8(flipped.readUInt8(60) ^ 1, 60)
-      await writeFile(join(dir, 'place', path), flipped)
+    const [rows = ''] = newest
+    const { digest } = book.acknowledged().at(-1) ?? assert.fail()
+    for (const [name, { path, position }] of [
+      [rows, { path: rows, position: 0 }],
+      [digest, (await packedRecords()).get(digest) ?? assert.fail()],
+    ] as const) {
+      await flipBit(path, position + 60)
       const found = await run('verify')
-      assert.deepEqual([found.code, found.out.includes(path)], [7, true])
-      await writeFile(join(dir, 'place', path), bytes)
+      assert.deepEqual([found.code, found.out.includes(name)], [7, true])
+      await flipBit(path, position + 60)
     }
   })
 
@@ -281,8 +295,8 @@ describe('backups at a place', () => {
     assert.equal(await has(node(), 'early-2'), true)
     const { digest } = book.acknowledged().find(({ name }) => name === 'early-2') ?? assert.fail()
     await loseBlob(join(data, 'store'), digest)
-    for (const path of await readdir(join(dir, 'place'), { recursive: true }))
-      if (path.endsWith(digest)) await rm(join(dir, 'place', path))
+    const { path, position } = (await packedRecords()).get(digest) ?? assert.fail()
+    await flipBit(path, position)
     await fleet.primary.kill('SIGTERM')
     const args = ['backup', 'restore', '--data', data, '--recovery-key-file', join(dir, 'recovery.key')]
     const killedAt = async (step: Failpoint) => {

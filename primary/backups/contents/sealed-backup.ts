@@ -10,6 +10,7 @@ import { ahead, verified } from '../streams.js'
 import { blobPath, keyName, rowsPath, type Vault, type VaultBackup } from '../vault.js'
 import type { BackupContents, RecordedBlob } from './backup-contents.js'
 import type { VaultTable } from './manifest.js'
+import { PackedBlobs } from './packed-blobs.js'
 import { checkSealedFile, contentsSize, openSealedFile } from './sealed-file.js'
 
 type Chunks = AsyncGenerator<Uint8Array, void, undefined>
@@ -27,6 +28,7 @@ export class SealedBackup implements BackupContents {
   readonly #vault: Vault
   readonly #backup: VaultBackup
   readonly #opener: RecoveryKey | undefined
+  readonly #packed: PackedBlobs
 
   constructor(vault: Vault, backup: VaultBackup, opener: RecoveryKey | undefined) {
     if (opener && keyName(publicHalves(opener).sealing) !== backup.manifest.key)
@@ -36,6 +38,7 @@ export class SealedBackup implements BackupContents {
     this.#vault = vault
     this.#backup = backup
     this.#opener = opener
+    this.#packed = new PackedBlobs(vault.files, backup.manifest.key)
   }
 
   /** In chunks of whole lines. */
@@ -43,9 +46,9 @@ export class SealedBackup implements BackupContents {
     return ahead(chunks, ROWS_AT_ONCE, (digest) => this.#chunk(digest))
   }
 
-  blob({ digest, size }: RecordedBlob): Chunks {
-    const path = blobPath(this.#backup.manifest.key, digest)
-    return openSealedFile(this.#key, path, this.#vault.files.read(path), size)
+  blob(blob: RecordedBlob): Chunks {
+    const path = blobPath(this.#backup.manifest.key, blob.digest)
+    return openSealedFile(this.#key, path, this.#sealed(path, blob), blob.size)
   }
 
   async keys(): Promise<KeyFiles> {
@@ -60,7 +63,7 @@ export class SealedBackup implements BackupContents {
       for (const blob of await this.#vault.list(list)) {
         const path = blobPath(key, blob.digest)
         const check = async () => {
-          if (!this.#opener) await checkSealedFile(path, this.#vault.files.read(path), blob.size)
+          if (!this.#opener) await checkSealedFile(path, this.#sealed(path, blob), blob.size)
           else for await (const _ of verified(this.blob(blob), blob.digest));
         }
         yield [path, check]
@@ -72,6 +75,12 @@ export class SealedBackup implements BackupContents {
     throw new RegistryError('invalid', 'Backups are encrypted: name the recovery key with --recovery-key-file', {
       code: 'usage',
     })
+  }
+
+  async *#sealed(path: string, blob: RecordedBlob): Chunks {
+    const packed = await this.#packed.find(blob)
+    if (packed) yield packed.sealed
+    else yield* this.#vault.files.read(path)
   }
 
   async #chunk(digest: Digest): Promise<Buffer> {

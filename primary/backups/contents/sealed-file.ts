@@ -149,6 +149,11 @@ export async function checkSealedFile(path: string, file: Chunks, size: number):
   }
 }
 
+/** Length of a sealed file with `size` bytes of contents. */
+export function sealedSize(size: number): number {
+  return HEADER_BYTES + size + (lastFrame(size) + 1) * TAG_BYTES + SUM_BYTES
+}
+
 /** Size of the contents of a sealed file of `length` bytes. */
 export function contentsSize(length: number): number {
   const frames = Math.ceil((length - HEADER_BYTES - SUM_BYTES) / (FRAME_BYTES + TAG_BYTES))

@@ -7,6 +7,7 @@
 import { crc32 } from 'node:zlib'
 import pg from 'pg'
 import { to as copyTo } from 'pg-copy-streams'
+import type { GivingWay } from '../../../protocol/runtime/giving-way.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { TableShape } from '../../database/postgres/contents.js'
 import type { VaultManifest } from './manifest.js'
@@ -17,7 +18,11 @@ const MAX_CHUNK = 4 * 1024 * 1024
 const ROWS_PER_CHUNK = 512
 
 /** `hasBlobs`: whether the backup has the files, too. */
-export function isBackedUp(declared: DeclaredState, table: string, hasBlobs: boolean): boolean {
+export function isBackedUp(
+  declared: Pick<DeclaredState, 'derivedTables' | 'placeTables'>,
+  table: string,
+  hasBlobs: boolean,
+): boolean {
   return !declared.derivedTables.includes(table) && !(hasBlobs && declared.placeTables.includes(table))
 }
 
@@ -38,6 +43,7 @@ export async function* rowChunks(
   client: pg.Client,
   { name, columns }: TableShape,
   condition: string | undefined,
+  pace: GivingWay,
 ): AsyncGenerator<Buffer, void, undefined> {
   const { rows: keys } = await client.query<{ name: string }>(
     `select a.attname::text as name from pg_index i join pg_attribute a on a.attrelid = i.indrelid and a.attnum = any(i.indkey)
@@ -50,7 +56,15 @@ export async function* rowChunks(
     ...(condition === undefined ? [] : [`where ${condition}`]),
     ...(order === '' ? [] : [`order by ${order}`]),
   ]
-  yield* cutRows(client.query(copyTo(`copy (${query.join(' ')}) to stdout`)))
+  yield* cutRows(paced(client.query(copyTo(`copy (${query.join(' ')}) to stdout`)), pace))
+}
+
+/** Postgres rests with the reader, since it waits while the connection is full. */
+async function* paced(parts: AsyncIterable<Uint8Array>, pace: GivingWay): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const part of parts) {
+    if (pace.isDue) await pace.pause()
+    yield part
+  }
 }
 
 /** Cuts after lines whose checksum says so, so that a changed row changes only the chunk around it. */

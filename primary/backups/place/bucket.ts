@@ -8,7 +8,7 @@ import { isMissing, S3Bucket } from '../../storage/s3/bucket.js'
 import { bucketLocation } from '../../storage/s3/location.js'
 import { mayContinue, ObjectSeries } from '../../storage/s3/object-series.js'
 import { PartFiles } from '../../storage/s3/part-files.js'
-import type { ListedVaultFile, VaultFiles } from './files.js'
+import type { ListedVaultFile, VaultFiles, VaultRange } from './files.js'
 
 export class BucketFiles implements VaultFiles {
   readonly #bucket: S3Bucket
@@ -41,9 +41,10 @@ export class BucketFiles implements VaultFiles {
     }
   }
 
-  async *read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
+  async *read(path: string, range?: VaultRange): AsyncGenerator<Uint8Array, void, undefined> {
     try {
-      for await (const [key, size] of this.#objects(path)) yield* this.#bucket.stream(key, 0, size)
+      if (range) yield* this.#bucket.stream(path, range.start, range.end)
+      else for await (const [key, size] of this.#objects(path)) yield* this.#bucket.stream(key, 0, size)
     } catch (error) {
       throw isMissing(error) ? lacks(path) : error
     }
@@ -57,7 +58,7 @@ export class BucketFiles implements VaultFiles {
     for await (const { key, size, writtenAtMs } of this.#bucket.list(folder === '' ? '' : `${folder}/`)) {
       if (CONTINUED.test(key)) continue
       if (mayContinue(this.#bucket, size)) this.#long.add(key)
-      yield { path: key, writtenAtMs }
+      yield { path: key, size, writtenAtMs }
     }
   }
 

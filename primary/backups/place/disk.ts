@@ -10,13 +10,14 @@ import { isMainThread } from 'node:worker_threads'
 import { type Sync, syncToDisk } from '../../../protocol/blobs/descriptor.js'
 import type { BufferPool } from '../../../protocol/blobs/writing.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { VaultRange } from './files.js'
 
 interface DiskCalls {
   open(path: string, flags: string, mode?: number): number | Promise<number>
   close(descriptor: number): void | Promise<void>
   rename(from: string, to: string): void | Promise<void>
   /** Returns the number of bytes. */
-  read(descriptor: number, into: Uint8Array): number | Promise<number>
+  read(descriptor: number, into: Uint8Array, position: number): number | Promise<number>
   write(descriptor: number, parts: readonly Uint8Array[]): number | Promise<number>
 }
 
@@ -26,7 +27,7 @@ const pooled: DiskCalls = {
   open: promisify(fs.open),
   close: promisify(fs.close),
   rename: promisify(fs.rename),
-  read: async (descriptor, into) => (await read(descriptor, into, 0, into.length, null)).bytesRead,
+  read: async (descriptor, into, position) => (await read(descriptor, into, 0, into.length, position)).bytesRead,
   write: async (descriptor, parts) => (await writev(descriptor, parts)).bytesWritten,
 }
 
@@ -34,7 +35,7 @@ const direct: DiskCalls = {
   open: fs.openSync,
   close: fs.closeSync,
   rename: fs.renameSync,
-  read: (descriptor, into) => fs.readSync(descriptor, into),
+  read: (descriptor, into, position) => fs.readSync(descriptor, into, 0, into.length, position),
   write: fs.writevSync,
 }
 
@@ -45,14 +46,16 @@ export async function* chunksOf(
   path: string,
   buffers: BufferPool,
   name: string,
+  { start, end }: VaultRange = { start: 0, end: Number.POSITIVE_INFINITY },
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const buffer = buffers.take()
   let descriptor: number | undefined
   try {
     descriptor = await disk.open(path, 'r')
-    for (;;) {
-      const filled = await disk.read(descriptor, buffer)
+    for (let at = start; at < end; ) {
+      const filled = await disk.read(descriptor, buffer.subarray(0, Math.min(buffer.length, end - at)), at)
       if (filled === 0) return
+      at += filled
       yield buffer.subarray(0, filled)
     }
   } catch (cause) {

@@ -3,15 +3,23 @@ import { collect } from '../../../protocol/runtime/chunks.js'
 
 export interface ListedVaultFile {
   path: string
+  /** In bytes. It is less for a file that needs several objects of a bucket. */
+  size: number
   /** Milliseconds since 1970, by the clock of the place. */
   writtenAtMs: number
+}
+
+/** In bytes; `end` is exclusive. */
+export interface VaultRange {
+  start: number
+  end: number
 }
 
 export interface VaultFiles {
   /** Replaces a file of the same name. An interrupted write leaves no file. A small file may appear only with the next `settle`. */
   write(path: string, bytes: AsyncIterable<Uint8Array>): Promise<void>
-  /** Throws `missing`. A chunk is valid until the next one is requested. */
-  read(path: string): AsyncIterable<Uint8Array>
+  /** Throws `missing`. A chunk is valid until the next one is requested. `range`: only for files as small as packs. */
+  read(path: string, range?: VaultRange): AsyncIterable<Uint8Array>
   has(path: string): Promise<boolean>
   /** Everything below a folder, in the order of the names. */
   list(folder: string): AsyncIterable<ListedVaultFile>

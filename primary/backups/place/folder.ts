@@ -2,15 +2,17 @@
 import { randomUUID } from 'node:crypto'
 import { access, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { type Sync, syncFolder } from '../../../protocol/blobs/descriptor.js'
+import { type Sync, syncFolder, syncToDisk } from '../../../protocol/blobs/descriptor.js'
 import { BufferPool, READ_BYTES } from '../../../protocol/blobs/writing.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { chunksOf, disk, groupedSync, LARGE_BYTES } from './disk.js'
-import type { ListedVaultFile, VaultFiles } from './files.js'
+import type { ListedVaultFile, VaultFiles, VaultRange } from './files.js'
 
 const WRITE_BYTES = 1024 * 1024
 /** Small files that are made durable together. Each is open until then, since its descriptor tells whether bytes were lost. */
 const GROUP = 256
+/** Fewer files are synced one by one. A sync of the file system starts a process, which stalls this one for several milliseconds. */
+const LEAST_GROUPED = 32
 /** Marks files that are being written. */
 const UNFINISHED = '.unfinished'
 /** Age at which an unfinished file was left behind by a crash. */
@@ -28,7 +30,7 @@ export class FolderFiles implements VaultFiles {
   readonly #unsettled = new Set<string>()
   readonly #made = new Set<string>()
   readonly #buffers = new BufferPool(READ_BYTES)
-  readonly #sync: Sync
+  readonly #groupedSync: Sync
   /** Small files that have no name yet. */
   #drafts: Draft[] = []
   #naming: Promise<void> = Promise.resolve()
@@ -38,7 +40,7 @@ export class FolderFiles implements VaultFiles {
 
   constructor(root: string) {
     this.#root = root
-    this.#sync = groupedSync(root)
+    this.#groupedSync = groupedSync(root)
   }
 
   async write(path: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
@@ -64,8 +66,8 @@ export class FolderFiles implements VaultFiles {
     }
   }
 
-  read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
-    return chunksOf(join(this.#root, path), this.#buffers, `${path} in the backup`)
+  read(path: string, range?: VaultRange): AsyncGenerator<Uint8Array, void, undefined> {
+    return chunksOf(join(this.#root, path), this.#buffers, `${path} in the backup`, range)
   }
 
   async has(path: string): Promise<boolean> {
@@ -89,7 +91,7 @@ export class FolderFiles implements VaultFiles {
       else {
         const found = await stat(join(this.#root, path)).catch(() => undefined)
         if (!found) continue
-        if (!entry.name.endsWith(UNFINISHED)) yield { path, writtenAtMs: found.mtimeMs }
+        if (!entry.name.endsWith(UNFINISHED)) yield { path, size: found.size, writtenAtMs: found.mtimeMs }
         else if (Date.now() - found.mtimeMs > ABANDONED_MS) await this.delete(path)
       }
     }
@@ -107,11 +109,15 @@ export class FolderFiles implements VaultFiles {
     if (this.#loss !== undefined) throw explained(this.#loss)
     const folders = [...this.#unsettled]
     this.#unsettled.clear()
-    await Promise.all(folders.map((folder) => syncFolder(folder, this.#sync)))
+    await Promise.all(folders.map((folder) => syncFolder(folder, this.#syncFor(folders))))
   }
 
   async close(): Promise<void> {
     await this.#nameDrafts().catch(() => undefined)
+  }
+
+  #syncFor({ length }: readonly unknown[]): Sync {
+    return length < LEAST_GROUPED ? syncToDisk : this.#groupedSync
   }
 
   /** Names all drafts. Those that are written meanwhile form the next group. */
@@ -132,7 +138,9 @@ export class FolderFiles implements VaultFiles {
   async #name(drafts: readonly Draft[]): Promise<void> {
     try {
       // A failed sync is never repeated: the system may have dropped the bytes.
-      const synced = await Promise.allSettled(drafts.map(({ descriptor }) => this.#sync(descriptor, 'bytes')))
+      const synced = await Promise.allSettled(
+        drafts.map(({ descriptor }) => this.#syncFor(drafts)(descriptor, 'bytes')),
+      )
       for (const { descriptor } of drafts) await disk.close(descriptor)
       for (const one of synced) if (one.status === 'rejected') throw one.reason
       for (const { path, target } of drafts) {

@@ -9,8 +9,10 @@ import { mixed } from '../../runtime/hash32.js'
 import { ENTRY_BYTES } from './format.js'
 import type { Pack } from './pack.js'
 
-export interface PackedRecord {
-  pack: Pack
+export type IndexedPack = Pick<Pack, 'number' | 'isLive'>
+
+export interface PackedRecord<P extends IndexedPack = Pack> {
+  pack: P
   ordinal: number
 }
 
@@ -22,14 +24,14 @@ const AFTER_GROWTH = 0.45
 const WHEN_EXPECTED = 0.6
 const NO_SLOTS = new Uint32Array(0)
 
-export class RecordIndex {
-  readonly #packs: ReadonlyMap<number, Pack>
+export class RecordIndex<P extends IndexedPack = Pack> {
+  readonly #packs: ReadonlyMap<number, P>
   readonly #tables: Uint32Array[] = Array.from({ length: TABLES }, () => NO_SLOTS)
   readonly #taken = new Uint32Array(TABLES)
   /** Keeps publishers from choosing blobs that crowd into the same slots. */
   readonly #seed = randomInt(2 ** 32)
 
-  constructor(packs: ReadonlyMap<number, Pack>) {
+  constructor(packs: ReadonlyMap<number, P>) {
     this.#packs = packs
   }
 
@@ -39,7 +41,7 @@ export class RecordIndex {
   }
 
   /** Adds the live records among `entries`, which begin at an ordinal of the pack. */
-  add(pack: Pack, entries: Buffer, first: number): void {
+  add(pack: P, entries: Buffer, first: number): void {
     const view = new DataView(entries.buffer, entries.byteOffset, entries.length)
     for (let at = 0, ordinal = first; at < entries.length; at += ENTRY_BYTES, ordinal++) {
       if (!pack.isLive(ordinal)) continue
@@ -49,8 +51,8 @@ export class RecordIndex {
     }
   }
 
-  find(digest: Digest): PackedRecord[] {
-    const found: PackedRecord[] = []
+  find(digest: Digest): PackedRecord<P>[] {
+    const found: PackedRecord<P>[] = []
     const slots = this.#slots(hexAt(digest, 0, 2))
     if (slots.length === 0) return found
     const key = this.#key(hexAt(digest, 2, 10), hexAt(digest, 10, 18))
@@ -81,7 +83,7 @@ export class RecordIndex {
     for (const at of live) this.#insert(table, old[at] ?? 0, old[at + 1] ?? 0, old[at + 2] ?? 0)
   }
 
-  #livePack(slots: Uint32Array, at: number): Pack | undefined {
+  #livePack(slots: Uint32Array, at: number): P | undefined {
     const pack = this.#packs.get(slots[at + 1] ?? 0)
     return pack?.isLive(slots[at + 2] ?? 0) ? pack : undefined
   }

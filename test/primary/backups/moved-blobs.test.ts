@@ -20,6 +20,7 @@ test('a backup follows small blobs that the primary moves meanwhile, and tells d
     allow: [],
     content: { place: DISK, data, allow: [], database: '' },
     key: 'key',
+    usesPacks: true,
     sealing: rawOf(generateKeyPairSync('x25519').publicKey).toString('base64url'),
   })
   t.after(async () => {

@@ -1,0 +1,26 @@
+/** Errors on their way from one thread to another, which would lose their kind and code. */
+import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
+
+export interface ThreadFailure {
+  message: string
+  kind?: ErrorKind
+  code?: string
+  /** The error with its stack and cause, for the log. */
+  cause?: Error
+}
+
+export function failureOf(error: unknown): ThreadFailure {
+  if (!(error instanceof Error)) return { message: String(error) }
+  const { message, cause } = error
+  if (!(error instanceof RegistryError)) return { message, cause: plain(error) }
+  return { message, kind: error.kind, code: error.code, ...(cause instanceof Error && { cause: plain(cause) }) }
+}
+
+export function errorOf({ message, kind, code, cause }: ThreadFailure): Error {
+  return kind ? new RegistryError(kind, message, { code: code ?? kind, cause }) : (cause ?? new Error(message))
+}
+
+/** Leaves out whatever else an error holds, since a message may be unable to carry it. */
+function plain({ message, stack }: Error): Error {
+  return Object.assign(new Error(message), { stack })
+}
