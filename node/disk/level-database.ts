@@ -71,7 +71,7 @@ export class LevelDatabase implements OpenDatabase {
   }
 
   iterator(range: KeyRange): AsyncIterable<[string, string]> {
-    return entriesOf(this.#level.iterator(range), ([key, value]) => key.length + value.length)
+    return entriesOf(this.#level.iterator(range))
   }
 
   bytes(range: KeyRange): AsyncIterable<[string, Uint8Array]> {
@@ -79,7 +79,7 @@ export class LevelDatabase implements OpenDatabase {
   }
 
   keys(range: KeyRange): AsyncIterable<string> {
-    return entriesOf(this.#level.keys(range), (key) => key.length)
+    return entriesOf(this.#level.keys(range))
   }
 
   clear(range: KeyRange): Promise<void> {

@@ -60,7 +60,7 @@ export class LevelCatalogueStore implements CatalogueStore {
 
   entries({ from, to }: CatalogueRange): AsyncIterable<readonly [string, string]> {
     const iterator = this.#level.iterator({ gte: from, lt: to, highWaterMarkBytes: READ_BYTES })
-    return entriesOf(iterator, ([, text]) => text.length)
+    return entriesOf(iterator)
   }
 
   first({ from, to }: CatalogueRange): Promise<string | undefined> {
