@@ -6,7 +6,19 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
-import { copyFile, mkdir, open, readdir, readFile, rm, stat, symlink, truncate, writeFile } from 'node:fs/promises'
+import {
+  copyFile,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  statfs,
+  symlink,
+  truncate,
+  writeFile,
+} from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -16,6 +28,7 @@ import type { BlobDamage } from '../../../protocol/blobs/healing.js'
 import { verifyPiece } from '../../../protocol/blobs/piece.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { assertSame, chunked, readAll, sha256, treeRoot } from '../../contracts/blobs.js'
+import { until } from '../../support/fleet.js'
 
 const LEAF = 64 * 1024
 const LIMIT = 64 * 1024 * 1024
@@ -351,9 +364,12 @@ test('a full disk is reported as full, and writes succeed again when there is ro
     const blobs = new DiskBlobs(folder)
     await blobs.start()
     const before = await blobs.used()
+    const { bavail: free } = await statfs(folder)
     const full = { kind: 'unavailable', code: 'disk_full' }
     await assert.rejects(blobs.write(chunked(randomBytes(8 * 1024 * 1024)), { limit: LIMIT }), full)
     assert.deepEqual([await blobs.used(), await readdir(join(folder, 'incoming'))], [before, []])
+    // A hashing thread may still be reading the removed file, whose space is free only after that.
+    await until(async () => (await statfs(folder)).bavail >= free)
     const upload = await blobs.begin()
     const start = randomBytes(1000)
     await upload.append(chunked(start), { limit: LIMIT })
