@@ -1,0 +1,107 @@
+/**
+ * The upgrade from a real release without packs, and the way back. That release is built from the history of this repository, with today's
+ * dependencies. The tests are skipped in a copy without the history.
+ */
+import assert from 'node:assert/strict'
+import { execFile, spawnSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { mkdir, readdir, rm, symlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { promisify } from 'node:util'
+import { type RigProcess, start } from '../../bench/rig/child.js'
+import { killFamily } from '../../bench/rig/proc.js'
+import { type Rest, signIn } from '../../bench/rig/rest.js'
+import { Rig } from '../../bench/rig/rig.js'
+import { untilReady } from '../../bench/rig/served.js'
+import { packageRoot } from '../../deploy/root.js'
+import { until } from '../support/fleet.js'
+import { freePortOfUp } from '../support/ports.js'
+
+const RELEASE = '015cd06a'
+const SOURCES = ['package.json', 'migrations', 'protocol', 'primary', 'node', 'formats', 'admin', 'deploy']
+const START_MS = 600_000
+const FOLLOW_MS = 120_000
+
+const run = promisify(execFile)
+const today = packageRoot()
+const hasHistory = spawnSync('git', ['cat-file', '-e', `${RELEASE}^{commit}`], { cwd: today }).status === 0
+
+describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git history lacks that release' }, () => {
+  const rig = new Rig()
+  const password = randomBytes(12).toString('hex')
+  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('CAIRN_'))
+  const env = { ...Object.fromEntries(inherited), CAIRN_ADMIN_PASSWORD: password }
+  /** The last of them is too large for a pack. */
+  const files = { empty: Buffer.alloc(0), small: randomBytes(50_000), large: randomBytes(600_000) }
+  let dir: string
+  let port: number
+  let running: RigProcess | undefined
+  let rest: Rest
+
+  const earlier = () => join(dir, 'earlier')
+  const data = (...path: string[]) => join(dir, 'data', ...path)
+  const keyFile = () => join(dir, 'recovery.key')
+  const primary = () => `http://127.0.0.1:${port}`
+  const node = () => `http://127.0.0.1:${port + 1}`
+  const program = (root: string) => join(root, 'dist', 'deploy', 'cairn.js')
+  const put = (name: string, bytes: Buffer) => rest.put(`/repository/files/${name}`, bytes)
+  const status = async (url: string, name: string) =>
+    (await fetch(`${url}/repository/files/${name}`, { method: 'HEAD' })).status
+
+  async function up(root: string): Promise<void> {
+    await running?.stop(FOLLOW_MS)
+    const args = [program(root), 'up', '--nodes', '1', '--port', String(port), '--data', data()]
+    running = await start(rig, process.execPath, args, { env, cwd: dir })
+    await untilReady(running, [`${primary()}/ready`, `${node()}/ready`], START_MS)
+  }
+
+  async function assertServed(expected: Record<string, Buffer>): Promise<void> {
+    for (const url of [primary(), node()])
+      for (const [name, bytes] of Object.entries(expected)) {
+        await until(async () => (await status(url, name)) === 200, FOLLOW_MS)
+        const reply = await fetch(`${url}/repository/files/${name}`)
+        assert.ok(bytes.equals(Buffer.from(await reply.arrayBuffer())), `${name} at ${url} has other bytes`)
+      }
+  }
+
+  before(async () => {
+    dir = await rig.directory()
+    rig.onClose(() => killFamily(data()))
+    port = await freePortOfUp()
+    await mkdir(earlier())
+    await run('git', ['archive', '--output', join(dir, 'earlier.tar'), RELEASE, ...SOURCES], { cwd: today })
+    await run('tar', ['-xf', join(dir, 'earlier.tar'), '-C', earlier()])
+    await symlink(join(today, 'node_modules'), join(earlier(), 'node_modules'))
+    await run(process.execPath, [join(earlier(), 'deploy', 'build.mjs')])
+    await up(earlier())
+    rest = await signIn(primary(), password)
+    await run(process.execPath, [program(earlier()), 'recovery', 'create', '--out', keyFile()], {
+      env: { ...env, CAIRN_URL: primary(), CAIRN_TOKEN: rest.authorization.slice('Bearer '.length) },
+    })
+    await rest.createRepository('files', 'generic', true)
+    for (const [name, bytes] of Object.entries(files)) await put(name, bytes)
+    await assertServed(files)
+  })
+  after(() => rig.close())
+
+  it('is served by the primary and the node of today, beside new files in packs', async () => {
+    await up(today)
+    const added = { new: randomBytes(1000), copy: files.small }
+    for (const [name, bytes] of Object.entries(added)) await put(name, bytes)
+    await assertServed({ ...files, ...added })
+    assert.notDeepEqual(await readdir(data('primary', 'store', 'packs')), [])
+  })
+
+  it('is served by that release again after a downgrade, and takes new files', async () => {
+    await running?.stop(FOLLOW_MS)
+    const args = ['downgrade', '--data', data('primary'), '--recovery-key-file', keyFile()]
+    await run(process.execPath, [program(today), ...args], { env })
+    await rm(data('node-1', 'cache', 'packs'), { recursive: true })
+    await up(earlier())
+    const later = randomBytes(1000)
+    await put('later', later)
+    await assertServed({ later, ...files })
+    for (const url of [primary(), node()]) assert.equal(await status(url, 'new'), 404)
+  })
+})
