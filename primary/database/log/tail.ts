@@ -7,10 +7,11 @@
  * Lines are appended without a sync. They survive a crash of this process; after a power loss, the database has the same changes. A
  * truncated line is skipped.
  */
-import { createReadStream } from 'node:fs'
-import { appendFile, mkdir, rename, stat } from 'node:fs/promises'
+import { appendFile, closeSync, createReadStream, openSync } from 'node:fs'
+import { mkdir, rename, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { promisify } from 'node:util'
 import { type Checkpoint, parseNote } from '../../../protocol/log/checkpoint.js'
 import type { LogItem } from '../../../protocol/log/entry.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
@@ -35,6 +36,7 @@ export interface SignedEnd {
 const MAX_FILE_BYTES = 16 * 1024 * 1024
 /** Others get their turn between the pieces of a long line. A multiple of three bytes needs no padding in Base64. */
 const PIECE = 3 * 128 * 1024
+const appendTo = promisify(appendFile)
 
 export class LogTail {
   readonly #dir: string
@@ -58,7 +60,7 @@ export class LogTail {
       () => 0,
     )
     // The last line may be truncated; the next one must begin on a line of its own.
-    if (tail.#bytes > 0) await appendFile(tail.#path('tail'), '\n')
+    if (tail.#bytes > 0) await tail.#append(['\n'])
     return tail
   }
 
@@ -73,12 +75,22 @@ export class LogTail {
         await rename(this.#path('tail'), this.#path('tail.old'))
         this.#bytes = 0
       }
-      for (const piece of inPieces(lineOf(end, items, beginnings))) {
-        await appendFile(this.#path('tail'), piece, { mode: 0o600 })
-        this.#bytes += piece.length
-      }
+      await this.#append(inPieces(lineOf(end, items, beginnings)))
     }
     this.#end = end
+  }
+
+  /** Only the writes go through the thread pool, since a trip there costs more than opening or closing the file. */
+  async #append(pieces: Iterable<string>): Promise<void> {
+    const descriptor = openSync(this.#path('tail'), 'a', 0o600)
+    try {
+      for (const piece of pieces) {
+        await appendTo(descriptor, piece)
+        this.#bytes += piece.length
+      }
+    } finally {
+      closeSync(descriptor)
+    }
   }
 
   /** The batches after a position in the newest epoch, as far as they are kept. */

@@ -37,6 +37,7 @@ import type { MetadataState } from '../../../protocol/metadata/state.js'
 import { type Change, FLEET, type Position, type Step } from '../../../protocol/records/changes.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
+import { Pulse } from '../../../protocol/runtime/pulse.js'
 import { refuseSnapshot } from '../../../protocol/snapshots/snapshot.js'
 import { readWholeGroups } from '../log/entries.js'
 import { isBefore } from '../log/tail.js'
@@ -48,9 +49,9 @@ import { PostgresRows } from './rows.js'
 const MAX_BATCH = 64
 /** A batch is hashed and sent without a pause, so it ends with the proposal that brings its entries to this size. */
 const BATCH_CHARACTERS = 1024 * 1024
-/** A commit costs as much as several proposals in it, so a batch that is smaller than this waits a moment for more. */
-const WORTHWHILE_BATCH = 6
-const GATHER_MS = 2
+/** A commit costs as much as several proposals in it, so a batch that is smaller than this waits a moment for the writers that are active. */
+const WORTHWHILE_BATCH = 8
+const GATHER_MS = 4
 const MAX_WAITING = 10_000
 const RETRY_MS = 250
 /** Deadline for a batch, since a database machine that has died closes no connections. */
@@ -112,8 +113,9 @@ export class PostgresLedger implements Ledger, GroupLedger {
   #running: Promise<void> | undefined
   /** A transaction failed, and may have been committed before that. */
   #inDoubt = false
-  /** The last batch had several proposals, so several clients are writing. */
-  #isShared = false
+  /** The size of a batch that is worth waiting for: the proposals of the last batch, and those that arrived while it was written. */
+  #expected = 0
+  readonly #gathered = new Pulse()
   #isBehind = false
   readonly #kept: LocalLog | undefined
   readonly #stored: RepeatedBytes | undefined
@@ -170,6 +172,7 @@ export class PostgresLedger implements Ledger, GroupLedger {
       throw new RegistryError('unavailable', 'Too many writes are waiting', { retryAfter: 1 })
     return new Promise((resolve, reject) => {
       this.#queue.push({ proposals, kind, resolve, reject })
+      if (this.#queue.length === this.#expected) this.#gathered.beat()
       this.#running ??= this.#drain()
     })
   }
@@ -196,7 +199,6 @@ export class PostgresLedger implements Ledger, GroupLedger {
     while (this.#queue.length > 0 || (this.#inDoubt && !this.#stop.signal.aborted)) {
       await this.#gather()
       const taken = this.#take()
-      this.#isShared = taken.length > 1
       try {
         await this.#write(taken)
         this.#inDoubt = false
@@ -212,8 +214,9 @@ export class PostgresLedger implements Ledger, GroupLedger {
   }
 
   /** Lets more proposals join the next batch. A lone writer waits for one turn of the event loop only, and so does a long queue. */
-  #gather(): Promise<void> {
-    return this.#isShared && this.#queue.length < WORTHWHILE_BATCH ? delay(GATHER_MS) : setImmediate()
+  async #gather(): Promise<void> {
+    if (this.#queue.length < this.#expected) await this.#gathered.next({ timeoutMs: GATHER_MS })
+    await setImmediate()
   }
 
   /** A proposal that changes a repository, a lease, a stage or a key ends its batch, since later proposals are judged by the result. */
@@ -234,6 +237,8 @@ export class PostgresLedger implements Ledger, GroupLedger {
     let broken: Error | undefined
     try {
       const { accepted, refused, entries } = await this.#transact(client, taken)
+      // This is counted before the writers are answered, since a lone writer's next proposal would look like a second writer.
+      this.#expected = Math.min(WORTHWHILE_BATCH, taken.length + this.#queue.length)
       if (entries.length > 0) this.#publish(entries)
       for (const { waiting, changes } of accepted)
         waiting.resolve({ epoch: this.#state.head.epoch, number: changes.at(-1)?.number ?? 0 })
@@ -306,7 +311,7 @@ export class PostgresLedger implements Ledger, GroupLedger {
     const entries = seal(accepted.flatMap(({ changes }) => changes))
     if (entries.length === 0) return { accepted, refused, entries }
     failpoint('before-commit')
-    const appended = entries.map((entry) => ({ ...entry, scope: entry.change.scope, at: entry.change.at }))
+    const appended = entries.map((entry) => ({ scope: entry.change.scope, at: entry.change.at, ...entry }))
     const isNew = (key: RowKey) => batch.lacks(key)
     if (!(await append(client, head, appended, batch.writes, usage.deltas, isNew))) return undefined
     failpoint('committed')
@@ -401,7 +406,7 @@ function seal(changes: NumberedChange[]): Committed[] {
   const salts = randomBytes(changes.length * SALT_BYTES)
   return changes.map(({ change, number }, i) => {
     const entry = { number, salt: salts.subarray(i * SALT_BYTES, (i + 1) * SALT_BYTES), body: encodeChange(change) }
-    return { ...entry, change, leaf: leafOf(entry) }
+    return { change, leaf: leafOf(entry), ...entry }
   })
 }
 

@@ -8,6 +8,7 @@
  * - A record is destroyed only if its blob is deleted, or after a later record of the blob is synced.
  * - After a crash, a blob may have several records. Any intact one is read, and deleting the blob erases all of them.
  */
+import { setImmediate } from 'node:timers/promises'
 import type { Digest, StoredBlob } from '../../records/files.js'
 import { failpoint } from '../../runtime/failpoint.js'
 import { SerialQueue } from '../../runtime/turn.js'
@@ -194,10 +195,11 @@ export class Packs {
     }
   }
 
-  /** Opens a batch, which takes requests until its turn has come. */
+  /** Opens a batch, which takes requests until its turn has come, and at least those of this turn of the event loop. */
   #batch<T, R>(run: (items: T[]) => Promise<R>): Batch<T, R> {
     const items: T[] = []
-    const done = this.#queue.run(() => {
+    const done = this.#queue.run(async () => {
+      await setImmediate()
       if (this.#writes?.items === items) this.#writes = undefined
       if (this.#deletions?.items === items) this.#deletions = undefined
       this.#planUpkeep()
