@@ -14,9 +14,11 @@
  *
  * A node forwards a publish to the primary as it came, and replies once it has applied the change itself (node/link/forward.ts).
  */
+
 import type { Change, ImportOrigin, LeasedProposal, Position, Step } from './records/changes.js'
 import type { VersionKey } from './records/packages.js'
 import type { TokenRecord } from './records/people.js'
+import { extended } from './runtime/extended.js'
 
 export interface Proposal {
   scope: string
@@ -70,8 +72,8 @@ export interface GroupLedger {
 
 /** A step as the log records it. `now` is used unless a node accepted the step earlier under a lease. */
 export function changeOf(step: Step, { scope, by, returned, imported }: Proposal, now: string): Change {
-  if (imported) return { ...step, scope, at: now, by, imported }
-  if (!returned) return { ...step, scope, at: now, by }
+  if (imported) return extended(step, { scope, at: now, by, imported })
+  if (!returned) return extended(step, { scope, at: now, by })
   const { id, number, at } = returned
-  return { ...step, scope, at, by, lease: { id, number } }
+  return extended(step, { scope, at, by, lease: { id, number } })
 }

@@ -60,6 +60,7 @@ export function writeEntry(entry: JsonObject, facts: Facts): string {
  * the tarball. Throws `too_large`.
  */
 export function withoutBulk(entry: JsonObject): JsonObject {
+  if (JSON.stringify(entry).length < ENTRY_BYTES / 2) return entry
   const sizes = Object.keys(entry).map((field) => ({ field, size: JSON.stringify([field, entry[field]]).length }))
   let total = sizes.reduce((sum, { size }) => sum + size, 0)
   const kept = { ...entry }

@@ -44,15 +44,15 @@ function dependenciesIn(entry: Record<string, unknown>): VersionDependency[] {
     if (isObject(ranges))
       for (const [name, range] of Object.entries(ranges))
         if (typeof range === 'string' && (kind === 'optional' || !found.has(name)))
-          found.set(name, { ...realPackage(name, range), kind })
+          found.set(name, dependencyOn(name, range, kind))
   }
   return [...found.values()]
 }
 
 /** With `"mini": "npm:minimist@1.2.5"`, npm installs minimist under the name mini. */
-function realPackage(name: string, range: string): Pick<VersionDependency, 'name' | 'range'> {
+function dependencyOn(name: string, range: string, kind: VersionDependencyKind): VersionDependency {
   const [, real, wanted = ''] = /^npm:(@?[^@]+)(?:@(.*))?$/is.exec(range) ?? []
-  return real === undefined ? { name, range } : { name: real, range: wanted }
+  return real === undefined ? { name, range, kind } : { name: real, range: wanted, kind }
 }
 
 /** `os` and `cpu` are lists of names, or of excluded names with a `!`. */

@@ -15,6 +15,7 @@ import type { RecordedFile } from '../../protocol/records/files.js'
 import type { Package } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
+import { extended } from '../../protocol/runtime/extended.js'
 import { decodeBase64 } from '../text/base64-stream.js'
 import { type JsonObject, own } from '../text/json.js'
 import { scanJson } from '../text/json-stream.js'
@@ -164,13 +165,12 @@ function entryOf(
   inspected: Inspected,
 ): JsonObject {
   const { hasInstallScript: _, _hasShrinkwrap: __, ...sent } = entry
-  return {
-    ...sent,
+  return extended(sent, {
     _hasShrinkwrap: inspected.hasShrinkwrap,
     ...(hasInstallScript(entry) ? { hasInstallScript: true } : {}),
     _npmUser: request.imported ? sent._npmUser : personOf(principal),
     [PUBLISHED_TAGS]: tags,
-  }
+  })
 }
 
 async function keepBundle(
@@ -200,7 +200,7 @@ function commit(
   return changePackage(call, name, async ({ package: known }) => {
     const tags = await tagsFor(call, published.tags, known)
     const notes = changedNotes(call, published, inspected, tags, known)
-    const steps: Step[] = [{ ...step, tags }]
+    const steps: Step[] = [extended(step, { tags })]
     if (notes !== undefined) steps.push({ kind: 'amend', package: name, version: null, meta: notes })
     return { steps, isLocked: notes !== undefined }
   })

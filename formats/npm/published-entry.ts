@@ -8,6 +8,7 @@ import { posix } from 'node:path'
 import semver from 'semver'
 import { RegistryError } from '../../protocol/errors.js'
 import { pastLimit } from '../../protocol/reading/budget.js'
+import { extended } from '../../protocol/runtime/extended.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { unscoped } from './name.js'
 import type { Inspected } from './tarball.js'
@@ -23,8 +24,7 @@ export function entryFor(published: JsonObject, inspected: Inspected): JsonObjec
   const bundled = bundledIn(manifest)
   // npm lists the files of such a folder.
   const hasFolderOfCommands = isObject(manifest.directories) && manifest.bin === undefined
-  const entry: JsonObject = {
-    ...published,
+  const entry: JsonObject = extended(published, {
     peerDependenciesMeta,
     engines,
     os,
@@ -40,7 +40,7 @@ export function entryFor(published: JsonObject, inspected: Inspected): JsonObjec
     bin: hasFolderOfCommands ? published.bin : objectOf(commandsOf(manifest)),
     scripts: objectOf(scriptsIn(inspected)),
     gypfile: published.gypfile === true && !hasBindingGyp ? undefined : published.gypfile,
-  }
+  })
   return Object.fromEntries(Object.entries(entry).filter(([, value]) => value !== undefined))
 }
 

@@ -319,7 +319,7 @@ class Reduction {
       modified: at,
       meta: '',
     }
-    // Uses Object.assign, because in V8 a literal with properties after a spread costs a microsecond for each of them.
+    // Object.assign is faster than a spread: see runtime/extended.ts.
     this.#put(key, Object.assign({}, before, edit(before), { last: this.#number, modified: at }))
   }
 

@@ -80,7 +80,7 @@ function spans(
     if (!closed.has(text) && !isNew(write.key)) closed.set(text, write)
     open.delete(text)
     if (write.value === undefined) continue
-    const row = { ...write, until: null }
+    const row = { key: write.key, number: write.number, value: write.value, until: null }
     open.set(text, row)
     opened.push(row)
   }

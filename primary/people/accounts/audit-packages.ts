@@ -3,8 +3,10 @@
  * has all of it already, so a publish writes nothing for the trail. The trail outlives a restore, so it is its own position in the log:
  * each row names its change, and the follower goes on after the newest one.
  */
+
 import type pg from 'pg'
 import type { Position } from '../../../protocol/records/changes.js'
+import { extended } from '../../../protocol/runtime/extended.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { isImplied, isSameUpload } from '../../events/actions.js'
 import type { RegistryEvent } from '../../events/event.js'
@@ -116,7 +118,7 @@ function uploadOf(who: string, { repository, package: name, version }: RegistryE
 
 function rowOf({ id, type, time, data }: RegistryEvent, tags: readonly string[]): DatedEntry {
   const { by, repository, format, package: name, version, tag, files, reason } = data
-  const ownTag = tagOf({ ...data, tags })
+  const ownTag = tagOf(extended(data, { tags }))
   const path = type.startsWith('files.') && Array.isArray(files) ? files[0]?.path : undefined
   const known = { repository, format, package: name, version, tag, tags: tags.join(', ') || undefined, path, reason }
   return {

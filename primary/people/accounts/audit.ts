@@ -3,9 +3,11 @@
  * delete one, and each row is chained to the one before (audit-chain.ts). Entries recorded at the same time are appended in
  * one transaction. What happened to packages is added after the fact (audit-packages.ts), so rows are listed by their time.
  */
+
 import type pg from 'pg'
 import type { AuditEntry } from '../../../protocol/api/serve.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { extended } from '../../../protocol/runtime/extended.js'
 import { CHAIN_START, chainedText, type ExportedAuditRow } from './audit-chain.js'
 
 export interface AuditRow extends AuditEntry {
@@ -204,7 +206,7 @@ export class Audit {
   #kept({ detail, at, ...words }: DatedEntry): AuditEntry & { at: string } {
     const kept = Object.fromEntries(Object.entries(words).map(([name, word]) => [name, bounded(word)]))
     const time = new Date(at ?? this.#nowMs()).toISOString()
-    return { ...words, ...kept, at: time, detail: boundedDetail(detail) }
+    return Object.assign(words, kept, { at: time, detail: boundedDetail(detail) })
   }
 
   async #write(): Promise<void> {
@@ -239,7 +241,7 @@ export class Audit {
     })
     return rows.flatMap(({ row_id, row_hash }, i) => {
       const entry = entries[i]
-      return entry ? [{ ...entry, id: Number(row_id), hash: row_hash.toString('hex') }] : []
+      return entry ? [extended(entry, { id: Number(row_id), hash: row_hash.toString('hex') })] : []
     })
   }
 

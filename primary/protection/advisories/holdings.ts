@@ -12,6 +12,7 @@ import type { Change } from '../../../protocol/records/changes.js'
 import type { FileRecord, Manifest, VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
+import { extended } from '../../../protocol/runtime/extended.js'
 import type { LoggedChange } from '../../database/log/entries.js'
 import type { ProjectionProgress } from '../../events/projection.js'
 import { keyText, type StoredSubject, type SubjectKey } from './subject-table.js'
@@ -122,7 +123,7 @@ export class Holdings {
     const { package: name, version, meta } = recorded
     const { grammar } = this.#format
     const shown = grammar?.release?.(name) ?? { package: name, version: grammar?.version?.(meta) ?? version }
-    const subject = { ...subjectOf(this.#format, { ...shown, meta }), shown, path }
+    const subject = extended(subjectOf(this.#format, extended(shown, { meta })), { shown, path })
     return { scope: this.#record.scope, package: name, version, subject, findings: {} }
   }
 

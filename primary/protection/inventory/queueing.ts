@@ -146,9 +146,9 @@ async function entriesOf(
   for (const { subject, findings: _, ...key } of stored) {
     ending.throwIfAborted()
     if (pace.isDue) await pace.rest()
-    const entry = { ...key, details: JSON.stringify({ shown: subject.shown, path: subject.path }), problem: null }
+    const entry = { details: JSON.stringify({ shown: subject.shown, path: subject.path }), problem: null, ...key }
     if (!format.images) {
-      entries.push({ ...entry, priority: record.type === 'local' ? PRIORITY.published : PRIORITY.cached, layers: [] })
+      entries.push({ priority: record.type === 'local' ? PRIORITY.published : PRIORITY.cached, layers: [], ...entry })
       continue
     }
     const image = await recorded(record).held().recorded(key.package, key.version).catch(ignoreRefusal)

@@ -2,6 +2,7 @@
  * Finds the dependencies that one stored version declares: in its entry, or in its files and those of its parents. Where they are not known
  * for sure, the version gets a row that says why the chain of dependencies ends there.
  */
+
 import type pg from 'pg'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
@@ -15,6 +16,7 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { recordedFiles } from '../../../protocol/retention.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { extended } from '../../../protocol/runtime/extended.js'
 import { readLockFile } from '../../fleet/lock-file.reader.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
 import { type DependencyRow, type DependencyRowDetails, type DependentVersion, isStorable } from './dependency-table.js'
@@ -83,11 +85,11 @@ function rowsOf(
   return [
     ...needs.slice(0, MOST_NEEDS).map(
       ({ name, range, kind }): DependencyRow => ({
-        ...key,
         kind: 'needs',
         key: packageKey(format.name, canonicalName(format, name)),
         wanted: range,
-        details: { ...owner, place: kind },
+        details: extended(owner, { place: kind }),
+        ...key,
       }),
     ),
     ...[...cut, ...gaps].slice(0, MOST_GAPS).map(

@@ -193,13 +193,13 @@ export class DependencyIndex {
     const held = this.#parts.recorded(repository).held()
     const record = await held.recorded(key.package, key.version).catch(ignoreRefusal)
     if (pace.isDue) await pace.rest()
-    const itself = namesOf(format, { ...owner.shown, meta: record?.meta ?? '' }, owner)
+    const itself = namesOf(format, { meta: record?.meta ?? '', ...owner.shown }, owner)
     const within = (record && format.images && format.parts?.composition?.linksOf(record).contains) || []
-    const index = { ...key, kind: 'includes' as const, key: packageKey(format.name, key.package), details: owner }
+    const index = { kind: 'includes' as const, key: packageKey(format.name, key.package), details: owner, ...key }
     return {
       stored,
       rows: [
-        ...itself.map((one) => ({ ...key, kind: 'is' as const, ...one })),
+        ...itself.map((one) => ({ kind: 'is' as const, ...key, ...one })),
         ...within.map((digest) => ({ ...index, wanted: digest })),
         ...(await declaredRows(this.#parts, { repository, held, format, key, owner, record })),
       ],
