@@ -2,10 +2,11 @@
  * Fleets that are too large for one machine: the product's own transfer code on a simulated clock and network. Of 1,000 nodes, one in a hundred
  * knows few of those that want the same file, and has it seconds after the others.
  *
- * A single seed hides bad luck, so eight nodes, of which one is slow and one withholds its pieces, run with 24 seeds. The worst seeds miss
- * the aim by far, mostly because the blob's home is one of those two. A slow home works alone for two seconds before its successor helps
- * it, and the pieces that it has fetched by then leave it only through its slow link, while all other pieces have long arrived. A node that
- * withholds pieces is given up only after timeouts, and if other nodes turn to the primary meanwhile, they share the primary's link.
+ * A single seed hides bad luck, so eight nodes, of which one is slow and one withholds its pieces, run with 24 seeds. The aim leaves them
+ * 2.7 s beyond the bound. Most seeds need nearly 2 s of that, because each piece that one of those two owns is waited for before another
+ * node takes it over, and the last pieces have nothing to overlap with. The seeds in which one of them is the blob's home miss the aim. A slow
+ * home works alone for two seconds before its successor helps it. A home that withholds pieces is given up after three seconds, and goes on
+ * fetching a copy of its own over the primary's link. With shorter timeouts, a home that is merely busy would send others to the primary.
  */
 import type { Bench, Context, Row } from '../bench.js'
 import { type FleetOutcome, type Scenario, simulate } from '../simulation/scenario.js'

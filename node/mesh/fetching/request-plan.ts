@@ -3,6 +3,7 @@
  * simulation of thousands of nodes runs the same code.
  *
  * Each reader has a window of missing pieces that moves with it. Its next two pieces are urgent; the others are requested in random order.
+ * Once the home has been slow, the reader has a second window at its far end, where the node that helps the home begins.
  * A piece that only providers have (nodes that have or get the whole blob, such as the home) is requested from them by its owner alone
  * (piece-owners.ts), and all other nodes get it from the owner. Peers come before the primary. If a source makes no progress for longer
  * than usual, the piece is requested from another peer as well, then from the primary, and finally the source is given up.
@@ -57,6 +58,8 @@ interface PieceSource {
   fetches: boolean
   /** The source had the whole blob before any other node had a part of it, or fetches pieces from the primary beside the home. */
   holdsAll: boolean
+  /** The source fetches pieces from the primary beside the home. */
+  helps: boolean
   /** Requests in flight, by piece. */
   asked: Map<number, PendingRequest>
   /** Time of the last sign of life, and of the last complete piece. */
@@ -104,6 +107,8 @@ export class RequestPlan {
   usesPrimary = false
   /** Time per piece while only the home fetches, set if that is slow and this node should help. */
   aloneMs: number | undefined
+  /** True if the home has been slow, so that another node may be fetching the last pieces. */
+  hasFarWindow = false
   /** True if the primary may be asked when peers are late. */
   backup = false
   readonly #options: Required<RequestPlanOptions>
@@ -209,6 +214,7 @@ export class RequestPlan {
     const known = this.#sources.get(source)
     if (!known) return
     known.holdsAll = true
+    known.helps = true
     this.#owners.remove(source)
   }
 
@@ -313,7 +319,7 @@ export class RequestPlan {
     return least
   }
 
-  /** Missing pieces that are not in flight: urgent ones first, then the others in random order. */
+  /** Missing pieces that are not in flight: urgent ones first, then the others in random order, and those of the far window last. */
   #candidates(urgent: Set<number>): number[] {
     const found = new Map<number, number>()
     for (const demand of this.#demands) {
@@ -322,6 +328,13 @@ export class RequestPlan {
         if (seen < URGENT) urgent.add(piece)
         if (!this.#underWay.has(piece)) found.set(piece, Number(!urgent.has(piece)) + this.#options.random())
         piece = this.#nextMissing(piece + 1, demand.end)
+      }
+      if (!this.hasFarWindow) continue
+      for (let last = demand.end - 1, seen = 0; last >= piece && seen < this.#options.window; last--) {
+        if (this.have.has(last)) continue
+        seen++
+        if (this.#anyPeerHas(last) && !this.#underWay.has(last) && !found.has(last))
+          found.set(last, 2 + this.#options.random())
       }
     }
     return [...found].sort(([, a], [, b]) => a - b).map(([piece]) => piece)
@@ -397,15 +410,25 @@ export class RequestPlan {
   }
 
   /**
-   * Requests a run of the last pieces that no peer has, since the home starts at the beginning. The first run is short and shows whether
-   * helping is worthwhile.
+   * Requests a run of the last pieces, since the home starts at the beginning. It includes pieces that only the home has, if the
+   * home also sends slowly. The first run is short and shows whether helping is worthwhile.
    */
   #help(asks: PieceRequest[], nowMs: number, room: () => boolean): void {
     if (this.aloneMs === undefined || this.usesPrimary || this.#runs > 0) return
-    const isTried = this.#sources.get(PRIMARY)?.tookMs !== undefined
+    const primaryMs = this.#sources.get(PRIMARY)?.tookMs
+    const isTried = primaryMs !== undefined
     if (isTried && !this.helps) return
+    // After a change of the home, two nodes may each take themselves for its successor. They would fetch the same pieces.
+    for (const [source, { helps }] of this.#sources) if (helps && source < this.#options.self) return
     const most = isTried ? this.#options.run : TRIED
-    const isOpen = (piece: number): boolean => this.#free(piece) && this.#isWanted(piece)
+    const slowHomes = [...this.#sources.values()].filter(
+      ({ fetches, tookMs = 0 }) => fetches && isTried && tookMs > primaryMs * HELPFUL,
+    )
+    const isOpen = (piece: number): boolean =>
+      !this.have.has(piece) &&
+      !this.#underWay.has(piece) &&
+      this.#copies[piece] === slowHomes.filter(({ map }) => map.has(piece)).length &&
+      this.#isWanted(piece)
     let end = this.#options.pieces
     while (end > 0 && !isOpen(end - 1)) end--
     let first = end
@@ -527,6 +550,7 @@ function newSource(pieces: number): PieceSource {
     map: new Bitmap(pieces),
     fetches: false,
     holdsAll: false,
+    helps: false,
     asked: new Map(),
     lastMs: 0,
     arrivedMs: 0,

@@ -294,6 +294,7 @@ export class Transfer {
     const nowMs = this.#parts.clock.now()
     this.#plan.backup = this.#mayBackUpHome
     this.#aloneMs ??= this.#slowness(nowMs)
+    this.#plan.hasFarWindow = this.#aloneMs !== undefined
     // Whether this node is the home's successor is expensive to determine, and matters only in this case.
     const mayHelp = this.#aloneMs !== undefined && this.#primary.helps && this.#peers.isSuccessor
     this.#plan.aloneMs = mayHelp ? this.#aloneMs : undefined

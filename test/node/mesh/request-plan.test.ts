@@ -240,6 +240,18 @@ test('a node that helps a slow home starts at the other end, and continues only 
   }
 })
 
+test('of two nodes that help a slow home, only one goes on', () => {
+  const asksOf = (self: string, other: string) => {
+    const plan = new RequestPlan({ pieces: 100, self, depth: 4, random: seeded(7) })
+    plan.want({ next: 0, end: 100 })
+    plan.aloneMs = 1000
+    plan.join(other)
+    plan.helped(other)
+    return plan.next(0, room)
+  }
+  assert.deepEqual([...asksOf('a', 'b'), ...asksOf('b', 'a')], [{ source: PRIMARY, first: 96, count: 4 }])
+})
+
 test('a source that makes progress is not late, however long its piece takes', () => {
   const plan = newPlan(1)
   give(plan, 'a', [0])

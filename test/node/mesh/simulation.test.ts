@@ -40,6 +40,12 @@ test('a home with a slow link is helped, and the primary hardly sends more', asy
   }
 })
 
+test('the others take pieces from the node that helps a slow home while it is still fetching', async () => {
+  // With this seed, the slow node is the home. Fetching and passing on one after the other takes more than twice the bound.
+  const outcome = await simulate({ nodes: 8, seed: 3, blobBytes: 64 * MIB, slow: 0.05, hostile: 0.05 })
+  assert.ok(last(outcome) < 2, `it took ${last(outcome)} times the bound`)
+})
+
 test('a hostile home that claims everything does not send all others to the primary', async () => {
   // With this seed, a hostile node is the home.
   const outcome = await simulate({ nodes: 20, seed: 22, blobBytes: MIB, hostile: 0.1 })
