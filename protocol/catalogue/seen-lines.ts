@@ -2,8 +2,8 @@
  * The catalogue's lines as a principal may see them. A line tells about the newest version of a package. If the principal may see only some
  * of the versions, the package is described again from those, so that searches and orders do not depend on the others.
  */
-import { LRUCache } from 'lru-cache'
 import { readVisible } from '../api/artifacts.js'
+import { Memo } from '../runtime/memo.js'
 import { ParallelQueue } from '../runtime/parallel.js'
 import { describePackage } from './entry.js'
 import type { SortedLines } from './lines.js'
@@ -21,10 +21,8 @@ interface SeenBlock {
   described: readonly string[]
 }
 
-export type SeenBlocks = LRUCache<string, SeenBlock>
+export type SeenBlocks = Memo<SeenBlock & { untilMs: number }>
 
-/** Limit for the blocks in memory, in characters. */
-const KEPT = 16 * 1024 * 1024
 /** For repositories in which the same versions may become visible or hidden without a change of the package. */
 const KEPT_MS = 60_000
 const AT_ONCE = 8
@@ -37,8 +35,7 @@ const MOST = 2000
 const MOST_FILES = 20_000
 
 export function seenBlocks(): SeenBlocks {
-  const sizeCalculation = ({ source, texts, needs }: SeenBlock) => 1 + source.length + texts.length + needs.length
-  return new LRUCache({ maxSize: KEPT, sizeCalculation })
+  return new Memo(({ source, texts, needs }) => source.length + texts.length + needs.length)
 }
 
 export class SeenLines {
@@ -93,13 +90,13 @@ export class SeenLines {
     for await (const source of lines.blocks(scope, from)) {
       const key = [rights, ttl, scope, nameOf(source)].join('\0')
       const known = this.#known.get(key)
-      if (known?.source === source) {
+      if (known?.source === source && performance.now() < known.untilMs) {
         yield known
       } else if (this.#left <= 0) {
         yield { source, texts: source, needs: '', described: [] }
       } else {
         const seen = await this.#judge(source)
-        this.#known.set(key, seen, { ttl })
+        this.#known.set(key, { ...seen, untilMs: ttl === 0 ? Number.POSITIVE_INFINITY : performance.now() + ttl })
         yield seen
       }
     }
