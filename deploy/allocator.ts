@@ -8,11 +8,14 @@ import { setFlagsFromString } from 'node:v8'
  */
 export const ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '131072' }
 
+/** Nodes run on small machines, and most of their requests leave only young garbage, which other collections remove. */
+const GROWTH_PERCENT = { primary: 100, node: 50 }
+
 /**
- * Makes V8 collect garbage when the heap has doubled. By default it waits until the heap is four times as large as what is in use, so
- * eight costly requests leave hundreds of megabytes of garbage. A value on Node's own command line takes precedence.
+ * Makes V8 collect garbage when the heap has grown by a share of what is in use. By default it waits until the heap is four times as large,
+ * so eight costly requests leave hundreds of megabytes of garbage. A value on Node's own command line takes precedence.
  */
-export function limitHeapGrowth(): void {
+export function limitHeapGrowth(part: keyof typeof GROWTH_PERCENT): void {
   const isChosen = process.execArgv.some((flag) => /^--heap[-_]growing[-_]percent/.test(flag))
-  if (!isChosen) setFlagsFromString('--heap-growing-percent=100')
+  if (!isChosen) setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT[part]}`)
 }

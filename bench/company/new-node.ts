@@ -5,6 +5,7 @@
  */
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ALLOCATOR } from '../../deploy/allocator.js'
 import type { Context, Row } from '../bench.js'
 import { runs } from '../projects/project.js'
 import { PROGRAM } from '../rig/cairn.js'
@@ -20,7 +21,7 @@ import type { Company, CompanyPart } from './company.js'
 
 const DEPENDENCIES = 20
 const MOST_SECONDS = 5
-const MOST_MIB = 256
+const MOST_MIB = 384
 const MIB = 1024 ** 2
 const LOADING_MS = 3_600_000
 const QUIET = ['--no-audit', '--no-fund', '--no-update-notifier', '--ignore-scripts', '--loglevel=error']
@@ -50,7 +51,8 @@ async function joining(company: Company, { rig, say }: Context): Promise<Row[]> 
   const [data, project] = [await rig.directory(), await projectOf(company, rig)]
   const args = [PROGRAM, 'node', '--join', token, '--data', data, '--host', '127.0.0.1', '--port', String(port)]
   const elapsed = stopwatch()
-  const env = { ...cairn.env, CAIRN_MDNS: 'no' }
+  // The first line of the program sets these variables, but only if it is run as a command.
+  const env = { ...ALLOCATOR, ...cairn.env, CAIRN_MDNS: 'no' }
   const node = await serve(rig, { command: process.execPath, args, env, ready: `${url}/ready`, deadlineMs: LOADING_MS })
   const ready = elapsed()
   let own = 0

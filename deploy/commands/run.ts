@@ -117,7 +117,7 @@ async function runPart<R extends RunningPart>(
   const claimed = await claim(data, part)
   try {
     const running = await start()
-    limitHeapGrowth()
+    limitHeapGrowth(part)
     ready(running)
     await ending.first
     if (drainSeconds > 0) {

@@ -9,13 +9,12 @@ import { markDamagedBlocks } from './level-tables.js'
 import type { OpenDatabase } from './resilient-database.js'
 import { hasRoom } from './room.js'
 
-/** Size of a write buffer; LevelDB holds two. With its default of 4 MiB, a node that catches up writes a third more in total. */
-const WRITE_BUFFER_BYTES = 16 * 1024 * 1024
 /**
- * LevelDB maps each open table of 2 MiB into memory. With its default of 1,000 files, a node in a large registry seems to need gigabytes.
- * This is the least that it accepts. A row in a table that is not open takes about 0.1 ms instead of 0.03.
+ * LevelDB maps each open table into memory, so the number and the size of its tables bound the memory of a node in a large registry. Both
+ * are the least that it accepts. A row in a table that is not open takes about 0.1 ms instead of 0.03. It holds two write buffers, and maps
+ * four more while it merges them. With 16 MiB for each, a node that catches up would write a quarter less, and need 70 MiB more.
  */
-const OPEN_FILES = 74
+const SIZES = { maxOpenFiles: 74, maxFileSize: 1024 * 1024, writeBufferSize: 4 * 1024 * 1024 }
 /** Number of bytes read from LevelDB at a time. */
 const READ_BYTES = 256 * 1024
 const AS_BYTES = { valueEncoding: 'view' } as const
@@ -32,7 +31,7 @@ export class LevelDatabase implements OpenDatabase {
   /** Throws a refusal (disk-refusal.ts) if the disk accepts no writes, which opening requires. */
   static async open(path: string): Promise<LevelDatabase> {
     await markDamagedBlocks(path)
-    const level = new Level<string, string>(path, { writeBufferSize: WRITE_BUFFER_BYTES, maxOpenFiles: OPEN_FILES })
+    const level = new Level<string, string>(path, { ...SIZES })
     try {
       await level.open()
     } catch (error) {
