@@ -11,6 +11,7 @@ import {
   type BaselineRow,
   decodeParts,
   decodeRows,
+  FAR,
   frontierOf,
   MAX_PARTS_BYTES,
   openPart,
@@ -23,8 +24,9 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'
 import type { LogSource } from './range-fetch.js'
-import type { BaselineStart, GivenRows } from './records.js'
+import type { BaselineStart } from './records.js'
 import type { Replica } from './replica.js'
+import type { GivenRows } from './rows-in-memory.js'
 
 export interface NodeBaselinesOptions {
   fleet: string
@@ -52,7 +54,6 @@ interface FoundBaseline {
   parts: ReadonlyMap<string, { part: BaselinePart; signed: SignedJson }>
 }
 
-export const FAR = 10_000
 const DEADLINE_MS = 10_000
 
 export class NodeBaselines {
@@ -145,7 +146,8 @@ export class NodeBaselines {
       }
       yield rows
     }
-    for (const scope of scopes) if (isNeeded(scope)) yield* this.#part(parts, scope, signal)
+    // In the order of their keys, the rows are appended to LevelDB's tables, which then need little rewriting.
+    for (const scope of scopes.sort()) if (isNeeded(scope)) yield* this.#part(parts, scope, signal)
   }
 
   async *#part(parts: FoundBaseline['parts'], scope: string, signal: AbortSignal): AsyncGenerator<BaselineRow[]> {

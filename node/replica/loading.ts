@@ -5,12 +5,13 @@
  * half-loaded rows, and a node that is restarted meanwhile answers at once and loads again.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { FAR } from '../../protocol/log/baseline.js'
 import { Frontier } from '../../protocol/log/merkle.js'
-import { pace } from '../../protocol/reading/pace.js'
 import { pause, wallClock } from '../../protocol/runtime/clock.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
-import { FAR, type NodeBaselines, type OfferedBaseline } from './baselines.js'
+import type { NodeBaselines, OfferedBaseline } from './baselines.js'
 import type { BorrowedRows } from './borrowed-rows.js'
+import { loadingPauses } from './loading-pauses.js'
 import { repairLog } from './log-repair.js'
 import type { RangeFetch } from './range-fetch.js'
 import type { Replica } from './replica.js'
@@ -33,7 +34,6 @@ export interface RecordLoadingParts {
 }
 
 const RETRY_MS = 5_000
-const [REST_FACTOR, LONGEST_REST_MS] = [4, 500]
 /** How long the node waits for the changes that a baseline already includes. */
 const NEWER_MS = 10_000
 
@@ -72,7 +72,9 @@ export class RecordLoading {
     try {
       await borrowed.begin(signal)
     } catch (error) {
-      if (!signal.aborted) onError(error)
+      // A primary of an earlier version lends no rows, so the node takes a baseline instead.
+      const isTooOld = error instanceof RegistryError && error.kind === 'missing'
+      if (!signal.aborted && !isTooOld) onError(error)
     }
     if (!replica.isBorrowing) return
     onBorrowing()
@@ -82,9 +84,10 @@ export class RecordLoading {
   async #loadUntilDone(): Promise<void> {
     const { replica, borrowed, onLoaded, onError } = this.#parts
     const { signal } = this.#stop
+    const giveWay = loadingPauses(() => borrowed.isInDemand, wallClock, signal)
     while (replica.isBorrowing && !signal.aborted)
       try {
-        await this.#loadFromAny(signal)
+        await this.#loadFromAny(giveWay, signal)
         borrowed.forget()
         onLoaded()
       } catch (error) {
@@ -94,43 +97,28 @@ export class RecordLoading {
   }
 
   /** Without a baseline, the rows are made from the whole log. */
-  async #loadFromAny(signal: AbortSignal): Promise<void> {
+  async #loadFromAny(giveWay: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const { replica, baselines, onError } = this.#parts
-    for await (const baseline of baselines.offered(signal, this.#givingWay(signal)))
+    for await (const baseline of baselines.offered(signal, giveWay))
       try {
-        return await this.#load(baseline, signal)
+        return await this.#load(baseline, giveWay, signal)
       } catch (error) {
         signal.throwIfAborted()
         onError(error)
       }
-    await this.#load({ start: { epoch: replica.head.epoch, frontier: new Frontier() }, rows: () => [] }, signal)
+    const start = { epoch: replica.head.epoch, frontier: new Frontier() }
+    await this.#load({ start, rows: () => [] }, giveWay, signal)
   }
 
-  async #load({ start, rows }: OfferedBaseline, signal: AbortSignal): Promise<void> {
+  async #load({ start, rows }: OfferedBaseline, giveWay: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const { replica, ranges } = this.#parts
     signal.throwIfAborted()
     const from = start.frontier.size
     if (start.epoch !== replica.head.epoch || !(await replica.reached({ epoch: start.epoch, number: from }, NEWER_MS)))
       throw new RegistryError('unavailable', 'The baseline is not one of the log that this node has')
-    const giveWay = this.#givingWay(signal)
     await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY, from, giveWay }, signal)
     // Nobody offers the part of a repository that has been deleted since the baseline was made.
     const existing = rows((scope) => replica.state.scope(scope) !== undefined)
     await replica.load(start.frontier, existing, giveWay)
-  }
-
-  /**
-   * Returns the function that the loading awaits between its steps. It leaves most of the time to clients while there are any, since their
-   * requests need many turns of the event loop, and throws once the node stops.
-   */
-  #givingWay(signal: AbortSignal): () => Promise<void> {
-    let sinceMs = performance.now()
-    return async () => {
-      const restMs = Math.min(LONGEST_REST_MS, REST_FACTOR * (performance.now() - sinceMs))
-      if (this.#parts.borrowed.isInDemand) await pause(wallClock, restMs, signal)
-      else if (pace.isDue) await pace.rest()
-      signal.throwIfAborted()
-      sinceMs = performance.now()
-    }
   }
 }

@@ -6,6 +6,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { bytesOf } from '../../protocol/log/entry.js'
 import type { KnownLog } from '../../protocol/log/range.js'
+import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { MAX_RANGE } from '../../protocol/wire/range.js'
@@ -79,15 +80,17 @@ export class LogRepairer {
     await this.#turn.run(async () => undefined)
   }
 
-  /** Starts at once and at full speed, because many entries are known to be missing. */
+  /** Starts at once, and pauses only for requests, because many entries are known to be missing. */
   fill(): void {
     this.#check(Number.POSITIVE_INFINITY).catch(this.#options.onError)
   }
 
   #check(bytesPerSecond: number): Promise<void> {
     return this.#turn.run(async () => {
+      const way = new GivingWay(this.#stop.signal)
+      const giveWay = async () => (way.isDue ? way.pause() : undefined)
       try {
-        this.repaired += await repairLog({ ...this.#options, bytesPerSecond }, this.#stop.signal)
+        this.repaired += await repairLog({ ...this.#options, bytesPerSecond, giveWay }, this.#stop.signal)
       } catch (error) {
         if (!this.#stop.signal.aborted) throw error
       }

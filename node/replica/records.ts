@@ -5,7 +5,6 @@
  */
 import { join } from 'node:path'
 import { RegistryError } from '../../protocol/errors.js'
-import type { BaselineRow } from '../../protocol/log/baseline.js'
 import type { EpochBeginning } from '../../protocol/log/beginning.js'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
 import { decodeChange, type LogItem, leafOf } from '../../protocol/log/entry.js'
@@ -33,6 +32,7 @@ import {
   switchOperations,
 } from './records-position.js'
 import { type Reduced, reduced } from './reduced.js'
+import { type GivenRows, RowsInMemory } from './rows-in-memory.js'
 import { needsReplay, type StoppedRepositories, understood } from './stopped.js'
 import { keepTakenBack } from './taken-back.js'
 
@@ -51,9 +51,6 @@ export interface RecordsOptions {
 
 /** Rows that can also be found by the digest of a file. */
 export type RepositoryRows = Rows & Pick<LevelRows, 'held' | 'holders'>
-
-/** Rows in their stored form, in batches. */
-export type GivenRows = AsyncIterable<readonly BaselineRow[]> | Iterable<readonly BaselineRow[]>
 
 /** The part of Belief that verifies and learns from the log. */
 interface TrustedLog {
@@ -275,7 +272,7 @@ export class Records {
   async #commit({ changes, operations, stand, frontier, sync }: Step): Promise<void> {
     await this.#options.belief.learn(changes)
     failpoint('before-apply')
-    await this.write(operations, sync)
+    await this.#write(operations, sync)
     failpoint('applied')
     const before = this.stopped
     this.#stand = stand
@@ -284,7 +281,15 @@ export class Records {
     this.#reportStopped(before)
   }
 
-  async write(operations: DatabaseOperation[], sync: boolean): Promise<void> {
+  /**
+   * Stores entries that were missing. The position is written again with them, so that the keys of all such batches overlap and LevelDB
+   * merges them into small tables. Otherwise each write buffer would stay one large table, and be mapped as a whole (level-database.ts).
+   */
+  restore(items: readonly LogItem[]): Promise<void> {
+    return this.#write([...this.#log.operations(items, []), positionOperation(this.#stand)], true)
+  }
+
+  async #write(operations: DatabaseOperation[], sync: boolean): Promise<void> {
     const before = this.refusal
     try {
       await this.#db.batch(operations, { sync })
@@ -338,7 +343,7 @@ export class Records {
     if (movesNoted >= number) return
     try {
       const writes = await missedMoves(this.#log.intact(0, number), this.#rows, movesNoted)
-      await this.write([...this.#rows.operations(writes), positionOperation(this.#stand)], true)
+      await this.#write([...this.#rows.operations(writes), positionOperation(this.#stand)], true)
     } catch (error) {
       // The node can serve without these notes, and a damaged row has started a rebuild.
       this.#options.onAlarm(`The earlier images of tags were not read from the log: ${String(error)}`)
@@ -413,9 +418,10 @@ export class Records {
    */
   async adopt({ epoch, frontier }: BaselineStart, given: GivenRows, isBorrowing: boolean): Promise<void> {
     const { generation, rows } = await this.#beginGeneration()
-    const count = await this.#store(rows, given, (operations) => this.#db.batch(operations))
+    const fleet = isBorrowing ? new RowsInMemory() : undefined
+    const count = await this.#store(rows, fleet?.keep(given) ?? given, (operations) => this.#db.batch(operations))
     const stand = { generation, epoch, number: frontier.size, frontier: frontier.toJSON(), rows: count }
-    await this.#switchTo(rows, isBorrowing ? { ...stand, isBorrowing } : stand)
+    await this.#switchTo(rows, isBorrowing ? { ...stand, isBorrowing } : stand, [], fleet)
   }
 
   /**
@@ -433,7 +439,7 @@ export class Records {
         throw new RegistryError('unavailable', 'The records were replaced while others were being loaded')
       })
     }
-    const count = await this.#store(rows, given, (operations) => step(() => this.write(operations, false)))
+    const count = await this.#store(rows, given, (operations) => step(() => this.#write(operations, false)))
     let stand: RecordsPosition = { ...EMPTY, generation, rows: count }
     let frontier = start
     const applyNext = async () => {
@@ -444,7 +450,7 @@ export class Records {
       const existing = visible(items).filter(({ change: { scope } }) => scope === FLEET || this.state.scope(scope))
       const { changes, unknown } = understood(existing, stand)
       const { operations, grown } = await reduced(rows, changes)
-      await this.write(operations, false)
+      await this.#write(operations, false)
       frontier = frontier.with(items.map(leafOf))
       stand = { ...stand, rows: stand.rows + grown, ...unknown }
       if (frontier.size < this.head.number) return false
@@ -494,13 +500,14 @@ export class Records {
     rows: LevelRows,
     stand: RecordsPosition,
     operations: readonly DatabaseOperation[] = [],
+    fleet?: RowsInMemory,
   ): Promise<void> {
     await this.#db.batch([...operations, ...switchOperations(stand)], { sync: true })
     const before = this.#rows
     this.#rows = rows
     this.#stand = stand
     this.#frontier = Frontier.fromJSON(stand.frontier)
-    await this.#showRows(stand)
+    await this.#showRows(stand, fleet)
     await before.clear()
   }
 
@@ -511,8 +518,8 @@ export class Records {
   }
 
   /** Directs readers to the current rows. */
-  async #showRows(stand: RecordsPosition): Promise<void> {
-    await this.state.replace(shownRows(this.#rows, stand, this.#options), positionOf(stand))
+  async #showRows(stand: RecordsPosition, fleet?: RowsInMemory): Promise<void> {
+    await this.state.replace(shownRows(this.#rows, stand, this.#options), positionOf(stand), fleet)
     await this.#learnRecovery()
   }
 

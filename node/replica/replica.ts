@@ -31,7 +31,8 @@ import { LogTrust, type LogTrustOptions, type VerifiedNote } from './belief.js'
 import type { SignedCheckpoint } from './highest.js'
 import { LateFiles } from './late-files.js'
 import type { StoredNote, Tail } from './log-store.js'
-import { type BaselineStart, type GivenRows, Records, type RepositoryRows } from './records.js'
+import { type BaselineStart, Records, type RepositoryRows } from './records.js'
+import type { GivenRows } from './rows-in-memory.js'
 import type { StoppedRepositories } from './stopped.js'
 
 /** The result of a batch. `behind`: entries are missing and must be fetched, which is impossible while the disk accepts no writes. */
@@ -248,7 +249,7 @@ export class Replica {
     return this.#turn.run(async () => {
       // Entries that were taken back meanwhile are not restored.
       if (epoch !== this.head.epoch || range.end > this.head.number) return
-      await this.#records.write(this.#records.log.operations(range.items, []), true)
+      await this.#records.restore(range.items)
     })
   }
 

@@ -266,6 +266,7 @@ export class Fleet {
       throw new RegistryError('invalid', 'The peer id is not that of the key')
     const { selfJoined, members, keys, issue } = this.#options
     const node = await (selfJoined?.admit(secret, draft) ?? members.redeem(secret, draft))
+    this.#options.rowLender.prepare()
     const { fleet, newest, successions } = keys
     const logKey = Buffer.from(newest).toString('base64url')
     return json({

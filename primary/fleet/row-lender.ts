@@ -4,6 +4,7 @@
  */
 import type pg from 'pg'
 import { RegistryError } from '../../protocol/errors.js'
+import { FAR } from '../../protocol/log/baseline.js'
 import { compareKeys, type Rows, rowKey } from '../../protocol/metadata/rows.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET, type Position } from '../../protocol/records/changes.js'
@@ -57,6 +58,12 @@ export class RowLender {
       this.#newest.clear()
       this.#since = metadata.head.number
     })
+  }
+
+  /** Called when a node has joined. It will ask for `start` in a moment, so the reading runs while the node starts its other parts. */
+  prepare(): void {
+    // If the reading fails, the node's request repeats it and gets the error.
+    if (this.#parts.metadata.head.number >= FAR) this.start().catch(() => undefined)
   }
 
   /** The rows of the fleet at a recent position of the log. Nodes that start at about the same time share one reading. */

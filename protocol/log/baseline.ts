@@ -38,6 +38,8 @@ export interface BaselineRow {
   json: string
 }
 
+/** A node replays fewer changes than this within seconds, so it needs no shorter way. */
+export const FAR = 10_000
 /** Maximum size of all parts together, enough for about ten thousand repositories. */
 export const MAX_PARTS_BYTES = 16_777_216
 

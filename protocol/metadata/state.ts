@@ -79,12 +79,12 @@ export class MetadataState implements Metadata {
     return new MetadataState(rows, head)
   }
 
-  /** Switches to other rows, for example those of a rebuilt replica. */
-  async replace(rows: Rows, head: Position): Promise<void> {
+  /** Switches to other rows, for example those of a rebuilt replica. `fleet`: a quicker way to those of them that belong to the fleet. */
+  async replace(rows: Rows, head: Position, fleet: Pick<Rows, 'scan'> = rows): Promise<void> {
     const repositories: Tables['repository'][] = []
     const access: [FleetRecordKind, string, FleetRecords[FleetRecordKind]][] = []
-    for await (const { value } of rows.scan('repository', FLEET, {})) repositories.push(value)
-    for await (const { key, value } of rows.scan('access', FLEET, {}))
+    for await (const { value } of fleet.scan('repository', FLEET, {})) repositories.push(value)
+    for await (const { key, value } of fleet.scan('access', FLEET, {}))
       access.push([key.name as FleetRecordKind, key.sub, value])
     this.#stored = rows
     this.#rows = rows
