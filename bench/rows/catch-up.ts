@@ -25,7 +25,8 @@ const FOLLOW_MS = 30 * 60_000
 const LOOK_MS = 200
 
 async function run({ rig, quick, full, say }: Context): Promise<Row[]> {
-  const records = quick ? 10_000 : full ? 1_000_000 : 100_000
+  // The primary makes no baseline of fewer than 20,000 changes.
+  const records = quick ? 20_000 : full ? 1_000_000 : 100_000
   const cairn = await startCairn(rig, { nodes: 1 })
   const before = (await metric(cairn.primary, 'cairn_log_number')) ?? 0
   await cairn.process.stop()

@@ -27,6 +27,8 @@ const CLOSED = { key: 'closed', file: 'file' }
 const NEWCOMERS = 2
 const HOUR = { warmUpMs: 300_000, samples: 55, sampleMs: 60_000, roundMs: 2000, newcomerMs: 20_000 }
 const MINUTES = { warmUpMs: 60_000, samples: 40, sampleMs: 6_000, roundMs: 500, newcomerMs: 5_000 }
+/** Shows that the bench works. The node's caches are still filling when it ends. */
+const SECONDS = { warmUpMs: 5_000, samples: 20, sampleMs: 1_500, roundMs: 500, newcomerMs: 5_000 }
 /** Together larger than a node's cache of rendered pages, which holds one for each host name. */
 const PAGES = 10
 const PAGE_BYTES = 1_500_000
@@ -35,8 +37,8 @@ const COMPARED = 10
 /** Time for the node to run the garbage collector. */
 const COLLECTING_MS = 500
 
-async function run({ rig, full, say }: Context): Promise<Row[]> {
-  const { warmUpMs, samples, sampleMs, roundMs, newcomerMs } = full ? HOUR : MINUTES
+async function run({ rig, quick, full, say }: Context): Promise<Row[]> {
+  const { warmUpMs, samples, sampleMs, roundMs, newcomerMs } = quick ? SECONDS : full ? HOUR : MINUTES
   const env = { CAIRN_CACHE_BYTES: '32MiB', NODE_OPTIONS: `--import=${COLLECTED}` }
   const fleet = await office(rig, { nodes: NODES, env })
   const { rest, primary, nodes } = fleet
