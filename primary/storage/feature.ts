@@ -61,6 +61,7 @@ export const storageFeature = feature({
       record: { is: 'rebuilt', repository: 'kept' },
       usage: { is: 'rebuilt', repository: 'kept' },
       log_position: { is: 'derived' },
+      log_tile: { is: 'derived' },
       active_primary: { is: 'rebuilt' },
       shared_key: { is: 'rebuilt' },
     },

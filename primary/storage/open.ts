@@ -28,6 +28,7 @@ import { copyBeforeUpgrade, dropOldCopy } from '../database/upgrade-copy.js'
 import { LogReader } from '../events/log-reader.js'
 import { type OpenedContent, openContent } from './content/open.js'
 import { PieceRequests } from './content/piece-requests.js'
+import { followTiles } from './tile-follower.js'
 import { packagesOf } from './usage/known-packages.js'
 import { StoredUsage } from './usage/stored-usage.js'
 
@@ -108,6 +109,7 @@ export async function openStorage(
       log.warn({ follower, ...errorFields(error) }, 'a follower of the log has failed, and will be retried'),
   })
   life.onClose(() => logReader.close())
+  followTiles(logReader)
   const usage = new StoredUsage({ pool, logReader, metadata: state, packageOf: packagesOf(state), nowMs: Date.now })
   const kept = {
     end: () => tail.end?.checkpoint,

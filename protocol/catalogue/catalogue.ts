@@ -22,7 +22,7 @@ import { LargePackages } from './large-packages.js'
 import { SortedLines } from './lines.js'
 import { OfferedPackages } from './offers.js'
 import { readAhead } from './read-ahead.js'
-import { readPackage, withNewestInFull } from './reader.js'
+import { readPackage, type ShownPackage, withNewestInFull } from './reader.js'
 import { seenBlocks } from './seen-lines.js'
 import type { CatalogueStore } from './store.js'
 
@@ -59,7 +59,7 @@ export class Catalogue {
   readonly needs: SortedLines
   /** Lines that were judged for principals who may see a part of a repository only. */
   readonly seen = seenBlocks()
-  readonly largePackages = new LargePackages()
+  readonly largePackages = new LargePackages<ShownPackage>()
   /** What upstreams list. */
   readonly offers: OfferedPackages
   readonly #options: CatalogueOptions

@@ -5,7 +5,6 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { Repository } from '../repository.js'
-import type { ShownPackage } from './reader.js'
 
 /** Smaller packages are read again quickly enough. */
 const LEAST_VERSIONS = 200
@@ -13,27 +12,23 @@ const LEAST_VERSIONS = 200
 const KEPT_VERSIONS = 50_000
 const KEPT_MS = 300_000
 
-interface StampedPackage {
+interface StampedPackage<Shown> {
   stamp: string
-  shown: ShownPackage
+  shown: Shown
 }
 
-export class LargePackages {
-  readonly #kept = new LRUCache<string, StampedPackage>({
+export class LargePackages<Shown extends { versions: readonly unknown[] }> {
+  readonly #kept = new LRUCache<string, StampedPackage<Shown>>({
     maxSize: KEPT_VERSIONS,
-    sizeCalculation: ({ shown }) => shown.versions.length,
+    sizeCalculation: ({ shown }) => 1 + shown.versions.length,
     ttl: KEPT_MS,
     ttlAutopurge: true,
   })
   /** Reads that are under way, by key and stamp. */
-  readonly #reading = new Map<string, Promise<ShownPackage | undefined>>()
+  readonly #reading = new Map<string, Promise<Shown | undefined>>()
 
   /** `read` must return the whole package, as everybody sees it who may see all its files. */
-  async get(
-    repository: Repository,
-    name: string,
-    read: () => Promise<ShownPackage | undefined>,
-  ): Promise<ShownPackage | undefined> {
+  async get(repository: Repository, name: string, read: () => Promise<Shown | undefined>): Promise<Shown | undefined> {
     if (repository.record.type === 'remote' || repository.hasRemoteMember) return read()
     if (((await repository.package(name))?.versions ?? 0) < LEAST_VERSIONS) return read()
     // A stamp does not cover the parts of a package, which other members of a virtual repository may provide.
@@ -47,7 +42,7 @@ export class LargePackages {
     return shown
   }
 
-  #shared(key: string, read: () => Promise<ShownPackage | undefined>): Promise<ShownPackage | undefined> {
+  #shared(key: string, read: () => Promise<Shown | undefined>): Promise<Shown | undefined> {
     const running = this.#reading.get(key) ?? read().finally(() => this.#reading.delete(key))
     this.#reading.set(key, running)
     return running

@@ -34,7 +34,7 @@ export interface ViewParts {
   /** Opens a repository as the principal sees it. */
   open: (record: RepositoryRecord, principal: Principal) => Repository
   /** Finds packages that only indexes of upstreams list, and versions that rules refuse. Default: they are not shown. */
-  catalogue?: RefusedParts & { largePackages: LargePackages }
+  catalogue?: RefusedParts & { largePackages: LargePackages<ShownPackage> }
 }
 
 export interface KnownPackage extends ShownPackage {

@@ -9,22 +9,29 @@ import { countOf, HASH_BYTES, MerkleTree, pieceLevel, rootOf } from './merkle.js
 /** Returns the packed leaf hashes of entries [start, end), counted from 0. */
 export type ReadLeaves = (start: number, end: number) => Promise<Uint8Array>
 
-const TILE = 256
+/** Returns the packed roots of the tiles [start, end), or of the first of them, as far as they are stored. */
+export type ReadTileRoots = (start: number, end: number) => Promise<Uint8Array>
+
+/** Number of leaves in a tile. */
+export const TILE = 256
 /** Number of tiles kept in memory, 16 KiB each. */
 const TILES = 16
-/** Number of tiles read at a time while the tree is first built. */
-const PAGE = 32
+/** Number of tiles whose leaves are read at a time. */
+export const TILES_AT_ONCE = 32
 
 export class LogTree {
   readonly #read: ReadLeaves
+  readonly #readRoots: ReadTileRoots | undefined
   /** Packed roots of the complete tiles, as far as they have been needed. */
   #roots: Uint8Array = new Uint8Array(0)
   #growing: Promise<void> = Promise.resolve()
   #upper: { length: number; tree: MerkleTree } | undefined
   readonly #tiles = new LRUCache<string, Promise<MerkleTree>>({ max: TILES })
 
-  constructor(read: ReadLeaves) {
+  /** Without `readRoots`, the first proof reads the whole log. */
+  constructor(read: ReadLeaves, readRoots?: ReadTileRoots) {
     this.#read = read
+    this.#readRoots = readRoots
   }
 
   /** The sibling hashes, lowest first, between the entry `number` (counted from 1) and the root of a log with `length` entries. */
@@ -91,13 +98,18 @@ export class LogTree {
   }
 
   async #growTo(full: number): Promise<void> {
+    if (this.#readRoots && countOf(this.#roots) < full)
+      this.#roots = Buffer.concat([this.#roots, await this.#readRoots(countOf(this.#roots), full)])
     for (let have = countOf(this.#roots); have < full; have = countOf(this.#roots)) {
-      const end = Math.min(full, have + PAGE)
-      const leaves = await this.#read(have * TILE, end * TILE)
-      const roots = Array.from({ length: end - have }, (_, i) =>
-        rootOf(leaves.subarray(i * TILE * HASH_BYTES, (i + 1) * TILE * HASH_BYTES)),
-      )
-      this.#roots = Buffer.concat([this.#roots, ...roots])
+      const count = Math.min(full - have, TILES_AT_ONCE)
+      const leaves = await this.#read(have * TILE, (have + count) * TILE)
+      this.#roots = Buffer.concat([this.#roots, ...tileRoots(leaves, count)])
     }
   }
+}
+
+/** The roots of `count` tiles, from their packed leaves. */
+export function tileRoots(leaves: Uint8Array, count: number): Uint8Array[] {
+  const bytes = TILE * HASH_BYTES
+  return Array.from({ length: count }, (_, i) => rootOf(leaves.subarray(i * bytes, (i + 1) * bytes)))
 }

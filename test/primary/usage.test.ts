@@ -1,6 +1,9 @@
 /** The tables that say what repositories occupy, compared with a count of all files, and quotas that count shared bytes once. */
 import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
+import { packageRoot } from '../../deploy/root.js'
 import { formats } from '../../formats/index.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
@@ -100,7 +103,7 @@ describe(`the use of space (CAIRN_SEED=${SEED})`, () => {
       for (let i = 0; i < 15; i++) {
         const { scope } = random.pick(records)
         const [name, version] = [random.pick(['a', 'b', 'b/_blobs', 'index/']), random.pick(['1', '2'])]
-        const blobs = Array.from({ length: 1 + random.below(3) }, () => 'x'.repeat(random.below(8)))
+        const blobs = Array.from({ length: 1 + random.below(3) }, () => 'x'.repeat(random.below(random.pick([8, 32]))))
         const step = random.pick<Step>([
           publish(name, version, blobs),
           publish(name, version, blobs),
@@ -135,13 +138,61 @@ describe(`the use of space (CAIRN_SEED=${SEED})`, () => {
         ]
         const { files: count = 0, bytes = 0, storedBytes = 0, ownBytes = 0 } = found.get(scope) ?? {}
         assert.deepEqual([count, bytes, storedBytes, ownBytes], expected, `${key} in round ${round}`)
-        const { items } = await reports.packages(repositoryRecord(key), { order: 'largest', limit: 10 })
+        const { items } = await reports.packages(repositoryRecord(key, { format: 'oci' }), {
+          order: 'largest',
+          limit: 10,
+        })
         for (const use of items) {
           const mine = files.filter((file) => file.package.replace(/\/_blobs$/, '') === use.package)
           assert.equal(use.bytes, sum(mine.map(({ size }) => size)), `${use.package} of ${key}`)
+          const needed = new Set(visible.flat().flatMap((file) => (mine.includes(file) ? [] : file.digest)))
+          const freed = new Map(mine.flatMap(({ digest, size }) => (needed.has(digest) ? [] : [[digest, size]])))
+          assert.equal(use.ownBytes, sum([...freed.values()]), `what only ${use.package} of ${key} has`)
         }
       }
     }
+  })
+
+  it('stores no row for a blob that only one file has', async () => {
+    const { scope } = await create('single')
+    await ledger.commit({
+      scope,
+      steps: [publish('a', '1', ['alone', 'twice']), publish('b', '1', ['twice'])],
+      by: 'x',
+    })
+    await stored.catchUp()
+    const { rows } = await database.pool.query('select digest, package from shared_blob where scope = $1 order by 2', [
+      scope,
+    ])
+    assert.deepEqual(
+      rows,
+      ['a', 'b'].map((name) => ({ digest: digestOf('twice'), package: name })),
+    )
+  })
+
+  it('an upgrade takes over the shared blobs as they were at the position of the follower', async () => {
+    const { pool } = database
+    const { scope } = await create('upgraded')
+    const commit = (...steps: Step[]) => ledger.commit({ scope, steps, by: 'x' })
+    await commit(
+      publish('a', '1', ['both', 'both', 'mine']),
+      publish('b', '1', ['both']),
+      publish('set/', '1', ['both']),
+    )
+    await stored.catchUp()
+    const sharedNow = async () =>
+      (await pool.query('select * from shared_blob where scope = $1 order by 1, 3', [scope])).rows
+    const expected = await sharedNow()
+    assert.equal(expected.length, 2)
+    await logReader.close()
+    await commit({ kind: 'remove', package: 'b', version: '1' }, publish('c', '1', ['both', 'mine']))
+    const migration = await readFile(join(packageRoot(), 'migrations', '0062_large_registry.sql'), 'utf8')
+    await pool.query(
+      `insert into blob_use (scope, digest, files, size) select scope, digest, sum(files), max(size) from shared_blob group by 1, 2;
+       insert into blob_use values ('${scope}', '${digestOf('mine')}', 1, 104);
+       drop table shared_blob, log_tile; drop index ingredient_contained; ${migration}`,
+    )
+    assert.deepEqual(await sharedNow(), expected)
   })
 
   it('tells what a package and a version share with others', async () => {

@@ -2,9 +2,9 @@
 import type pg from 'pg'
 import type { ProvableLog } from '../../../protocol/log/prover.js'
 import type { RangeLog } from '../../../protocol/log/ranges.js'
-import { LogTree } from '../../../protocol/log/tree.js'
 import { readLog, readLogPage } from './entries.js'
 import type { Signer } from './signer.js'
+import { storedTree } from './tiles.js'
 
 type Signing = Pick<Signer, 'latest' | 'onBatch' | 'hurry'>
 
@@ -21,7 +21,7 @@ export function provableLog(pool: Pick<pg.Pool, 'query'>, signer: Signing): Prov
       const [found] = await readLog(pool, number - 1, 1)
       return found && 'body' in found.item && found.item.number === number ? found.item : undefined
     },
-    tree: treeOf(pool),
+    tree: storedTree(pool),
   }
 }
 
@@ -41,7 +41,7 @@ export function rangeLog(pool: Pick<pg.Pool, 'query'>, signer: Signing): RangeLo
         at = isFull ? at + items.length : end
       }
     },
-    tree: treeOf(pool),
+    tree: storedTree(pool),
     note: async (start, end) => {
       const { rows } = await pool.query<{ note: string }>({
         name: 'log_note',
@@ -51,17 +51,6 @@ export function rangeLog(pool: Pick<pg.Pool, 'query'>, signer: Signing): RangeLo
       return rows[0]?.note
     },
   }
-}
-
-function treeOf(pool: Pick<pg.Pool, 'query'>): LogTree {
-  return new LogTree(async (start, end) => {
-    const { rows } = await pool.query<{ leaf: Buffer }>({
-      name: 'log_leaves',
-      text: 'select leaf from log where number > $1 and number <= $2 order by number',
-      values: [start, end],
-    })
-    return Buffer.concat(rows.map(({ leaf }) => leaf))
-  })
 }
 
 function waitUntilSigned(signer: Signing, least: number): Promise<void> {

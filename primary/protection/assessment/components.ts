@@ -13,7 +13,7 @@ import { withholds } from '../../../protocol/rules/review.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { namesEndingLike } from '../inventory/naming.js'
 import type { InventoryPackage } from '../inventory/version-inventory.js'
-import type { DependencyRowDetails } from '../who-uses/dependency-table.js'
+import type { StoredDetails } from '../who-uses/dependency-table.js'
 import { holdsFor, type RowAccess } from '../who-uses/visibility.js'
 import type { AdvisedComponent, AssessedVersion, AssessOptions, ComponentList } from './assessment.js'
 import { declaredComponents } from './declared.js'
@@ -130,7 +130,7 @@ async function recordedContents(
       const format = key.slice(0, key.indexOf(' '))
       const ecosystem = parts.formats.find(({ name }) => name === format)
       if (!ecosystem) continue
-      const details = JSON.parse(text) as DependencyRowDetails
+      const details = JSON.parse(text) as StoredDetails
       const { releases, binary, place: path, isUnadvised, isUncertain = false } = details
       if (!holdsFor(details, access)) continue
       const known = { package: key.slice(format.length + 1), version: wanted }

@@ -3,7 +3,7 @@ import { subjectOf } from '../../../protocol/advisories/affects.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { Format } from '../../../protocol/format.js'
 import { isInstalled, pinnedVersion } from '../../../protocol/rules/requirement.js'
-import type { DependencyRowDetails } from '../who-uses/dependency-table.js'
+import type { StoredDetails } from '../who-uses/dependency-table.js'
 import { holdsFor, type RowAccess } from '../who-uses/visibility.js'
 import type { AdvisedComponent, ComponentList } from './assessment.js'
 import type { RecordedVersion } from './recorded-rows.js'
@@ -22,7 +22,7 @@ export function declaredComponents(
   if (!format || format.images) return { components: [], gaps: [] }
   const declared = rows
     .filter(({ kind }) => kind === 'needs' || kind === 'ends')
-    .map((row) => ({ ...row, details: JSON.parse(row.details) as DependencyRowDetails }))
+    .map((row) => ({ ...row, details: JSON.parse(row.details) as StoredDetails }))
     .filter(({ details }) => holdsFor(details, access))
   const isRecorded = rows.some(({ kind }) => kind === 'is')
   const dependencies: readonly DeclaredDependency[] = isRecorded

@@ -49,6 +49,9 @@ export interface DependencyRowDetails extends DependentVersion {
   reason?: string
 }
 
+/** The column `details`. It may leave out a display name that is the same as the recorded one. */
+export type StoredDetails = Omit<DependencyRowDetails, 'shown'> & Partial<Pick<DependencyRowDetails, 'shown'>>
+
 export interface DependencyRow extends SubjectKey {
   kind: DependencyRelation
   /** `packageKey`. */
@@ -99,9 +102,22 @@ export async function addDependencies(db: Queries, all: readonly DependencyRow[]
       rows.map(({ kind }) => kind),
       rows.map(({ key }) => key),
       rows.map(({ wanted }) => wanted),
-      rows.map(({ details }) => JSON.stringify(details)),
+      rows.map((row) => JSON.stringify(storedDetails(row))),
     ],
   )
+}
+
+/** The inventory copies the details of its own rows into its queue, so those stay whole. */
+function storedDetails({ kind, package: name, version, details }: DependencyRow): StoredDetails {
+  const { shown, ...rest } = details
+  return kind !== 'contains' && shown.package === name && shown.version === version ? rest : details
+}
+
+function withDetails<Row extends SubjectKey & { details: string }>(
+  row: Row,
+): Omit<Row, 'details'> & { details: DependencyRowDetails } {
+  const { shown = { package: row.package, version: row.version }, ...rest } = JSON.parse(row.details) as StoredDetails
+  return { ...row, details: { shown, ...rest } }
 }
 
 /** Removes what some versions are and need. The inventory keeps the rows of what they contain. */
@@ -144,7 +160,7 @@ export async function readDependencies(
       [...new Set(wanted.map(({ scope }) => scope))],
     ],
   )
-  return rows.map((row) => ({ ...row, details: JSON.parse(row.details) as DependencyRowDetails }))
+  return rows.map(withDetails)
 }
 
 /** Jumps through the index from one occurrence to the next. `distinct` would read every row of a package that everything needs. */
@@ -194,15 +210,16 @@ export async function requirementsAfter(
   return rows
 }
 
-/** The packages inside the versions of some repositories. `isWhole` is false if the repositories have more than `limit` rows. */
+/** The packages inside the versions of some repositories. `isWhole` is false if the repositories have more than `limit` such rows. */
 export async function containedKeys(
   db: Queries,
   scopes: readonly string[],
   limit: number,
 ): Promise<{ keys: string[]; isWhole: boolean }> {
-  const { rows } = await db.query<{ keys: string[] | null; count: number }>(
-    `select array_agg(distinct key) filter (where kind = 'contains') as keys, count(*)::int as count
-     from (select key, kind from ingredient where scope = any($1) limit $2) as first`,
+  const { rows } = await db.query<{ keys: string[] | null; count: number | null }>(
+    `select array_agg(key order by key) as keys, sum(count)::int as count from (
+       select key, count(*) from (select key from ingredient where scope = any($1) and kind = 'contains' limit $2) as first group by key
+     ) as each_key`,
     [scopes, limit + 1],
   )
   return { keys: rows[0]?.keys ?? [], isWhole: (rows[0]?.count ?? 0) <= limit }
@@ -220,5 +237,5 @@ export async function versionsAwaiting(
        select scope, package, version, details from ingredient where key = k and kind = 'ends' and wanted = w offset 0) as found`,
     [names.map(({ format }) => packageKey(format, '')), names.map(({ name }) => name)],
   )
-  return rows.map((row) => ({ ...row, details: JSON.parse(row.details) as DependencyRowDetails }))
+  return rows.map(withDetails)
 }

@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { type DependencyRow, type DependencyRowDetails, type Occurrence, readDependencies } from './dependency-table.js'
+import { type DependencyRow, type Occurrence, readDependencies, type StoredDetails } from './dependency-table.js'
 import type { SavedLockFile } from './lock-files.js'
 
 export interface UseVisibility {
@@ -43,7 +43,7 @@ export function accessIn({ repositories, seesFile }: UseVisibility): RowAccess {
 }
 
 /** A row may follow from files of other repositories than that of its version. It tells nobody about files that they may not see. */
-export function holdsFor({ namedBy, onlyIfSeen = [], unlessSeen }: DependencyRowDetails, access: RowAccess): boolean {
+export function holdsFor({ namedBy, onlyIfSeen = [], unlessSeen }: StoredDetails, access: RowAccess): boolean {
   const seesAll = (scopes: readonly string[]) => scopes.every((scope) => access(scope))
   return (
     (!namedBy || access(namedBy.scope, namedBy.path)) && seesAll(onlyIfSeen) && !(unlessSeen && seesAll(unlessSeen))

@@ -39,12 +39,13 @@ export const usageFeature = feature({
     ),
   state: {
     tables: {
-      blob_use: { is: 'derived' },
+      shared_blob: { is: 'derived' },
       package_use: { is: 'derived' },
       repository_use: { is: 'derived' },
       repository_use_day: { ...STATISTICS, repository: 'kept' },
       traffic: STATISTICS,
-      // Only earlier versions of Cairn use this table.
+      // Only earlier versions of Cairn use these tables.
+      blob_use: { is: 'derived' },
       usage_position: { is: 'derived' },
     },
   },

@@ -1,25 +1,7 @@
 /** Adds what changed in the files of repositories to the tables of usage, within the caller's transaction. */
 import type pg from 'pg'
 import { isAmong } from '../../database/postgres/among.js'
-
-/** Files of one package with the same bytes that became visible, minus those that disappeared. */
-interface FileDelta {
-  scope: string
-  package: string
-  digest: string
-  size: string
-  files: string
-}
-
-interface BlobTotals {
-  stored: number
-  own: number
-}
-
-/** The fields of a file that count, for a row of `record`. Index sets count nowhere, since a full repository must still be listed. */
-const VISIBLE = (row: string) =>
-  `select ${row}.value::json ->> 'package' as package, ${row}.digest, (${row}.value::json ->> 'size')::bigint as size
-   where ${row}.value::json ->> 'removedAt' is null and ${row}.value::json ->> 'package' not like '%/'`
+import { addHoldings, type BlobGrowth, type BlobHolding, forgetHoldings, visibleFile } from './blob-holders.js'
 
 /** The last change of the next page. If the files up to `last` do not fill a page, it is `last`, as far as the database has the log. */
 export async function endOfFilePage(
@@ -52,26 +34,23 @@ export class FileChanges {
 
   /** Takes in the changes after `after`, up to `end`. */
   async apply(scopes: readonly string[], after: number, end: number): Promise<void> {
-    const { rows } = await this.#client.query<FileDelta>({
+    const { rows } = await this.#client.query<BlobHolding>({
       name: 'usage_changes',
-      text: `select scope, package, digest, size, sum(sign) as files from (
-               select r.scope, now.*, 1 as sign from record r cross join lateral (${VISIBLE('r')}) as now
+      text: `select scope, package, digest, size, sum(sign)::float8 as files from (
+               select r.scope, now.*, 1 as sign from record r cross join lateral (${visibleFile('r')}) as now
                where r.kind = 'file' and r.since > $1 and r.since <= $2 and ${isAmong('r.scope', '$3')}
                union all
                select r.scope, was.*, -1 from record r cross join lateral (
                  select value, digest from record where kind = 'file' and scope = r.scope and name = r.name and sub = r.sub
                    and since < r.since and until is not null order by since desc limit 1
-               ) as before cross join lateral (${VISIBLE('before')}) as was
+               ) as before cross join lateral (${visibleFile('before')}) as was
                where r.kind = 'file' and r.since > $1 and r.since <= $2 and ${isAmong('r.scope', '$3')}
              ) as change group by scope, package, digest, size having sum(sign) <> 0`,
       values: [after, end, scopes],
     })
     if (rows.length === 0) return
     await this.#addToPackages(rows)
-    await this.#aroundBlobs(
-      rows.map(({ digest }) => digest),
-      () => this.#addToBlobs(rows),
-    )
+    await this.#addGrowth(await addHoldings(this.#client, rows, { scopes, after }))
   }
 
   /** Removes a part of what is known about repositories that were deleted. Returns false if there is nothing. */
@@ -82,22 +61,15 @@ export class FileChanges {
     )
     const [gone] = rows
     if (!gone) return false
-    const blobs = await this.#client.query<{ digest: string }>(
-      'select digest from blob_use where scope = $1 limit $2',
-      [gone.scope, most],
-    )
-    const digests = blobs.rows.map(({ digest }) => digest)
-    if (digests.length > 0)
-      await this.#aroundBlobs(digests, async () => {
-        await this.#client.query('delete from blob_use where scope = $1 and digest = any($2)', [gone.scope, digests])
-      })
+    const growth = await forgetHoldings(this.#client, gone.scope, most)
+    if (growth) await this.#addGrowth(growth)
     else
       for (const table of ['package_use', 'repository_use', 'repository_use_day'])
         await this.#client.query(`delete from ${table} where scope = $1`, [gone.scope])
     return true
   }
 
-  async #addToPackages(deltas: readonly FileDelta[]): Promise<void> {
+  async #addToPackages(deltas: readonly BlobHolding[]): Promise<void> {
     const packages = new Map<string, { scope: string; name: string; files: number; bytes: number }>()
     const scopes = new Map<string, { files: number; bytes: number }>()
     for (const { scope, package: recorded, size, files } of deltas) {
@@ -108,8 +80,8 @@ export class FileChanges {
         scopes.get(scope) ?? { files: 0, bytes: 0 },
       ]
       for (const sum of [one, all]) {
-        sum.files += Number(files)
-        sum.bytes += Number(files) * Number(size)
+        sum.files += files
+        sum.bytes += files * size
       }
       packages.set(key, one)
       scopes.set(scope, all)
@@ -141,38 +113,8 @@ export class FileChanges {
     })
   }
 
-  async #addToBlobs(deltas: readonly FileDelta[]): Promise<void> {
-    const blobs = new Map<string, { scope: string; digest: string; size: string; files: number }>()
-    for (const { scope, digest, size, files } of deltas) {
-      const key = `${scope}\0${digest}`
-      const one = blobs.get(key) ?? { scope, digest, size, files: 0 }
-      one.files += Number(files)
-      blobs.set(key, one)
-    }
-    const changed = [...blobs.values()]
-    const names = [changed.map(({ scope }) => scope), changed.map(({ digest }) => digest)]
-    await this.#client.query({
-      name: 'usage_blobs',
-      text: `insert into blob_use as now (scope, digest, files, size) select * from unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[])
-             on conflict (scope, digest) do update set files = now.files + excluded.files`,
-      values: [...names, changed.map(({ files }) => files), changed.map(({ size }) => size)],
-    })
-    await this.#client.query({
-      name: 'usage_blobs_gone',
-      text: `delete from blob_use using unnest($1::text[], $2::text[]) as t(s, d) where scope = s and digest = d and files = 0`,
-      values: names,
-    })
-  }
-
-  /** Changes the holders of some blobs, and adds the difference that this makes to each repository. */
-  async #aroundBlobs(digests: readonly string[], change: () => Promise<void>): Promise<void> {
-    const unique = [...new Set(digests)]
-    const before = await this.#totals(unique)
-    await change()
-    const after = await this.#totals(unique)
-    const scopes = [...new Set([...before.keys(), ...after.keys()])]
-    const grown = (name: keyof BlobTotals) =>
-      scopes.map((scope) => (after.get(scope)?.[name] ?? 0) - (before.get(scope)?.[name] ?? 0))
+  async #addGrowth(growth: ReadonlyMap<string, BlobGrowth>): Promise<void> {
+    const grown = (name: keyof BlobGrowth) => [...growth.values()].map((one) => one[name])
     await this.#client.query({
       name: 'usage_stored',
       text: `with changed as (
@@ -180,18 +122,7 @@ export class FileChanges {
                from unnest($1::text[], $2::bigint[], $3::bigint[]) as t(s, b, o) where scope = s returning r.scope, r.stored_bytes)
              insert into repository_use_day (scope, day, stored_bytes) select scope, $4, stored_bytes from changed
              on conflict (scope, day) do update set stored_bytes = excluded.stored_bytes`,
-      values: [scopes, grown('stored'), grown('own'), this.#day],
+      values: [[...growth.keys()], grown('stored'), grown('own'), this.#day],
     })
-  }
-
-  async #totals(digests: readonly string[]): Promise<Map<string, BlobTotals>> {
-    const { rows } = await this.#client.query<{ scope: string; stored: string; own: string }>({
-      name: 'usage_totals',
-      text: `select scope, sum(size) as stored, coalesce(sum(size) filter (where holders = 1), 0) as own from (
-               select scope, size, count(*) over (partition by digest) as holders from blob_use where digest = any($1)
-             ) as held group by scope`,
-      values: [digests],
-    })
-    return new Map(rows.map(({ scope, stored, own }) => [scope, { stored: Number(stored), own: Number(own) }]))
   }
 }

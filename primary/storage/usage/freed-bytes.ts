@@ -20,17 +20,42 @@ export async function freedBytes(
   scope: string,
   steps: readonly Step[],
 ): Promise<Map<Step, number>> {
+  const [freed = new Map<Step, number>()] = await freedByEach(parts, scope, [steps])
+  return freed
+}
+
+/** Like `freedBytes` for several removals, each as if it were the only one. */
+export async function freedByEach(
+  parts: FreedBytesParts,
+  scope: string,
+  removals: readonly (readonly Step[])[],
+): Promise<Map<Step, number>[]> {
+  const each = await Promise.all(removals.map((steps) => removedFiles(parts, scope, steps)))
+  const digests = new Set(each.flatMap((files) => [...files.values()].flat().map(({ digest }) => digest)))
+  const all = await references(parts, [...digests])
+  return each.map((files) => freedAmong(files, all))
+}
+
+async function removedFiles(
+  { metadata }: FreedBytesParts,
+  scope: string,
+  steps: readonly Step[],
+): Promise<Map<Step, RecordedFile[]>> {
   const files = new Map<Step, RecordedFile[]>()
   await Promise.all(
     steps.map(async (step) => {
       if (step.kind !== 'remove') return
-      const version = await parts.metadata.version(scope, step.package, step.version)
+      const version = await metadata.version(scope, step.package, step.version)
       files.set(step, version ? recordedFiles(version) : [])
     }),
   )
+  return files
+}
+
+/** `all`: the number of files that have each digest. */
+function freedAmong(files: ReadonlyMap<Step, RecordedFile[]>, all: ReadonlyMap<Digest, number>): Map<Step, number> {
   const going = new Map<Digest, number>()
   for (const { digest } of [...files.values()].flat()) going.set(digest, (going.get(digest) ?? 0) + 1)
-  const all = await references(parts, [...going.keys()])
   const freed = new Map<Step, number>()
   for (const [step, some] of files) {
     let bytes = 0

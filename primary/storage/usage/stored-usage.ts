@@ -12,6 +12,7 @@ import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
+import { visibleFile } from './blob-holders.js'
 import { endOfFilePage, FileChanges } from './file-changes.js'
 
 export interface StoredUsageParts {
@@ -52,7 +53,7 @@ export class StoredUsage {
       version: 1,
       gatherMs: GATHER_MS,
       reset: async (transaction) => {
-        await transaction.query('truncate blob_use, package_use, repository_use')
+        await transaction.query('truncate shared_blob, package_use, repository_use')
         return { hasDownloads: false }
       },
       update: (progress) => this.#update(progress),
@@ -87,7 +88,9 @@ export class StoredUsage {
   async heldBytes(scope: string, files: readonly Pick<StoredBlob, 'digest' | 'size'>[]): Promise<number> {
     const { rows } = await this.#parts.pool.query<{ digest: string }>({
       name: 'held_bytes',
-      text: 'select digest from blob_use where scope = $1 and digest = any($2)',
+      text: `select held.digest from unnest($2::text[]) as t(d) cross join lateral (
+               select shown.digest from (select scope, digest, value from record where kind = 'file' and until is null and digest = d offset 0) as file
+               cross join lateral (${visibleFile('file')}) as shown where file.scope = $1 limit 1) as held`,
       values: [scope, files.map(({ digest }) => digest)],
     })
     const held = new Set(rows.map(({ digest }) => digest))

@@ -5,16 +5,17 @@
 import type pg from 'pg'
 import { z } from 'zod'
 import { cursorAt, firstPage, placeOf } from '../../../protocol/api/page.js'
+import { LargePackages } from '../../../protocol/catalogue/large-packages.js'
 import { newestFirst } from '../../../protocol/catalogue/newest.js'
 import { needsOf } from '../../../protocol/catalogue/reader.js'
-import type { RetainablePackage, RetainableVersion } from '../../../protocol/format/retainable.js'
+import type { LabelledVersion, RetainablePackage, RetainableVersion } from '../../../protocol/format/retainable.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { retainable } from '../../../protocol/retention.js'
 import { isAmong } from '../../database/postgres/among.js'
-import { freedBytes } from './freed-bytes.js'
+import { freedByEach } from './freed-bytes.js'
 import type { StoredUsage } from './stored-usage.js'
 
 export interface SpaceUse {
@@ -85,6 +86,7 @@ const PLACES = {
 
 export class UsageReports {
   readonly #parts: UsageReportsParts
+  readonly #largePackages = new LargePackages<RetainablePackage<LabelledVersion>>()
 
   constructor(parts: UsageReportsParts) {
     this.#parts = parts
@@ -138,17 +140,16 @@ export class UsageReports {
     const names = rows.flatMap((row) =>
       (parts?.namesOf(row.package) ?? [row.package]).map((recorded) => [row.package, recorded] as const),
     )
-    const own = await pool.query<{ package: string; bytes: string }>({
-      name: 'usage_of_packages_alone',
-      // Deleting the package frees a content if all files with this content belong to the package.
-      text: `select package, sum(size) as bytes from (
-               select t.known as package, digest, (value::json ->> 'size')::bigint as size, count(*) as here
-               from unnest($2::text[], $3::text[]) as t(known, recorded) cross join lateral (
-                 select digest, value from record where kind = 'file' and until is null and scope = $1
-                   and value::json ->> 'package' = t.recorded offset 0) as file
-               where value::json ->> 'removedAt' is null group by 1, 2, 3) as held
-             where here = (select sum(files) from blob_use
-               where blob_use.digest = held.digest and ($4::text[] is null or ${isAmong('scope', '$4')})) group by package`,
+    const needed = await pool.query<{ package: string; bytes: string }>({
+      name: 'usage_of_packages_shared',
+      // Deleting a package frees each of its blobs once, unless another package has the blob too.
+      text: `with names as (select known, array_agg(recorded) as own from unnest($2::text[], $3::text[]) as t(known, recorded) group by known)
+             select known as package, sum(size * (files - (not exists (
+               select from shared_blob as other where other.digest = held.digest and (scope <> $1 or package <> all(own))
+                 and ($4::text[] is null or ${isAmong('scope', '$4')}) offset 0))::int)) as bytes
+             from names cross join lateral (
+               select digest, size, sum(files) as files from shared_blob where scope = $1 and package = any(own) group by digest, size
+             ) as held group by known`,
       values: [
         scope,
         names.map(([known]) => known),
@@ -156,12 +157,12 @@ export class UsageReports {
         seen?.map((record) => record.scope) ?? null,
       ],
     })
-    const ownBytes = new Map(own.rows.map((row) => [row.package, Number(row.bytes)]))
+    const notFreed = new Map(needed.rows.map((row) => [row.package, Number(row.bytes)]))
     const items = rows.map((row) => ({
       package: row.package,
       files: Number(row.files),
       bytes: Number(row.bytes),
-      ownBytes: ownBytes.get(row.package) ?? 0,
+      ownBytes: Math.max(0, Number(row.bytes) - (notFreed.get(row.package) ?? 0)),
       usedAt: row.used_at?.toISOString(),
     }))
     return { items, next }
@@ -171,49 +172,49 @@ export class UsageReports {
   async versions(
     record: RepositoryRecord,
     name: string,
-    { after, limit, seen = this.#parts.metadata.repositories() }: UsagePage,
+    { after, limit, seen }: UsagePage,
   ): Promise<{ items: VersionUse[]; next: string | null }> {
-    const format = this.#parts.formats.find((one) => one.name === record.format)
-    const found =
-      format && record.type === 'local' ? await retainable(format, this.#parts.open(record), name) : undefined
+    const { pool, metadata, formats, open } = this.#parts
+    const format = formats.find((one) => one.name === record.format)
+    if (!format || record.type !== 'local') return { items: [], next: null }
+    const repository = open(record)
+    const found = await this.#largePackages.get(repository, name, () => sortedPackage(format, repository, name))
     if (!found) return { items: [], next: null }
-    const labelled = found.versions.map((version) => ({ version, label: labelOf(version, format) }))
-    const sorted = newestFirst(labelled, format?.grammar)
-    const start = after === undefined ? 0 : sorted.findIndex(({ version }) => version.record.version === after) + 1
-    const { items, next } = firstPage(sorted.slice(start), limit, ({ version }) => version.record.version)
-    return {
-      items: await Promise.all(
-        items.map(({ version, label }) => this.#versionUse(record, found, version, { label, seen })),
-      ),
-      next,
-    }
+    const start = after === undefined ? 0 : found.versions.findIndex((one) => one.record.version === after) + 1
+    const page = found.versions.slice(start, start + limit + 1)
+    const { items, next } = firstPage(page, limit, (one) => one.record.version)
+    const removals = await Promise.all(
+      items.map(async ({ record: { version } }) => (await found.removal(new Set([version]))).get(version) ?? []),
+    )
+    const freed = await freedByEach({ pool, metadata, seen }, record.scope, removals)
+    const useOf = async (version: LabelledVersion, i: number): Promise<VersionUse> => ({
+      version: version.label,
+      tags: version.tags,
+      publishedAt: version.record.publishedAt,
+      bytes: await this.#bytesOf(repository, version),
+      ownBytes: sum([...(freed[i]?.values() ?? [])]),
+    })
+    return { items: await Promise.all(items.map(useOf)), next }
   }
 
-  async #versionUse(
-    repository: RepositoryRecord,
-    found: RetainablePackage,
-    version: RetainableVersion,
-    { label, seen }: { label: string; seen: readonly RepositoryRecord[] },
-  ): Promise<VersionUse> {
-    const { pool, metadata } = this.#parts
-    const [{ scope }, { record, tags }] = [repository, version]
-    const needs = await needsOf(version, this.#parts.open(repository))
-    const sizes = record.files.map((file) => ('size' in file ? file.size : 0))
-    const others = await Promise.all(needs.map(async (path) => (await metadata.file(scope, path))?.size ?? 0))
-    const steps = (await found.removal(new Set([record.version]))).get(record.version) ?? []
-    const freed = await freedBytes({ pool, metadata, seen }, scope, steps)
-    return {
-      version: label,
-      tags,
-      publishedAt: record.publishedAt,
-      bytes: sum([...sizes, ...others]),
-      ownBytes: sum([...freed.values()]),
-    }
+  /** The size of a version's own files, and of those that it needs. */
+  async #bytesOf(repository: Repository, version: RetainableVersion): Promise<number> {
+    const sizeAt = async (path: string) => (await this.#parts.metadata.file(repository.record.scope, path))?.size ?? 0
+    const others = await Promise.all((await needsOf(version, repository)).map(sizeAt))
+    return sum([...version.record.files.map((file) => ('size' in file ? file.size : 0)), ...others])
   }
 }
 
-function labelOf({ record }: RetainableVersion, format: Format | undefined): string {
-  return format?.grammar?.version?.(record.meta) ?? record.version
+/** The package with its newest version first. */
+async function sortedPackage(
+  format: Format,
+  repository: Repository,
+  name: string,
+): Promise<RetainablePackage<LabelledVersion> | undefined> {
+  const found = await retainable(format, repository, name)
+  if (!found) return undefined
+  for (const one of found.versions) one.label = format.grammar?.version?.(one.record.meta) ?? one.record.version
+  return { ...found, versions: newestFirst(found.versions, format.grammar) }
 }
 
 function sum(values: readonly number[]): number {
