@@ -63,6 +63,7 @@ import { passwordAtPrimary, readOnly } from './serving/accounts.js'
 import { restApi } from './serving/api.js'
 import type { BuildStepWatch } from './serving/build-step.js'
 import { nodeDoctor } from './serving/doctor.js'
+import { nodeFileSearch } from './serving/file-search.js'
 import { FreshnessHeaders, withFreshness } from './serving/freshness.js'
 import { gauges } from './serving/gauges.js'
 import { nodeHealth } from './serving/health.js'
@@ -379,6 +380,7 @@ async function compose(
   })
   const rest = restApi({
     doctor: nodeDoctor(settings, health),
+    findFiles: nodeFileSearch({ borrowed, replica, link, pending }),
     state,
     gate,
     registry,

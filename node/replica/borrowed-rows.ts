@@ -9,6 +9,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import type { z } from 'zod'
+import type { FileQuestion, FindFiles } from '../../protocol/api/search.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { decodeRows } from '../../protocol/log/baseline.js'
 import { Frontier } from '../../protocol/log/merkle.js'
@@ -48,6 +49,7 @@ const REMEMBERED_CHARACTERS = 8 * 1024 * 1024
 /** Requests that are under way. Questions that come meanwhile share the next one. */
 const AT_ONCE = 8
 const DEADLINE_MS = 30_000
+const SEARCH_MS = 5000
 const APPLIED_MS = 10_000
 
 export class BorrowedRows implements RepositoryRows {
@@ -116,6 +118,17 @@ export class BorrowedRows implements RepositoryRows {
   async holders(digest: Digest): Promise<{ scope: string; path: string }[]> {
     const question: RowQuestion = { kind: 'holders', digest }
     return JSON.parse(await this.#ask(JSON.stringify(question))) as { scope: string; path: string }[]
+  }
+
+  /** Asks the primary's indexes, also after this node has loaded its rows. undefined: the primary is away, slow or too old for that. */
+  async findFiles({ repositories, ...question }: FileQuestion): ReturnType<FindFiles> {
+    const asked = { kind: 'files', ...question, repositories: repositories.map(({ scope, type }) => ({ scope, type })) }
+    const body = JSON.stringify([asked])
+    const options = { body, signal: deadline(SEARCH_MS) }
+    const reply = await this.#request('POST', 'rows', rowsStatementShape, options).catch(() => undefined)
+    // The caller looks each file up in its own rows, so it does not matter how far the primary is ahead.
+    const [answer] = reply?.statement.questions === sha256(Buffer.from(body)) ? linesOf(reply.rest) : []
+    return answer ? (JSON.parse(answer) as { scope: string; path: string }[]) : undefined
   }
 
   /** Each reader gets objects of its own. */

@@ -11,6 +11,7 @@ import { openApiEndpoint } from '../../protocol/api/openapi.js'
 import { proofEndpoints } from '../../protocol/api/proofs.js'
 import type { ReadOptions } from '../../protocol/api/read-options.js'
 import { readEndpoints } from '../../protocol/api/reads.js'
+import type { FindFiles } from '../../protocol/api/search.js'
 import { type Api, serveApi } from '../../protocol/api/serve.js'
 import type { AppHandler } from '../../protocol/app/app.js'
 import type { Blobs } from '../../protocol/blobs/store.js'
@@ -30,6 +31,7 @@ export interface RestParts {
   blobs: Blobs
   replica: Replica
   catalogue: Catalogue
+  findFiles: FindFiles
   prover: Prover
   advisories: KnownAdvisories
   doctor: Doctor
@@ -53,6 +55,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     blobs,
     contents: archiveReader(),
     holders: (digest) => replica.holders(digest),
+    findFiles: parts.findFiles,
     catalogue,
     knownAdvisories: parts.advisories,
     authorOf: (number) => prover.authorOf(number),

@@ -16,6 +16,7 @@ import { ASK_AGAIN, questionsShape, type RowQuestion, signReply } from '../../pr
 import { readFleetRows } from '../database/log/baselines.js'
 import type { Signer } from '../database/log/signer.js'
 import type { SigningKeys } from '../database/log/signing.js'
+import { fileSearchIn } from '../database/postgres/file-search.js'
 import { holdersIn } from '../database/postgres/holders.js'
 import type { ScopeFilter } from './blobs.js'
 
@@ -110,9 +111,22 @@ export class RowLender {
     const { pool, rows } = this.#parts
     if (question.kind === 'holders')
       return (await holdersIn(pool)(question.digest as Digest)).filter(({ scope }) => sees(scope))
+    if (question.kind === 'files') return this.#files(question, sees)
     if (!sees(question.scope)) return undefined
     if (question.kind === 'blob') return findBlob(question.scope, question.digest as Digest)
     return rows.get(rowKey(question.table, question.scope, question.name, question.sub))
+  }
+
+  #files({ repositories: asked, after, terms, limit }: Extract<RowQuestion, { kind: 'files' }>, sees: ScopeFilter) {
+    const repositories = asked.filter(({ scope }) => sees(scope))
+    const { name, version, path, checksum } = terms
+    return fileSearchIn(this.#parts.pool)({
+      repositories,
+      // The path belongs to the first repository that was asked about.
+      after: repositories[0] === asked[0] ? after : undefined,
+      terms: { name, version, path, checksum },
+      limit,
+    })
   }
 
   async #page(

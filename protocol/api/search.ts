@@ -26,7 +26,7 @@ export type FindHolders = (digest: Digest) => Promise<FilePlace[]>
 
 export interface FileQuestion {
   /** Local and remote repositories, in the order of the answer. */
-  repositories: readonly RepositoryRecord[]
+  repositories: readonly Pick<RepositoryRecord, 'scope' | 'type'>[]
   /** Only paths after this one count in the first repository. */
   after: string | undefined
   /** `name` and `path` are globs. `name` and `checksum` are in lowercase. */
@@ -34,8 +34,15 @@ export interface FileQuestion {
   limit: number
 }
 
-/** Finds the first files that match, by repository and path, whoever asks. Files that do not match may be among them. */
-export type FindFiles = (question: FileQuestion) => Promise<FilePlace[]>
+/**
+ * Finds the first files that match, by repository and path, whoever asks. Files that do not match may be among them.
+ * undefined: no index can be asked at the moment.
+ */
+export type FindFiles = (question: FileQuestion) => Promise<FilePlace[] | undefined>
+
+interface RecordsQuestion extends FileQuestion {
+  repositories: readonly RepositoryRecord[]
+}
 
 /** Files that one request looks at, of those that the principal may see. Beyond them, the cursor names the last one. */
 const MOST = 500_000
@@ -147,7 +154,7 @@ async function firstMatches(some: AsyncIterable<SearchHit[]>, wanted: (file: Fil
  * The visible files that may match, by repository and path. The store's indexes do not know the files of snapshots, and do not help where
  * the principal may see a few folders only.
  */
-async function* candidates(search: RunningSearch, question: FileQuestion): AsyncGenerator<SearchHit[]> {
+async function* candidates(search: RunningSearch, question: RecordsQuestion): AsyncGenerator<SearchHit[]> {
   const { findFiles, gate } = search.over
   const needsScan = (record: RepositoryRecord) =>
     record.snapshot !== undefined || !gate.allowedPrefixes(search.principal, record).includes('')
@@ -172,10 +179,19 @@ async function* scanned(
     yield files.map((file) => ({ key: record.key, file }))
 }
 
-async function* indexed(search: RunningSearch, findFiles: FindFiles, first: FileQuestion): AsyncGenerator<SearchHit[]> {
+async function* indexed(
+  search: RunningSearch,
+  findFiles: FindFiles,
+  first: RecordsQuestion,
+): AsyncGenerator<SearchHit[]> {
   for (let question = first; ; ) {
     const { repositories, limit: asked } = question
     const places = await findFiles(question)
+    if (!places) {
+      for (const [i, record] of repositories.entries())
+        yield* scanned(search, record, i === 0 ? question : { ...question, after: undefined })
+      return
+    }
     yield* visibleAt(search, repositories, places)
     const last = places.at(-1)
     if (!last || places.length < asked) return

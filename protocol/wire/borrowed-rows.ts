@@ -23,10 +23,12 @@ export const MAX_REPLY_BYTES = 64 * 1024 * 1024
 /** The line in place of an answer for which the reply had no room. */
 export const ASK_AGAIN = ''
 
+const MAX_FILES = 5000
 const CONTEXT = 'cairn borrowed rows\n'
 const natural = z.int().nonnegative()
 const text = z.string().refine((value) => !value.includes('\0'))
 const digest = z.string().regex(/^[0-9a-f]{64}$/)
+const term = text.max(2048).optional()
 const table = z.enum(TABLE_NAMES)
 const place = { name: text, sub: text }
 const scanShape = z.object({
@@ -42,6 +44,14 @@ const questionShape = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('scan'), table, scope: text, scan: scanShape, beyond: z.object(place).optional() }),
   /** The answer lists the scopes and paths of the visible files with this digest. */
   z.object({ kind: z.literal('holders'), digest }),
+  /** The answer lists the scopes and paths of files that may match a search (`FileQuestion`), in the order of the repositories. */
+  z.object({
+    kind: z.literal('files'),
+    repositories: z.array(z.object({ scope: text, type: z.enum(['local', 'remote']) })),
+    after: text.optional(),
+    terms: z.object({ name: term, version: term, path: term, checksum: term }),
+    limit: z.int().min(1).max(MAX_FILES),
+  }),
   /** The answer is the blob as the scope records it, or null. */
   z.object({ kind: z.literal('blob'), scope: text, digest }),
 ])

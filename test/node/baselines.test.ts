@@ -371,6 +371,19 @@ describe('a node that is far behind', () => {
     assert.deepEqual(new Set((await replica.holders(file.digest)).map(({ scope }) => scope)), new Set([open.scope]))
   })
 
+  it('finds files with the indexes of the primary, in the repositories that it may hold', async () => {
+    const search = async (link: Pick<PrimaryLink, 'request'>) => {
+      const { borrowed } = await node(primary(), {}, link)
+      const terms = { name: undefined, version: '1.7', path: undefined, checksum: undefined }
+      return borrowed.findFiles({ repositories: [closed, open], after: 'ü-8', terms, limit: 10 })
+    }
+    const found = [{ scope: open.scope, path: 'ü-7' }]
+    assert.deepEqual(await search(linkTo()), found)
+    assert.deepEqual(await search(linkTo((scope) => scope !== closed.scope)), found)
+    assert.deepEqual(await search(linkTo((scope) => scope !== open.scope)), [])
+    assert.equal(await search(linkTo(undefined, () => undefined)), undefined)
+  })
+
   it('refuses borrowed rows that were altered, or that answer an earlier question', async () => {
     let change = (reply: Uint8Array) => reply
     const { replica, loading, ranges } = await node(

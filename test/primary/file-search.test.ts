@@ -6,7 +6,7 @@ import { fileSearchIn } from '../../primary/database/postgres/file-search.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { Gate } from '../../protocol/access/gate.js'
-import { type SearchQuery, searchArtifacts } from '../../protocol/api/search.js'
+import { type FindFiles, type SearchQuery, searchArtifacts } from '../../protocol/api/search.js'
 import { RecordedRepository } from '../../protocol/kinds/recorded.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET, type Step } from '../../protocol/records/changes.js'
@@ -70,7 +70,7 @@ describe('the search for files in Postgres', () => {
   after(() => database.close())
 
   /** Follows the cursors to the end. */
-  async function search(terms: Partial<SearchQuery>, limit: number, isIndexed: boolean): Promise<string[]> {
+  async function search(terms: Partial<SearchQuery>, limit: number, findFiles?: FindFiles): Promise<string[]> {
     const open = (record: RepositoryRecord) => {
       const repository = new RecordedRepository(record, state, new MemoryBlobs())
       const files = repository.files.bind(repository)
@@ -81,7 +81,7 @@ describe('the search for files in Postgres', () => {
       }
       return repository
     }
-    const over = { metadata: state, gate, open, ...(isIndexed && { findFiles: fileSearchIn(database.pool) }) }
+    const over = { metadata: state, gate, open, ...(findFiles && { findFiles }) }
     const all: string[] = []
     let next: string | null = null
     do {
@@ -116,14 +116,17 @@ describe('the search for files in Postgres', () => {
   ]
   for (const [terms, expected] of cases)
     it(`a search for ${JSON.stringify(terms).slice(0, 60)} finds the visible files, whatever the size of its pages`, async () => {
-      assert.deepEqual(await search(terms, 100, false), expected)
-      for (const limit of [1, 100]) assert.deepEqual(await search(terms, limit, true), expected)
+      assert.deepEqual(await search(terms, 100), expected)
+      for (const limit of [1, 100]) {
+        assert.deepEqual(await search(terms, limit, fileSearchIn(database.pool)), expected)
+        assert.deepEqual(await search(terms, limit, async () => undefined), expected, 'while the index is away')
+      }
     })
 
   it('a search that matches nothing reads no file', async () => {
     filesRead = 0
     for (const terms of [{ name: 'absent' }, { version: '9' }, { path: '*absent' }, { checksum: '0'.repeat(40) }])
-      assert.deepEqual(await search({ ...terms, repository: 'a' }, 100, true), [])
+      assert.deepEqual(await search({ ...terms, repository: 'a' }, 100, fileSearchIn(database.pool)), [])
     assert.equal(filesRead, 0)
   })
 })

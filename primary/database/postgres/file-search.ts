@@ -70,8 +70,11 @@ function filesWith(checksum: string, add: AddValue): string {
 
 /** A search by path alone has no condition on the value, so that it reads nothing but the index. */
 function conditionsOf({ path, version, name, checksum }: FileQuestion['terms'], add: AddValue): string[] {
+  const prefix = path?.split('*', 1)[0]
   return [
     ...(path === undefined ? [] : [`name like ${add(like(path))}`]),
+    // A plan that is made without the pattern cannot take this range from it.
+    ...(prefix ? [`name between ${add(prefix)} and ${add(`${prefix}\u{10ffff}`)}`] : []),
     ...(version === undefined ? [] : [`strpos(value, ${add(`"version":${JSON.stringify(version)}`)}) > 0`]),
     ...((version ?? name ?? checksum) === undefined ? [] : [`value not like '%"removedAt":%'`]),
   ]
