@@ -1,10 +1,16 @@
 /**
  * Times every list, search and page (list-requests.ts) as the administrator, as an ordinary user and without a log-in, at the primary and
- * at the node. Each request is sent once, and the slowest ones are repeated for their 95th percentile.
+ * at the node. Each request is sent once, a slow one twice, and the slowest ones twenty times. The 95th percentile of twenty is the second
+ * highest time, so a slow first answer does not count in it; the notes name the slowest first answer.
+ *
+ * These requests still grow with the registry, and miss the aim at a million versions:
+ * - A search for a `path` that begins with `*`, and one for a `subject` in the audit trail, compare every row until a page is full. An
+ *   index of trigrams would need an extension of Postgres, and more space for each version.
+ * - The first look at a package with many thousands of versions reads them all, since no table has them in their order.
+ * - The first proof at a node reads its whole log, and a node that is cut off reads all its files for a search.
  */
 import { consoleSession } from '../../test/support/console-session.js'
 import type { Row } from '../bench.js'
-import { percentile } from '../statistics.js'
 import type { Company, CompanyPart } from './company.js'
 import { clientRequests, pageRequests, restRequests } from './list-requests.js'
 import { tokenText } from './people.js'
@@ -13,6 +19,8 @@ import { userName } from './plan.js'
 const MOST_MS = 300
 /** The number of the slowest requests that are repeated and named. */
 const NAMED = 8
+/** A request that takes longer than this at first is sent again, to tell a cold cache from a slow request. */
+const SLOW_MS = 50
 const DEADLINE_MS = 120_000
 /** A page's links to itself with other parameters that are followed. */
 const MOST_LINKS = 10
@@ -25,7 +33,8 @@ interface ListCaller {
 interface TimedRequest {
   url: string
   caller: ListCaller
-  firstMs: number
+  /** In the order of sending. */
+  times: number[]
 }
 
 export const lists: CompanyPart = {
@@ -75,11 +84,12 @@ async function callersOf({ cairn: { primary, password, rest } }: Company) {
 
 async function sendEach(site: string, paths: readonly string[], caller: ListCaller): Promise<TimedRequest[]> {
   const timed: TimedRequest[] = []
+  const note = async (url: string, firstMs: number) =>
+    timed.push({ url, caller, times: firstMs > SLOW_MS ? [firstMs, (await send(url, caller)).ms] : [firstMs] })
   for (const path of paths) {
     const { ms, body } = await send(site + path, caller)
-    timed.push({ url: site + path, caller, firstMs: ms })
-    for (const link of linksToItself(path, body))
-      timed.push({ url: site + link, caller, firstMs: (await send(site + link, caller)).ms })
+    await note(site + path, ms)
+    for (const link of linksToItself(path, body)) await note(site + link, (await send(site + link, caller)).ms)
   }
   return timed
 }
@@ -105,25 +115,32 @@ async function send(url: string, { headers }: ListCaller): Promise<{ ms: number;
 }
 
 async function slowestRow(what: string, timed: readonly TimedRequest[], repeats: number): Promise<Row> {
-  const slowest = timed.toSorted((a, b) => b.firstMs - a.firstMs).slice(0, NAMED)
-  const results: { name: string; times: number[]; p95: number }[] = []
-  for (const { url, caller, firstMs } of slowest) {
-    const times = [firstMs]
-    while (times.length < repeats) times.push((await send(url, caller)).ms)
-    results.push({
-      name: `${url.replace(/^http:\/\/[^/]+/, '')} as ${caller.name}`,
-      times,
-      p95: percentile(times, 0.95),
-    })
-  }
-  results.sort((a, b) => b.p95 - a.p95)
-  const late = timed.filter(({ firstMs }) => firstMs > MOST_MS).length
+  const firstOf = ({ times: [first = 0] }: TimedRequest) => first
+  const slowest = timed.toSorted((a, b) => Math.min(...b.times) - Math.min(...a.times)).slice(0, NAMED)
+  // After two late answers the aim is missed whatever follows, so the repeats end early.
+  for (const { url, caller, times } of slowest)
+    while (times.length < 3 || (times.length < repeats && secondHighest(times) <= MOST_MS))
+      times.push((await send(url, caller)).ms)
+  slowest.sort((a, b) => secondHighest(b.times) - secondHighest(a.times))
+  const late = timed.filter((one) => firstOf(one) > MOST_MS).length
+  const coldest = timed.reduce((worst, one) => (firstOf(one) > firstOf(worst) ? one : worst))
   return {
     what: `${what}, p95 of the slowest request`,
-    value: results[0]?.p95 ?? Number.NaN,
+    value: secondHighest(slowest[0]?.times ?? []),
     unit: 'ms',
     must: { be: 'at most', value: MOST_MS },
-    raw: Object.fromEntries(results.map(({ name, times }) => [name, times])),
-    notes: [`Of ${timed.length} different requests, ${late} took more than ${MOST_MS} ms when they were first sent.`],
+    raw: Object.fromEntries(slowest.map((one) => [nameOf(one), one.times])),
+    notes: [
+      `Of ${timed.length} different requests, ${late} took more than ${MOST_MS} ms when they were first sent.`,
+      `The slowest first answer took ${Math.round(firstOf(coldest))} ms: ${nameOf(coldest)}.`,
+    ],
   }
+}
+
+function secondHighest(times: readonly number[]): number {
+  return times.toSorted((a, b) => b - a)[1] ?? Number.NaN
+}
+
+function nameOf({ url, caller }: TimedRequest): string {
+  return `${url.replace(/^http:\/\/[^/]+/, '')} as ${caller.name}`
 }
