@@ -116,6 +116,8 @@ async function referencesTo(repository: Repository, image: VersionRecord): Promi
   const note = (one: Reference) => subjects.has(one.subject) && found.set(one.referrer, one)
   for await (const record of repository.versions(image.package)) {
     if (pace.isDue) await pace.rest()
+    // Most manifests are plain images, which are not worth parsing.
+    if (!['"subject"', 'index', 'list'].some((word) => record.meta.includes(word))) continue
     const { subject, mediaType, references } = fieldsIn(withoutAnnotations(record.meta))
     if (typeof subject === 'string') note({ subject, referrer: record.version })
     const isIndex = /index|list/.test(String(mediaType)) && Array.isArray(references)

@@ -125,8 +125,7 @@ interface LocatedBlobs extends Pick<Whereabouts, 'share' | 'silent'> {
 
 async function locate({ pool, holdings, has, sample = SAMPLE }: WhereaboutsOptions): Promise<LocatedBlobs> {
   const bits = await bitsFor(pool, sample)
-  const blobs = await recorded(pool, bits)
-  const { told, silent } = await holdings.ask(bits, DEADLINE_MS)
+  const [blobs, { told, silent }] = await Promise.all([recorded(pool, bits), holdings.ask(bits, DEADLINE_MS)])
   const nodes = new Map<string, number>([[PRIMARY, 1]])
   const queue = new ParallelQueue(CHECKED_AT_ONCE)
   const check = async (digest: Digest) => (await queue.run(() => has(digest))) && put(blobs.get(digest), PRIMARY)
@@ -147,8 +146,8 @@ async function bitsFor(pool: WhereaboutsOptions['pool'], sample: number): Promis
 
 async function recorded(pool: WhereaboutsOptions['pool'], bits: number): Promise<Map<Digest, LocatedBlob>> {
   const { rows } = await pool.query<{ scope: string; digest: Digest; bytes: string }>(
-    `select scope, digest, max((value::json ->> 'size')::bigint) as bytes from record
-     where kind = 'file' and until is null and digest < $1 and value::json ->> 'removedAt' is null group by scope, digest`,
+    `select scope, digest, value::json ->> 'size' as bytes from record
+     where kind = 'file' and until is null and digest < $1 and strpos(value, '"removedAt":') = 0`,
     // 'g' sorts after every digest.
     [endOfSample(bits) ?? 'g'],
   )

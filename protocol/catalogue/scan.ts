@@ -38,8 +38,9 @@ export async function findEntries(
   // The longest text is the rarest.
   const rarest = texts.reduce((best, text) => (text.length > best.length ? text : best), '')
   const isPlain = words.length > 0 && others.length === 0 && !dependents && !accepts
+  const isEmpty = texts.length === 0 && !dependents && !accepts
   for await (const block of lines.texts.blocks(scope)) {
-    const lower = fold(block)
+    const lower = isEmpty ? block : fold(block)
     for (let at = rarest === '' ? 0 : lower.indexOf(rarest); at >= 0 && at < block.length; ) {
       const start = block.lastIndexOf('\n', at - 1) + 1
       const end = block.indexOf('\n', at)
@@ -47,7 +48,7 @@ export async function findEntries(
       const nameEnd = block.indexOf('\t', start)
       const name = block.slice(start, nameEnd)
       if (dependents?.has(name) === false) continue
-      const rank = isPlain ? rankInName(lower.slice(start, nameEnd), words) : undefined
+      const rank = isPlain || isEmpty ? rankInName(lower.slice(start, nameEnd), words) : undefined
       const line = block.slice(start, end)
       // Matching uses the lowercase line, and the reply is made from the original one.
       const match =

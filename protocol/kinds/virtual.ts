@@ -20,6 +20,7 @@ import { AWAY, isOutage } from './checks.js'
 import { guardingNames, isKnownUpstream } from './enclosing.js'
 import { ALL_PACKAGES } from './listing.js'
 import type { HoldingMembers, LocalHolders } from './local-holders.js'
+import { MergedFiles } from './merged-files.js'
 import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
 import type { UpstreamFreshness } from './origin.js'
 import { UNKNOWN } from './recorded.js'
@@ -67,6 +68,7 @@ export class VirtualRepository implements Repository {
   #found: WeakMap<object, FoundFile<unknown>> | undefined
   /** The one package that was asked about. false: more than one. */
   #onlyName: string | false | undefined
+  #files: MergedFiles | undefined
   isBeyondStamps = false
 
   constructor(record: RepositoryRecord, parts: VirtualParts) {
@@ -251,8 +253,8 @@ export class VirtualRepository implements Repository {
 
   async files(page: PageRequest): Promise<FileRecord[]> {
     this.#onlyName = false
-    const pages = await Promise.all(this.#parts.members.map((member) => member.files(page)))
-    return mergePages(page, pages, (entry) => entry.path)
+    this.#files ??= new MergedFiles(this.#parts.members)
+    return this.#files.page(page)
   }
 
   async open(file: RecordedFile): Promise<Bytes> {

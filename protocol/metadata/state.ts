@@ -23,6 +23,7 @@ import { Memo } from '../runtime/memo.js'
 import { SnapshotRows } from '../snapshots/snapshot-rows.js'
 import { ChangeClock } from './change-clock.js'
 import { RuleInheritance, withOwnRules } from './inheritance.js'
+import { LargeLists } from './large-lists.js'
 import { changedPackage } from './reduce.js'
 import { unmarked } from './review-mark.js'
 import { type Rows, rowKey, type Tables } from './rows.js'
@@ -32,6 +33,8 @@ import { VersionLists } from './version-lists.js'
 const [FIRST_ROWS, MOST_ROWS, GROUP_CHARACTERS] = [8, 128, 512 * 1024]
 /** For this many versions of a package, one scan is quicker than a look-up for each. */
 const MANY_VERSIONS = 1000
+/** In bytes: the tags of large packages that are kept, and one of them. */
+const [KEPT_TAG_BYTES, TAG_BYTES] = [8 * 1024 * 1024, 200]
 
 export class MetadataState implements Metadata {
   head: Position
@@ -41,7 +44,13 @@ export class MetadataState implements Metadata {
   /** The store's rows. `#rows` are the same until there is a snapshot. */
   #stored: Rows
   #rows: Rows
-  readonly #versionLists = new VersionLists(() => this.#rows)
+  readonly #versionLists = new VersionLists({ rows: () => this.#rows, clock: this.clock })
+  readonly #tagLists = new LargeLists<[tag: string, version: string][]>({
+    rows: () => this.#rows,
+    clock: this.clock,
+    bytesOf: (tags) => tags.length * TAG_BYTES,
+    mostBytes: KEPT_TAG_BYTES,
+  })
   readonly #repositories = new Map<string, RepositoryRecord>()
   /** The same records in the order of their keys; undefined after a change. */
   #sorted: RepositoryRecord[] | undefined
@@ -255,12 +264,19 @@ export class MetadataState implements Metadata {
   }
 
   async tags(scope: string, name: string): Promise<Record<string, string>> {
+    return Object.fromEntries(
+      await this.#tagLists.get(scope, name, (isStopped) => this.#readTags(scope, name, isStopped)),
+    )
+  }
+
+  async #readTags(scope: string, name: string, isStopped: (rows: number) => boolean): Promise<[string, string][]> {
     const tags: [string, string][] = []
-    for await (const { key, value } of this.#rows.scan('tag', scope, { name })) tags.push([key.sub, value.version])
+    for await (const { key, value } of this.#rows.scan('tag', scope, { name }))
+      if (isStopped(tags.push([key.sub, value.version]))) return []
     // A tag whose version was removed is kept for a restore, but not shown.
     const versions = [...new Set(tags.map(([, version]) => version))]
     const removed = await this.#removedAmong(scope, name, versions)
-    return Object.fromEntries(tags.filter(([, version]) => !removed.has(version)))
+    return tags.filter(([, version]) => !removed.has(version))
   }
 
   async #removedAmong(scope: string, name: string, versions: readonly string[]): Promise<Set<string>> {

@@ -5,6 +5,7 @@
  */
 import { pace } from '../reading/pace.js'
 import type { VersionRecord } from '../records/packages.js'
+import { LargeLists, type LargeListsParts } from './large-lists.js'
 import { unmarked } from './review-mark.js'
 import { type Rows, rowKey } from './rows.js'
 
@@ -12,6 +13,8 @@ import { type Rows, rowKey } from './rows.js'
 const HELD = 16 * 1024 * 1024
 /** In characters: the entries that are read again together, and between two pauses. */
 const GROUP = 256 * 1024
+/** In bytes: the lists of large packages that are kept, and a version in them without its entry. */
+const [KEPT_BYTES, VERSION_BYTES] = [40 * 1024 * 1024, 700]
 
 interface ScannedVersion extends Pick<VersionRecord, 'version' | 'first'> {
   characters: number
@@ -28,9 +31,13 @@ interface RunningScan {
 export class VersionLists {
   readonly #rows: () => Rows
   readonly #running = new Map<string, RunningScan>()
+  readonly #large: LargeLists<ScannedVersion[]>
 
-  constructor(rows: () => Rows) {
+  constructor({ rows, clock }: Pick<LargeListsParts<unknown>, 'rows' | 'clock'>) {
     this.#rows = rows
+    const bytesOf = (list: ScannedVersion[]) =>
+      list.reduce((sum, { record }) => sum + VERSION_BYTES + (record?.meta.length ?? 0), 0)
+    this.#large = new LargeLists({ rows, clock, bytesOf, mostBytes: KEPT_BYTES })
   }
 
   async *read(scope: string, name: string): AsyncGenerator<VersionRecord, void, undefined> {
@@ -52,9 +59,11 @@ export class VersionLists {
     const key = `${scope}\0${name}`
     const start = (): Promise<ScannedVersion[]> => {
       const scan: RunningScan = {
-        result: this.#scan(scope, name).finally(() => {
-          if (!scan.next) this.#running.delete(key)
-        }),
+        result: this.#large
+          .get(scope, name, (isStopped) => this.#scan(scope, name, isStopped))
+          .finally(() => {
+            if (!scan.next) this.#running.delete(key)
+          }),
       }
       this.#running.set(key, scan)
       return scan.result
@@ -65,10 +74,11 @@ export class VersionLists {
     return running.next
   }
 
-  async #scan(scope: string, name: string): Promise<ScannedVersion[]> {
+  async #scan(scope: string, name: string, isStopped: (rows: number) => boolean): Promise<ScannedVersion[]> {
     const found: ScannedVersion[] = []
     let all = 0
     for await (const { value } of this.#rows().scan('version', scope, { name })) {
+      if (isStopped(found.length)) break
       if (value.removedAt) continue
       const { version, first, meta } = value
       all += meta.length

@@ -57,13 +57,18 @@ export class PackagePast {
   }
 
   async #tagsByVersion(): Promise<Map<string, string[]>> {
-    const { rows } = await this.#pool.query<{ version: string; tags: string[] }>(
-      `select value::json ->> 'version' as version, array_agg(distinct sub) as tags from (
-         select sub, value ${ROWS} and until is null union all select sub, value ${ROWS} and until is not null) as tag
-       group by 1`,
+    const { rows } = await this.#pool.query<{ sub: string; value: string }>(
+      `select sub, value ${ROWS} and until is null union all select sub, value ${ROWS} and until is not null order by sub`,
       ['tag', this.#scope, this.#name],
     )
-    return new Map(rows.map(({ version, tags }) => [version, tags]))
+    const tags = new Map<string, string[]>()
+    for (const { sub, value } of rows) {
+      const { version } = JSON.parse(value) as { version: string }
+      const own = tags.get(version)
+      if (own) own.push(sub)
+      else tags.set(version, [sub])
+    }
+    return tags
   }
 
   async #row<T>(kind: 'version' | 'tag', sub: string, number: number): Promise<T | undefined> {

@@ -111,7 +111,7 @@ export class Downloads {
     const since = new Date(this.#nowMs() - (days - 1) * 86_400_000).toISOString().slice(0, 10)
     const isIn = (scopes: string) =>
       `exists (select from record where kind = 'file' and record.scope = any(${scopes}) and name = path and sub = '' and until is null offset 0)`
-    const where = `scope = $1 and ($2::text is null or path = $2) and ($3::text[] is null or (${isIn('$3')} and not ${isIn('$4')}))`
+    const where = `scope = $1 and ${path === undefined ? '$2::text is null' : 'path = $2'} and ($3::text[] is null or (${isIn('$3')} and not ${isIn('$4')}))`
     const values = [scope, path, members?.seen, members?.hidden]
     const [all, perDay, top] = await Promise.all([
       this.#pool.query<{ sum: string; last: Date | null }>(

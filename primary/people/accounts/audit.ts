@@ -3,8 +3,7 @@
  * delete one, and each row is chained to the one before (audit-chain.ts). Entries recorded at the same time are appended in
  * one transaction. What happened to packages is added after the fact (audit-packages.ts), so rows are listed by their time.
  */
-
-import type pg from 'pg'
+import pg from 'pg'
 import type { AuditEntry } from '../../../protocol/api/serve.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { extended } from '../../../protocol/runtime/extended.js'
@@ -159,10 +158,11 @@ export class Audit {
     { who, action, subject, repository, package: name, outcome, since, until }: AuditFilter,
     { past, limit, order }: { past: number | undefined; limit: number; order: 'asc' | 'desc' },
   ): Promise<AuditRow[]> {
-    const values: unknown[] = [limit]
+    // The values are part of the text, because the best index depends on how common each is. The pool plans without parameters.
+    const literal = (value: string | number) => pg.escapeLiteral(bounded(String(value)))
     const conditions = ['true']
     const only = (value: string | number | undefined, condition: (value: string) => string) => {
-      if (value !== undefined) conditions.push(condition(`$${values.push(value)}`))
+      if (value !== undefined) conditions.push(condition(literal(value)))
     }
     only(who, (value) => `who = ${value}`)
     only(action, (value) => `action = ${value}`)
@@ -170,20 +170,19 @@ export class Audit {
     only(since, (value) => `at >= ${value}`)
     only(until, (value) => `at < ${value}`)
     only(repository, (value) => `${IS_ABOUT_PACKAGE} and detail ->> 'repository' = ${value}`)
-    only(name ? bounded(name) : undefined, (value) => `${IS_ABOUT_PACKAGE} and detail ->> 'package' = ${value}`)
+    only(name || undefined, (value) => `${IS_ABOUT_PACKAGE} and detail ->> 'package' = ${value}`)
     // No index finds a part of a text, so this filter reads rows until the page is full.
     const isIn = (value: string) => `strpos(subject, ${value}) > 0 or strpos(detail::text, ${value}) > 0`
     if (subject)
       conditions.push(
         `(${spellingsOf(subject)
-          .map((one) => isIn(`$${values.push(one)}`))
+          .map((one) => isIn(pg.escapeLiteral(one)))
           .join(' or ')})`,
       )
     const isNext = order === 'asc' ? '>' : '<'
     only(past, (value) => `(at, id) ${isNext} (select at, id from audit where id = ${value})`)
     const { rows } = await this.#pool.query<Row>(
-      `select ${COLUMNS} from audit where ${conditions.join(' and ')} order by at ${order}, id ${order} limit $1`,
-      values,
+      `select ${COLUMNS} from audit where ${conditions.join(' and ')} order by at ${order}, id ${order} limit ${literal(limit)}`,
     )
     return rows.map(({ request_id, hash: _, ...row }) => ({
       ...row,

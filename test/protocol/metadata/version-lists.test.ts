@@ -1,6 +1,7 @@
 /** What the versions of a large package cost those who read them. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { ChangeClock } from '../../../protocol/metadata/change-clock.js'
 import { type Rows, rowKey } from '../../../protocol/metadata/rows.js'
 import { VersionLists } from '../../../protocol/metadata/version-lists.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
@@ -23,7 +24,7 @@ function packageOf(count: number, meta: string) {
       yield* records.map((value) => ({ key: rowKey('version', 's', 'p', value.version), value }))
     },
   } as unknown as Rows
-  const lists = new VersionLists(() => rows)
+  const lists = new VersionLists({ rows: () => rows, clock: new ChangeClock() })
   const read = async () => {
     const found: VersionRecord[] = []
     for await (const record of lists.read('s', 'p')) found.push(record)
