@@ -41,6 +41,9 @@ const REAL_CLOCK: RestingClock = {
   rest: (ms) => (ms > 0 ? delay(ms) : setImmediate()),
 }
 
+/** For work that somebody waits for. */
+export const WITHOUT_RESTS: RestingClock = { ...REAL_CLOCK, rest: () => setImmediate() }
+
 export class GivingWay {
   readonly #signal: AbortSignal | undefined
   readonly #clock: RestingClock

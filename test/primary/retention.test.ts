@@ -99,6 +99,8 @@ describe('retention', () => {
   let nowMs = Date.now()
   let nodes: Partial<NodeView>[] = []
   const withheld = new Set<string>()
+  const keepsNothing = async (_: RepositoryRecord) => (_: { version: string }) => false
+  let keptIn = keepsNothing
   const now = () => new Date(nowMs).toISOString()
 
   before(async () => {
@@ -128,6 +130,7 @@ describe('retention', () => {
       open: (record) => new HostedRepository(record, state, parts),
       refuses: (_, { version }) => withheld.has(version),
       uses,
+      keptIn: (record) => keptIn(record),
       restoreDays: 30,
       restoreMs: 30 * DAY_MS,
       nowMs: () => nowMs,
@@ -372,6 +375,39 @@ describe('retention', () => {
     assert.equal((await run('retention', { repository: 'fifth' })).result?.removed, 599)
     assert.deepEqual(await versionsOf(record, 'many'), ['1.0.599'])
   })
+
+  it('a package that is published to while it is judged loses its old versions in the same run', async () => {
+    const record = await create('busy', [{ newest: 1 }])
+    for (const version of ['1.0.0', '1.0.1']) await publish(record, 'busy', version)
+    keptIn = async () => {
+      keptIn = keepsNothing
+      await publish(record, 'busy', '1.0.2')
+      return () => false
+    }
+    await run('retention', { repository: 'busy' })
+    assert.deepEqual(await versionsOf(record, 'busy'), ['1.0.2'])
+  })
+
+  for (const way of ['release', 'tag'])
+    it(`a version stays if a ${way} comes to need it between two changes of retention`, async (t) => {
+      const record = await create(`needed-by-${way}`, [{ newest: 1 }])
+      await Promise.all(Array.from({ length: 500 }, (_, i) => publish(record, 'many', `1.0.${i}`, 'the same')))
+      for (const version of ['2.0.0', '2.0.1', '2.0.2']) await publish(record, 'many', version)
+      const commit = ledger.commit.bind(ledger)
+      t.after(() => {
+        keptIn = keepsNothing
+      })
+      const mocked = t.mock.method(ledger, 'commit', async (proposal: Parameters<typeof commit>[0]) => {
+        mocked.mock.restore()
+        const position = await commit(proposal)
+        const tag = { kind: 'tag', package: 'many', tag: 'latest', version: '2.0.0' } as const
+        if (way === 'tag') await commit({ scope: record.scope, steps: [tag], by: 'ann' })
+        else keptIn = async () => (one) => one.version === '2.0.0'
+        return position
+      })
+      await run('retention', { repository: record.key })
+      assert.deepEqual(await versionsOf(record, 'many'), ['2.0.0', '2.0.2'])
+    })
 
   it('deletes files of an upstream that stay unused, keeps their records, and stops when somebody uses them', async () => {
     const record = await create('sixth', [{ unusedDays: 10 }], { type: 'remote' })

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records/repositories.js'
-import { GivingWay } from '../../../protocol/runtime/giving-way.js'
+import { GivingWay, WITHOUT_RESTS } from '../../../protocol/runtime/giving-way.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import { type RestoreParts, restoreVersion } from '../repositories/restore.js'
 import { CachedFiles, type CachedFilesParts } from './cached-files.js'
@@ -11,7 +11,7 @@ import { type Removal, type RemovalFilter, Removals } from './removals.js'
 import type { SilentNode } from './uses.js'
 import { type PackageVictims, policiesOf, type Victim, Victims, type VictimsParts } from './victims.js'
 
-export type RetentionsParts = Omit<VictimsParts, 'removals'> &
+export type RetentionsParts = Omit<VictimsParts, 'removals' | 'pace'> &
   CachedFilesParts &
   RestoreParts & { metadata: VictimsParts['metadata'] & CachedFilesParts['metadata'] & RestoreParts['metadata'] }
 
@@ -110,6 +110,7 @@ export class Retentions {
     const { metadata } = this.#parts
     const records = only === undefined ? metadata.repositories() : [existing(only, metadata)]
     const total = { removed: 0, expired: 0, willFreeBytes: 0, freedBytes: 0, failed: 0 }
+    const pace = new GivingWay(job.signal)
     for (const [done, record] of records.entries()) {
       job.progress({ done, total: records.length, unit: 'repositories' })
       const policies = policiesOf(record, metadata)
@@ -122,7 +123,7 @@ export class Retentions {
         )
       try {
         if (record.type === 'remote') await this.#expire(record, policies, job, total)
-        else await this.#remove(record, policies, job, total)
+        else await this.#remove(record, policies, job, total, pace)
       } catch (error) {
         if (!(error instanceof RegistryError) || job.signal.aborted) throw error
         total.failed++
@@ -137,29 +138,32 @@ export class Retentions {
     policies: readonly RetentionPolicy[],
     job: RunningJob,
     total: { removed: number; willFreeBytes: number },
+    pace: GivingWay,
   ): Promise<void> {
-    const search = await Victims.in({ ...this.#parts, removals: this.#removals }, record, policies)
+    const search = await Victims.in({ ...this.#parts, removals: this.#removals, pace }, record, policies)
     if (!search) return
-    const pace = new GivingWay(job.signal)
     for await (const first of search.all()) {
       if (pace.isDue) await pace.pause()
-      for (let found = first; found.victims.length > 0; found = await search.of(found.package)) {
-        await pace.pause()
+      for (let found = first; found.victims.length > 0; ) {
+        job.signal.throwIfAborted()
         const some = upTo(MAX_STEPS, found.victims)
-        if (!(await this.#commit(record, { ...found, victims: some }, job))) break
+        const number = await this.#commit(record, { ...found, victims: some }, job)
+        if (number === undefined) break
         total.removed += some.length
         total.willFreeBytes += some.reduce((sum, { bytes }) => sum + bytes, 0)
         if (some.length === found.victims.length) break
+        await pace.pause()
+        found = await search.left(found, some.length, number)
       }
     }
   }
 
-  /** A package that changes meanwhile, or that a node has on lease, is left as it is until the next run. */
+  /** Returns the number of the last change. undefined: the package has changed meanwhile, or a node has it on lease, and stays until the next run. */
   async #commit(
     record: RepositoryRecord,
     { package: name, last, victims }: PackageVictims,
     job: RunningJob,
-  ): Promise<boolean> {
+  ): Promise<number | undefined> {
     const at = new Date(this.#parts.nowMs()).toISOString()
     // Written first, so that nothing disappears without a note.
     const going = [...(await this.#takenAlong(record, victims)), ...victims]
@@ -169,19 +173,19 @@ export class Retentions {
     )
     try {
       const { target } = this.#parts.open(record)
-      await target?.commit(
+      const position = await target?.commit(
         victims.flatMap(({ steps }) => steps),
         BY,
         { package: name, last },
       )
       for (const { label, rule, bytes } of victims)
         job.log(`${record.key}: removed ${name} ${label} by ${rule}, ${bytes} bytes`)
-      return true
+      return position?.number
     } catch (error) {
       await this.#removals.drop(ids)
       if (!(error instanceof RegistryError && error.kind === 'conflict')) throw error
       job.log(`${record.key}: ${name} stays for now. ${error.message}`)
-      return false
+      return undefined
     }
   }
 
@@ -251,7 +255,9 @@ export class Retentions {
     policies: readonly RetentionPolicy[],
     { after, seen }: PreviewOptions,
   ): AsyncGenerator<{ cursor: string; some: Omit<Victim, 'steps'>[] }> {
-    const search = await Victims.in({ ...this.#parts, removals: this.#removals, seen }, record, policies)
+    // Somebody waits for a preview, so it lets other requests in, but does not rest.
+    const pace = new GivingWay(undefined, WITHOUT_RESTS)
+    const search = await Victims.in({ ...this.#parts, removals: this.#removals, seen, pace }, record, policies)
     if (!search) return
     for await (const { package: cursor, victims } of search.all(after))
       yield { cursor, some: victims.map(({ steps: _, ...victim }) => victim) }

@@ -4,15 +4,16 @@ import type pg from 'pg'
 import type { LabelledVersion } from '../../../protocol/format/retainable.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { Package, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { Retention, recordedFiles, retainable } from '../../../protocol/retention.js'
 import { withholds } from '../../../protocol/rules/review.js'
+import { GivingWay, WITHOUT_RESTS } from '../../../protocol/runtime/giving-way.js'
 import { type FreedBytesParts, freedBytes } from '../../storage/usage/freed-bytes.js'
 import { lastTags } from './last-tags.js'
+import { pacedLookup, pacedRecords } from './paced-reads.js'
 import type { Removals } from './removals.js'
 import { standInsAmong } from './stand-ins.js'
 import type { Uses } from './uses.js'
@@ -31,6 +32,8 @@ export interface VictimsParts {
   keptIn?: (repository: RepositoryRecord) => Promise<(version: VersionKey) => boolean>
   /** See `FreedBytesParts`. */
   seen?: FreedBytesParts['seen']
+  /** Shares the process with requests. */
+  pace: GivingWay
 }
 
 export interface Victim {
@@ -54,10 +57,13 @@ export interface PackageVictims {
   package: string
   /** Log number of the newest change to the package when it was judged. */
   last: number
+  judgedAtMs: number
   victims: readonly Victim[]
 }
 
 const PAGE = 500
+/** Downloads and rules do not change a package, so a judgement is used for no longer than this. */
+const JUDGEMENT_MS = 10_000
 
 /** The rules of the repository and of its project. */
 export function policiesOf(
@@ -119,17 +125,24 @@ export class Victims {
     }
   }
 
+  /** A package that changes while it is judged is judged again without rests, so that one with frequent publishes gets its turn, too. */
   async of(name: string): Promise<PackageVictims> {
-    const nothing = { package: name, last: 0, victims: [] }
+    const found = await this.#judge(name, this.#parts.pace)
+    if (found.victims.length === 0 || (await this.#repository.package(name))?.last === found.last) return found
+    return await this.#judge(name, new GivingWay(undefined, WITHOUT_RESTS))
+  }
+
+  async #judge(name: string, pace: GivingWay): Promise<PackageVictims> {
+    const nothing = { package: name, last: 0, judgedAtMs: 0, victims: [] }
     if (!this.#retention.concerns(name)) return nothing
     const entry = await this.#repository.package(name)
     const last = entry?.last ?? 0
-    const found = await retainable(this.#format, this.#repository, name)
+    const { pool, metadata, seen, nowMs, removals } = this.#parts
+    const found = await retainable(this.#format, pacedRecords(this.#repository, pace), name)
     if (!found) return nothing
-    const { pool, nowMs, removals } = this.#parts
     // A version that nobody can use yet must not displace one that is in use.
     const unheld = found.versions.filter(({ record }) => !withholds(record.review))
-    const { unusable, places } = await this.#standing(unheld, entry)
+    const { unusable, places } = await this.#standing(unheld, entry, pace)
     const chosen = await this.#retention.victims(name, unheld, {
       lastUses: (versions) => this.#lastUses(versions),
       lastTags: () => lastTags(pool, this.#record.scope, name),
@@ -147,7 +160,11 @@ export class Victims {
     if (chosen.size === 0) return nothing
     const versions = new Set([...chosen.keys()].map(({ record }) => record.version))
     const steps = await found.removal(versions)
-    const freed = await freedBytes(this.#parts, this.#record.scope, [...steps.values()].flat())
+    const paced = {
+      repositories: () => metadata.repositories(),
+      version: pacedLookup(metadata.version.bind(metadata), pace),
+    }
+    const freed = await freedBytes({ pool, seen, metadata: paced }, this.#record.scope, [...steps.values()].flat())
     const victims = [...chosen].map(([{ record, tags }, rule]): Victim => {
       const own = steps.get(record.version) ?? []
       return {
@@ -162,7 +179,20 @@ export class Victims {
         steps: own,
       }
     })
-    return { package: name, last, victims }
+    return { package: name, last, judgedAtMs: nowMs(), victims }
+  }
+
+  /**
+   * The victims that are left after the first `removed` have gone with the change `number` of the log. The package is judged again only
+   * if it may have other victims by now, since doing so after each change would take time that grows with the square of its size.
+   */
+  async left(found: PackageVictims, removed: number, number: number): Promise<PackageVictims> {
+    const victims = found.victims.slice(removed)
+    const { last } = (await this.#repository.package(found.package)) ?? {}
+    const isKept = await this.#parts.keptIn?.(this.#record)
+    const isFresh = this.#parts.nowMs() - found.judgedAtMs < JUDGEMENT_MS
+    const holds = isFresh && last !== undefined && last <= number && !victims.some((victim) => isKept?.(victim))
+    return holds ? { ...found, last, victims } : await this.of(found.package)
   }
 
   /**
@@ -172,6 +202,7 @@ export class Victims {
   async #standing(
     versions: readonly LabelledVersion[],
     entry: Package | undefined,
+    pace: GivingWay,
   ): Promise<{ unusable: Set<LabelledVersion>; places: Map<LabelledVersion, readonly string[]> }> {
     const format = this.#format
     const isRetracted = format.retractions?.(versions.map(({ record }) => record))
@@ -186,7 +217,7 @@ export class Victims {
       const named = format.places?.(record) ?? platforms
       // The versions that run everywhere share a place, too.
       places.set(version, named.length > 0 ? named : [''])
-      if (pace.isDue) await pace.rest()
+      if (pace.isDue) await pace.pause()
     }
     return { unusable, places }
   }
