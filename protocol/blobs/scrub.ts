@@ -8,10 +8,13 @@ import type { Metadata } from '../ports.js'
 import type { Digest, StoredBlob } from '../records/files.js'
 import { GivingWay } from '../runtime/giving-way.js'
 import { Periodic } from '../runtime/periodic.js'
+import { PACKED_BYTES } from './layout.js'
 import type { ContentStore } from './store.js'
 
 /** Shorter pauses are not worth a timer. */
 const PAUSE_MS = 10
+/** Small blobs that are read at the same time, since waiting for the disk or a bucket takes longer than hashing them. */
+const AT_ONCE = 8
 const FIRST_MS = 600_000
 const EVERY_MS = 86_400_000
 
@@ -23,6 +26,8 @@ export interface ScrubOptions {
   done?: ScrubResult
   /** Reports progress. */
   onBytes?: (bytes: number) => void
+  /** Called whenever all blobs that were taken from `blobs` so far are checked and counted. */
+  onChecked?: () => void
   signal: AbortSignal
 }
 
@@ -49,20 +54,35 @@ export async function scrub(options: ScrubOptions): Promise<ScrubResult> {
     const aheadMs = ((done.bytes - before) / bytesPerSecond) * 1000 - (performance.now() - begunMs)
     if (aheadMs > PAUSE_MS) await setTimeout(aheadMs, undefined, { signal })
   }
-  const pace = new GivingWay(signal)
-  for await (const found of options.blobs) {
-    if (pace.isDue) await pace.pause()
-    signal.throwIfAborted()
+  const check = async ({ stored, scope }: PlacedBlob): Promise<void> => {
     done.blobs++
     try {
-      for await (const chunk of store.check(found.stored, found.scope, signal)) await read(chunk.length)
+      for await (const chunk of store.check(stored, scope, signal)) await read(chunk.length)
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
       // The blob may have been deleted since it was listed.
       if (error.kind === 'corrupt') done.damaged++
     }
   }
+  const pace = new GivingWay(signal)
+  for await (const group of inGroups(options.blobs)) {
+    if (pace.isDue) await pace.pause()
+    signal.throwIfAborted()
+    const checks = group.map(check)
+    await Promise.allSettled(checks)
+    await Promise.all(checks)
+    signal.throwIfAborted()
+    options.onChecked?.()
+  }
   return done
+}
+
+/** Takes no blob from `blobs` before the previous group is done. */
+async function* inGroups(blobs: AsyncIterable<PlacedBlob>): AsyncGenerator<PlacedBlob[], void, undefined> {
+  const group: PlacedBlob[] = []
+  for await (const blob of blobs)
+    if (group.push(blob) === AT_ONCE || blob.stored.size > PACKED_BYTES) yield group.splice(0)
+  if (group.length > 0) yield group
 }
 
 export interface RecordedBlobsOptions {

@@ -36,7 +36,7 @@ it('the check of all files goes on where it was interrupted, and fails if files 
   const record = repositoryRecord('files')
   await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'files', record }], by: 'admin' })
   const digests: Digest[] = []
-  for (let i = 0; i < 6; i++) {
+  for (let i = 0; i < 30; i++) {
     const stored = await blobs.write(once(`file ${i}`), { limit: 100 })
     const manifest = { package: `f${i}`, version: '', files: [{ path: `f${i}`, ...stored }], meta: '', publishedAt: '' }
     await ledger.commit({ scope: record.scope, steps: [{ kind: 'publish', manifest } satisfies Step], by: 'x' })
@@ -75,7 +75,7 @@ it('the check of all files goes on where it was interrupted, and fails if files 
   const first = open()
   let closed: Promise<void> | undefined
   onCheck = () => {
-    if (checked.length === 4) closed = first.close()
+    if (checked.length === 20) closed = first.close()
   }
   const { id } = await first.add('scrub', {}, 'admin')
   await until(async () => closed !== undefined)
@@ -83,9 +83,9 @@ it('the check of all files goes on where it was interrupted, and fails if files 
   const second = open()
   await until(async () => (await second.get(id)).state === 'done')
   assert.deepEqual([...new Set(checked)], digests)
-  assert.ok(checked.length <= digests.length + 1, 'at most the interrupted file is read twice')
+  assert.ok(checked.length <= digests.length + 8, 'at most the interrupted group of files is read twice')
   const { blobs: files } = (await second.get(id)).result as { blobs: number }
-  assert.equal(files, checked.length, 'the files that were checked before the interruption count')
+  assert.equal(files, digests.length, 'the files that were checked before the interruption count')
 
   await damageBlob(join(dir, 'store'), digests[0] as Digest)
   await blobs.delete(digests[1] as Digest)

@@ -6,11 +6,9 @@ import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 const PAGE = 1000
 const FILES = `record where kind = 'file' and until is null`
 
-/** `onDone`: called when the reader asks for the next blob, so it is done with this one. */
 export async function* recordedBlobs(
   pool: Pick<pg.Pool, 'query'>,
   after: string,
-  onDone: (digest: Digest) => void,
 ): AsyncGenerator<PlacedBlob, void, undefined> {
   for (let last = after; ; ) {
     // The page is chosen by the index alone. With the condition on the value beside it, Postgres sorts all later files for each page.
@@ -25,7 +23,6 @@ export async function* recordedBlobs(
     })
     for (const { digest, scope, value } of rows) {
       if (value !== null) yield { stored: JSON.parse(value) as StoredBlob, scope }
-      onDone(digest)
       last = digest
     }
     if (rows.length < PAGE) return

@@ -127,9 +127,17 @@ function scrubJob(
           throw error
         }
       }
-      const onDone = (digest: Digest) => job.progress({ done: done.bytes, unit: 'bytes' }, { after: digest, ...done })
+      /** undefined: the recorded blobs are through. The others are checked again after an interruption. */
+      let last: string | undefined
+      const onChecked = () => {
+        if (last !== undefined) job.progress({ done: done.bytes, unit: 'bytes' }, { after: last, ...done })
+      }
       const all = async function* () {
-        yield* recordedBlobs(pool, after, onDone)
+        for await (const blob of recordedBlobs(pool, after)) {
+          last = blob.stored.digest
+          yield blob
+        }
+        last = undefined
         yield* declared.firstBlobs(state)
         yield* declared.otherBlobs(pool, state, { onUnreadable: (name) => job.log(`${name} cannot be read`) })
       }
@@ -139,6 +147,7 @@ function scrubJob(
         bytesPerSecond: scrubRate,
         done,
         onBytes: count,
+        onChecked,
         signal: job.signal,
       })
       const { missing, ...result } = done
