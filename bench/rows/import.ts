@@ -1,6 +1,13 @@
 /**
- * Imports of many small npm packages, and of large layers beside rclone and skopeo. Cairn hashes each byte twice, for its digest and for
- * its tree, in threads beside the main one, which need cores of their own. skopeo hashes it once, and rclone not at all over HTTP.
+ * Imports of many small npm packages, and of large layers beside rclone and skopeo.
+ *
+ * On two cores, which the source shares, Cairn misses its aim beside rclone because it needs several times the processor time. Each byte is
+ * hashed twice, for its digest and for its tree; skopeo hashes it once, and rclone not at all over HTTP. With SHA instructions, the two
+ * hashes take 1.5 s of a core for each GiB, while rclone's whole copy takes 0.9 s. If both kept all cores busy, the hashes alone would hold
+ * the ratio near 0.4, so 0.7 is possible only where rclone waits for the disk, the network or the source. Beyond the
+ * hashes, a GiB costs Cairn up to 2.8 s in the main thread (HTTP in JavaScript, and copies), 1.7 s to write it, and 0.5 s
+ * to read it back in the hashing threads. A new process also spends about 0.7 s compiling code and starting threads, so short runs have
+ * lower ratios than `--full`.
  */
 
 import { execFile } from 'node:child_process'
@@ -107,12 +114,14 @@ async function largeFiles({ rig, quick, full, say }: Context): Promise<Row[]> {
       await rm(copy, { recursive: true })
       return seconds
     }
-    const { ours, theirs, ratios } = await pairs(
-      quick ? 1 : 3,
-      async () => (await timeImport(url, layers + 2)).seconds,
-      copied,
-    )
-    const raw = { 's Cairn': ours, [`s ${rival}`]: theirs }
+    const processor: number[] = []
+    const imported = async () => {
+      const { seconds, cpu } = await timeImport(url, layers + 2)
+      processor.push(cpu)
+      return seconds
+    }
+    const { ours, theirs, ratios } = await pairs(quick ? 1 : 3, imported, copied)
+    const raw = { 's Cairn': ours, [`s ${rival}`]: theirs, 'processor s of Cairn': processor }
     rows.push({
       what: what(rival),
       value: 1 / median(ratios),
