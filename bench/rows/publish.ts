@@ -1,7 +1,18 @@
 /**
- * Durable publishes per second at the primary, compared with Verdaccio and with nginx's WebDAV, neither of which syncs. Cairn also unpacks and
- * checks the tarball, and syncs twice: the pack with the bytes, and the commit. Concurrent publishes share both. Most of the time goes into
- * many small steps, none of which stands out; they cost less with many clients, whose publishes share queries and turns of the event loop.
+ * Durable publishes per second at the primary, compared with Verdaccio and with nginx's WebDAV, neither of which syncs.
+ *
+ * The aims are missed for lack of processor time, since everything shares the cores with the clients. The primary's main thread takes a little
+ * less than half of what a publish costs. Postgres, the node and the primary's other threads take about equal parts of the rest. No single
+ * step stands out:
+ *
+ * - Each batch needs a query for the existing rows, a sync of the pack, and a commit. Eight clients fill a batch with about four publishes,
+ *   so 64 clients do better.
+ * - Cairn unpacks, checks and hashes each tarball. Followers then record it for the audit trail, usage, who-uses and searches, and the node
+ *   verifies, stores and catalogues it. nginx only writes a file.
+ * - Node.js compiles this long path during the first few thousand publishes, so `--quick` gives lower ratios than a full run.
+ *
+ * Followers keep up, but gather changes for up to ten seconds, so a part of their work falls into the rival's turn. The search for packages
+ * inside packages does not keep up with such a burst, and goes on after it.
  */
 import type { Bench, Context, Row } from '../bench.js'
 import type { SendReport } from '../load/put.js'
