@@ -73,10 +73,10 @@ const MOST_BASES = 20
 /** Afterwards a backup is full, so that blobs that were deleted long ago can leave the place. */
 const FULL_EVERY_MS = 30 * 86_400_000
 /**
- * Versions without this migration cannot read packs in a backup. They neither restore nor continue a backup that has it, so only such a
- * backup uses packs. One of a database that is not upgraded yet stays readable for the version that wrote the database.
+ * Versions without this migration cannot read packs or Brotli in a backup. They neither restore nor continue a backup that has it, so only
+ * such a backup uses them. One of a database that is not upgraded yet stays readable for the version that wrote the database.
  */
-const PACKS_MIGRATION = '0061'
+const PACKS_MIGRATION = '0062_large_registry.sql'
 
 export async function addBackup(vault: Vault, options: VaultCreateOptions): Promise<VaultReport> {
   const { settings, database: url, now, version: cairn, reason = 'schedule', signal, onProgress } = options
@@ -164,14 +164,16 @@ async function readDatabase(
   const base = isFull || !hasBlobs ? undefined : before
   const { data, storage } = settings
   const content = { place: (await readPlace(client))?.url ?? DISK, data, allow: storage?.allow ?? [], database }
-  const usesPacks = vault.isFolder && shape.migrations.some(({ name }) => name >= PACKS_MIGRATION)
-  const setup = { place: vault.place, allow: vault.allow, content, key, sealing, usesPacks }
+  const isUpgraded = shape.migrations.some(({ name }) => name === PACKS_MIGRATION)
+  const usesPacks = isUpgraded && vault.isFolder
+  const compression = isUpgraded ? 'brotli' : 'gzip'
+  const setup: SealingSetup = { place: vault.place, allow: vault.allow, content, key, sealing, usesPacks, compression }
   const tables: VaultTable[] = []
   const pace = new GivingWay(signal)
   let bytes = 0
   await withSealing(setup, signal, async (threads) => {
     const store = (rows: Buffer) =>
-      rows.length < THREAD_ROWS_BYTES ? vault.addRows(key, rows, sealer) : threads.addRows(rows)
+      rows.length < THREAD_ROWS_BYTES ? vault.addRows(key, rows, sealer, compression) : threads.addRows(rows)
     for (const table of shape.tables.filter(({ name }) => isBackedUp(declared, name, hasBlobs))) {
       signal?.throwIfAborted()
       const condition = base && gained(table.name, base)

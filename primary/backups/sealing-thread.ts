@@ -1,4 +1,5 @@
 /** Reads, encrypts and stores the blobs and rows that it is given (sealing.ts). */
+import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
 import { BlobLayout, PACKED_BYTES } from '../../protocol/blobs/layout.js'
@@ -43,7 +44,7 @@ interface OpenedContent {
 
 lowerPriority()
 
-const { place, allow, content, key, sealing, usesPacks, stop } = workerData as SealingThreadData
+const { place, allow, content, key, sealing, usesPacks, compression, stop } = workerData as SealingThreadData
 const sealer = new FileSealer(Buffer.from(sealing, 'base64url'))
 const vault = await Vault.open(place, allow)
 const packs = new PackDescriptors()
@@ -99,7 +100,7 @@ async function carryOut(order: SealingOrder): Promise<SealingResult> {
   }
   if ('rows' in order) {
     await pace.pause()
-    return await vault.addRows(key, order.rows, sealer)
+    return await vault.addRows(key, order.rows, sealer, compression)
   }
   const outcomes: SealingOutcome[] = []
   for (const blob of order) {
@@ -116,10 +117,12 @@ async function add({ digest, size, places }: LocatedBlob): Promise<SealingOutcom
   // An unencrypted copy that is about to be replaced may have what the primary has lost.
   for (const source of [...inPacks, read, ...(hasCopy ? [readCopy] : [])])
     try {
-      const bytes = await begun(verified(untilStopped(source(digest)), digest))
-      const sealed = sealer.seal(path, bytes, size)
-      if (usesPacks && size <= PACKED_BYTES) await packWriter.add(digest, await collect(sealed))
-      else await vault.files.write(path, sealed)
+      if (usesPacks && size <= PACKED_BYTES)
+        await packWriter.add(digest, sealer.sealSmall(path, await smallBlob(source(digest), digest, size)))
+      else {
+        const bytes = await begun(verified(untilStopped(source(digest)), digest))
+        await vault.files.write(path, sealer.seal(path, bytes, size))
+      }
       return 'added'
     } catch (error) {
       const { kind } = error instanceof RegistryError ? error : {}
@@ -127,6 +130,15 @@ async function add({ digest, size, places }: LocatedBlob): Promise<SealingOutcom
       else if (kind !== 'missing') throw error
     }
   return outcome
+}
+
+/** Throws `corrupt` unless the bytes are those of the blob. */
+async function smallBlob(chunks: AsyncIterable<Uint8Array>, digest: Digest, size: number): Promise<Buffer> {
+  requireRunning()
+  const damaged = () => new RegistryError('corrupt', `The file ${digest} is damaged`)
+  const bytes = await collect(chunks, size, damaged)
+  if (bytes.length !== size || hash('sha256', bytes) !== digest) throw damaged()
+  return bytes
 }
 
 /** The zeros of an erased record count as absent bytes, not as damaged ones. */
@@ -151,7 +163,11 @@ function readCopy(digest: Digest): AsyncIterable<Uint8Array> {
 
 async function* untilStopped(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const chunk of bytes) {
-    if (Atomics.load(stop, 0) !== 0) throw new Error('the backup was stopped')
+    requireRunning()
     yield chunk
   }
+}
+
+function requireRunning(): void {
+  if (Atomics.load(stop, 0) !== 0) throw new Error('the backup was stopped')
 }

@@ -9,6 +9,7 @@ import { Worker } from 'node:worker_threads'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { DISK } from '../storage/content/place.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
+import type { RowCompression } from './contents/row-compression.js'
 import { type LocatedBlob, PackedPlaces } from './packed-places.js'
 import { errorOf, type ThreadFailure } from './thread-failure.js'
 import type { AddedRows } from './vault.js'
@@ -38,6 +39,8 @@ export interface SealingSetup {
   sealing: string
   /** Whether small blobs share files in the backup. */
   usesPacks: boolean
+  /** For rows. Default: gzip. */
+  compression?: RowCompression
 }
 
 /** `stop`: one number, which is not 0 once the thread should give up. */

@@ -13,9 +13,6 @@
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { promisify } from 'node:util'
-import { isMainThread } from 'node:worker_threads'
-import { gzip, gzipSync } from 'node:zlib'
 import { RegistryError } from '../../protocol/errors.js'
 import { parseNote } from '../../protocol/log/checkpoint.js'
 import type { Digest } from '../../protocol/records/files.js'
@@ -23,6 +20,7 @@ import { singleChunk } from '../../protocol/runtime/chunks.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 import { COPY, EarlierCopy } from './contents/earlier-copy.js'
 import { manifestText, parseManifest, type VaultManifest } from './contents/manifest.js'
+import { compressRows, nameOfRows, type RowCompression } from './contents/row-compression.js'
 import type { FileSealer } from './contents/sealed-file.js'
 import { BucketFiles } from './place/bucket.js'
 import { textOf, type VaultFiles } from './place/files.js'
@@ -54,11 +52,6 @@ export interface AddedRows {
 const BACKUPS = 'backups'
 const EPOCHS = 'epochs'
 const LISTS = 'lists'
-/** The fastest level, since the primary needs the processor. */
-const GZIP = { level: 1 }
-
-/** Other threads keep their work out of the thread pool, which requests need and which has their priority. */
-const compress = isMainThread ? promisify<Uint8Array, { level: number }, Buffer>(gzip) : gzipSync
 
 export class Vault {
   readonly files: VaultFiles
@@ -205,11 +198,16 @@ export class Vault {
   }
 
   /** Stores rows, unless an earlier backup has them. */
-  async addRows(key: string, rows: Uint8Array, sealer: FileSealer): Promise<AddedRows> {
-    const digest = digestOf(rows)
+  async addRows(
+    key: string,
+    rows: Uint8Array,
+    sealer: FileSealer,
+    compression: RowCompression = 'gzip',
+  ): Promise<AddedRows> {
+    const digest = nameOfRows(rows, compression)
     const path = rowsPath(key, digest)
     if (await this.files.has(path)) return { digest, bytes: 0 }
-    const packed = await compress(rows, GZIP)
+    const packed = compressRows(rows, compression)
     await this.files.write(path, sealer.seal(path, singleChunk(packed), packed.length))
     return { digest, bytes: packed.length }
   }

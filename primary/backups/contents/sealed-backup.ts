@@ -1,6 +1,4 @@
 /** Reads the encrypted files of one backup. Everybody can find damage; the contents need the key to which they are sealed. */
-import { promisify } from 'node:util'
-import { gunzip } from 'node:zlib'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
@@ -11,13 +9,12 @@ import { blobPath, keyName, rowsPath, type Vault, type VaultBackup } from '../va
 import type { BackupContents, RecordedBlob } from './backup-contents.js'
 import type { VaultTable } from './manifest.js'
 import { PackedBlobs } from './packed-blobs.js'
+import { decompressRows } from './row-compression.js'
 import { checkSealedFile, contentsSize, openSealedFile } from './sealed-file.js'
 
 type Chunks = AsyncGenerator<Uint8Array, void, undefined>
 
 const ROWS_AT_ONCE = 4
-const MAX_CHUNK_BYTES = 64 * 1024 * 1024
-const unpack = promisify<Uint8Array, { maxOutputLength: number }, Buffer>(gunzip)
 
 /** `opener`: not needed to find damage. Throws `forbidden` if the backup is sealed to another key. */
 export function openBackup(vault: Vault, backup: VaultBackup, opener: RecoveryKey | undefined): BackupContents {
@@ -87,7 +84,7 @@ export class SealedBackup implements BackupContents {
     const path = rowsPath(this.#backup.manifest.key, digest)
     const file = await collect(this.#vault.files.read(path))
     const packed = await collect(openSealedFile(this.#key, path, singleChunk(file), contentsSize(file.length)))
-    return await unpack(packed, { maxOutputLength: MAX_CHUNK_BYTES })
+    return await decompressRows(packed)
   }
 
   async #checkChunk(digest: Digest): Promise<void> {

@@ -12,6 +12,7 @@ import { dirname, join } from 'node:path'
 import { after, before, it } from 'node:test'
 import { packageRoot } from '../../../deploy/root.js'
 import { ownKey } from '../../../primary/backups/contents/folder-key.js'
+import { openBackup } from '../../../primary/backups/contents/sealed-backup.js'
 import { addBackup } from '../../../primary/backups/create.js'
 import { restoreFromVault } from '../../../primary/backups/restore.js'
 import { Vault } from '../../../primary/backups/vault.js'
@@ -19,6 +20,7 @@ import { verifyBackup } from '../../../primary/backups/verify.js'
 import { DECLARED } from '../../../primary/features.js'
 import { logger } from '../../../protocol/observe/log.js'
 import { parseRecoveryKey, publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { type TestDatabase, testDatabase } from '../../support/postgres.js'
 import { storedBytes } from '../../support/stored-blobs.js'
@@ -70,7 +72,7 @@ async function restored(name: string, recovery: RecoveryKey | undefined, changes
   return settings
 }
 
-it('an encrypted backup of an earlier release is verified and restored with every file', async (t) => {
+it('an encrypted backup of an earlier release is verified, restored with every file, and continued', async (t) => {
   database = await testDatabase()
   t.after(() => database.close())
   const text = await readFile(join(FIXTURES, 'earlier-backup.json'), 'utf8')
@@ -85,7 +87,26 @@ it('an encrypted backup of an earlier release is verified and restored with ever
   ])
   const check = createHash('sha256').update(halves).digest().subarray(0, 4)
   const recovery = parseRecoveryKey(`cairn_recovery_${Buffer.concat([halves, check]).toString('base64url')}`)
-  await restored('sealed', recovery, 8)
+  const settings = await restored('sealed', recovery, 8)
+
+  // The next backup shares the blobs of the earlier one.
+  const backUp = async (name: string) => {
+    const vault = await Vault.open(join(dir, name), [])
+    const made = { declared: DECLARED, settings, database: database.url, version: '1', isFull: false }
+    const { id, added } = await addBackup(vault, { ...made, now: () => new Date(), onProgress: () => undefined })
+    const backup = await vault.backup(id)
+    assert.deepEqual((await verifyBackup(vault, backup, { recovery, onProgress: () => undefined })).damaged, [])
+    const { key, tables } = backup.manifest
+    const table = tables.find((one) => one.name === 'head') ?? assert.fail()
+    const rows = await collect(openBackup(vault, backup, recovery).rows(table))
+    const isGzip = table.chunks[0] === createHash('sha256').update(rows).digest('hex')
+    return { added, isGzip, folders: (await readdir(join(dir, name, key))).sort() }
+  }
+  assert.deepEqual(await backUp('sealed'), { added: 0, isGzip: false, folders: ['blobs', 'rows'] })
+  assert.deepEqual(await backUp('new'), { added: 2, isGzip: false, folders: ['packs', 'rows'] })
+  // Before the upgrade of its database, a registry gets backups that the earlier release can read.
+  await database.pool.query("delete from migration where name >= '0062'")
+  assert.deepEqual(await backUp('not-upgraded'), { added: 2, isGzip: true, folders: ['blobs', 'rows'] })
 })
 
 it('an unencrypted copy of an earlier release is verified, restored, and replaced by the next backup', async (t) => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { createHash, createPrivateKey, randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
 import { parseManifest } from '../../../primary/backups/contents/manifest.js'
+import { compressRows, decompressRows, nameOfRows } from '../../../primary/backups/contents/row-compression.js'
 import {
   checkSealedFile,
   contentsSize,
@@ -92,6 +93,14 @@ describe('the rows of a table', () => {
     for await (const chunk of cutRows(singleChunk(Buffer.from(lines.join(''))))) chunks.push(chunk.toString())
     return chunks
   }
+
+  it('rows come back from either compression, and have another name in each', async () => {
+    const text = Buffer.from(rows.join(''))
+    for (const compression of ['gzip', 'brotli'] as const)
+      assert.ok((await decompressRows(compressRows(text, compression))).equals(text), compression)
+    assert.equal(nameOfRows(text, 'gzip'), createHash('sha256').update(text).digest('hex'))
+    assert.notEqual(nameOfRows(text, 'brotli'), nameOfRows(text, 'gzip'))
+  })
 
   it('rows are cut into chunks so that a changed, added or removed row changes one or two chunks', async () => {
     const before = await chunksOf(rows)
