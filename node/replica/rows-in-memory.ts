@@ -24,8 +24,8 @@ export class RowsInMemory {
     const head = `${table}\0${scope}\0`
     for (const { key: text, json } of this.#batches.flat()) {
       if (!text.startsWith(head)) continue
-      // The key is copied, since a part of a string would keep the text of its whole batch in memory.
-      const [name = '', sub = ''] = Buffer.from(text.slice(head.length)).toString().split('\0')
+      // Appending copies the key. A mere part of a string would keep the text of its whole batch in memory.
+      const [, , name = '', sub = ''] = `${text}\0`.split('\0')
       const key = rowKey(table, scope, name, sub)
       if (isInScan(key, scan)) yield { key, value: JSON.parse(json) as Tables[T] }
     }

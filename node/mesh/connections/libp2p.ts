@@ -1,6 +1,8 @@
 /** Creates the libp2p node that the mesh runs on, with every important limit in one place. */
+
+import { createPublicKey } from 'node:crypto'
 import { type CircuitRelayService, circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
-import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
+import { generateKeyPairFromSeed, privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { type GossipSub, type GossipsubOpts, gossipsub } from '@libp2p/gossipsub'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, PeerId } from '@libp2p/interface'
@@ -9,7 +11,9 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
+import { rawPublicKey } from '../../../protocol/log/checkpoint.js'
 import { provideWithResolvers } from '../../../protocol/runtime/with-resolvers.js'
+import { privateKeyOf } from '../../membership/key.js'
 import { speaksOther } from './negotiation.js'
 import { pingConnections } from './ping.js'
 import { type CertificateExchange, SECURED, secured } from './secured.js'
@@ -55,8 +59,10 @@ export async function newMeshNode(options: MeshNodeOptions): Promise<MeshNode> {
   const { listen, announce, connections, denied } = options
   const streamOptions = { maxStreamWindowSize: STREAM_WINDOW_BYTES }
   const streams = { streamOptions, maxInboundStreams: STREAMS, maxOutboundStreams: STREAMS, enableKeepAlive: false }
+  // libp2p would derive the public key in JavaScript, which takes a twentieth of a second at the start.
+  const publicKey = rawPublicKey(createPublicKey(privateKeyOf(options.seed)))
   const node = await createLibp2p({
-    privateKey: await generateKeyPairFromSeed('Ed25519', options.seed),
+    privateKey: privateKeyFromRaw(Buffer.concat([options.seed, publicKey])),
     addresses: { listen, ...(announce ? { announce } : {}) },
     transports: [tcp(), circuitRelayTransport({ maxInboundStopStreams: RELAYED })],
     connectionEncrypters: [secured(options.judge)],
