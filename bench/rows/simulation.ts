@@ -3,10 +3,11 @@
  * knows few of those that want the same file, and has it seconds after the others.
  *
  * A single seed hides bad luck, so eight nodes, of which one is slow and one withholds its pieces, run with 24 seeds. The aim leaves them
- * 2.7 s beyond the bound. Most seeds need nearly 2 s of that, because each piece that one of those two owns is waited for before another
- * node takes it over, and the last pieces have nothing to overlap with. The seeds in which one of them is the blob's home miss the aim. A slow
- * home works alone for two seconds before its successor helps it. A home that withholds pieces is given up after three seconds, and goes on
- * fetching a copy of its own over the primary's link. With shorter timeouts, a home that is merely busy would send others to the primary.
+ * 2.7 s beyond the bound. Most seeds need nearly 2 s of that, and three a little more than all, because each piece that one of those two
+ * owns is waited for before another node takes it over, and the last pieces have nothing to overlap with. The seeds in which one of them is
+ * the blob's home miss the aim. A slow home works alone for two seconds before its successor helps it. A home that withholds pieces is
+ * given up after three seconds, and goes on fetching a copy of its own over the primary's link. With shorter timeouts, a home that is
+ * merely busy would send others to the primary.
  */
 import type { Bench, Context, Row } from '../bench.js'
 import { type FleetOutcome, type Scenario, simulate } from '../simulation/scenario.js'

@@ -46,7 +46,8 @@ const EVERY_MS = 250
 /** After an update, the catalogue pauses for this many times as long as the update took. */
 const REST_FACTOR = 9
 const LONGEST_REST_MS = 10_000
-const PAGE = 500
+/** Packages that are compared at a time. All their versions may be in memory together. */
+const PAGE = 200
 /** After this time, lists are looked for again that were not on this machine. */
 const LATE_LIST_MS = 60_000
 /** Packages that are read at the same time. At the primary, they share their queries. Each can have an entry of 16 MiB. */
