@@ -5,15 +5,13 @@
  * On shared cores this is a ratio of processor time. The node does what the primary does for a request, and also verifies and stores the
  * file, while the primary still looks it up and reads it.
  */
-import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import { pairCount } from '../rate.js'
 import { untilIdle } from '../rig/fleet-state.js'
 import { load } from '../rig/load.js'
 import { cpuSeconds } from '../rig/proc.js'
-import { seeded } from '../simulation/random.js'
+import { shuffled } from '../simulation/random.js'
 import { median, pairs } from '../statistics.js'
-import type { CompanyPart } from './company.js'
+import { type CompanyPart, restartCold } from './company.js'
 import { filePathOf } from './formats/makers.js'
 import type { CompanyPlan } from './plan.js'
 
@@ -24,9 +22,7 @@ const LEAST_RATIO = 0.6
 export const coldFiles: CompanyPart = {
   name: 'cold-files',
   async run(company, context) {
-    await company.cairn.process.stop()
-    await rm(join(company.cairn.dir, 'node-1', 'cache'), { recursive: true, force: true })
-    await company.restart()
+    await restartCold(company)
     const { primary, edges, rest, nodePid, primaryPid } = company.cairn
     const [node = ''] = edges
     const pids = { node: await nodePid(0), primary: await primaryPid() }
@@ -69,10 +65,6 @@ export const coldFiles: CompanyPart = {
 }
 
 function shuffledFiles({ packages }: CompanyPlan): string[] {
-  const random = seeded(1)
-  return packages
-    .filter(({ repository }) => repository.format !== 'oci')
-    .flatMap((one) => Array.from({ length: one.versions }, (_, i) => ({ path: filePathOf(one, i), rank: random() })))
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ path }) => path)
+  const withFiles = packages.filter(({ repository }) => repository.format !== 'oci')
+  return shuffled(withFiles.flatMap((one) => Array.from({ length: one.versions }, (_, i) => filePathOf(one, i))))
 }

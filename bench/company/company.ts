@@ -2,7 +2,7 @@
  * A running company: a primary with the data of a plan, and one node. The data is generated once for each directory, so a directory that
  * is kept starts again within seconds. It also keeps whatever earlier runs have added.
  */
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { BEHIND } from '../../primary/protection/who-uses/gaps.js'
 import type { Context, Row } from '../bench.js'
@@ -67,6 +67,13 @@ export async function openCompany(context: Context, dir: string, sizes: CompanyS
       cairn = await start()
     },
   }
+}
+
+/** Restarts the company with a node that has no files in its cache. */
+export async function restartCold(company: Company, env?: Record<string, string>): Promise<void> {
+  await company.cairn.process.stop()
+  await rm(join(company.cairn.dir, 'node-1', 'cache'), { recursive: true, force: true })
+  await company.restart(env)
 }
 
 /**

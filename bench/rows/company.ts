@@ -10,6 +10,7 @@ import type { Bench, Row } from '../bench.js'
 import { coldFiles } from '../company/cold-files.js'
 import { type CompanyPart, openCompany } from '../company/company.js'
 import { databaseSize } from '../company/database.js'
+import { growth } from '../company/growth.js'
 import { jobs } from '../company/jobs.js'
 import { lists } from '../company/lists.js'
 import { peakMemory } from '../company/memory.js'
@@ -25,6 +26,7 @@ const PARTS: readonly CompanyPart[] = [
   coldFiles,
   newNode,
   lists,
+  growth,
   peakMemory,
   reads,
   jobs,

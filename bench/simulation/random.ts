@@ -17,3 +17,12 @@ export function seedFor(seed: number, name: string): number {
   for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
   return hash | 0
 }
+
+/** The items in an order that looks random, and is the same each time. */
+export function shuffled<T>(items: readonly T[]): T[] {
+  const random = seeded(1)
+  return items
+    .map((item) => ({ item, rank: random() }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ item }) => item)
+}

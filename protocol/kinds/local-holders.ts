@@ -16,11 +16,13 @@ interface KnownHolders {
 }
 
 const NOBODY: HoldingMembers = []
-const bytesOf = ({ members }: KnownHolders): number => 48 + (members.length > 0 ? 48 + 8 * members.length : 0)
+const bytesOf = ({ members }: KnownHolders): number => 48 + (members.length > 1 ? 48 + 8 * members.length : 0)
 
 export class LocalHolders {
   readonly #metadata: Pick<Metadata, 'clock' | 'package' | 'file'>
   readonly #members: HoldingMembers
+  /** A list for each member with only that one in it. Nearly all names and paths share one of these. */
+  readonly #alone: ReadonlyMap<RepositoryRecord | undefined, HoldingMembers>
   readonly #nameOf: (name: string) => string
   readonly #names = new Memo<KnownHolders>(bytesOf)
   readonly #paths = new Memo<KnownHolders>(bytesOf)
@@ -33,6 +35,7 @@ export class LocalHolders {
   ) {
     this.#metadata = metadata
     this.#members = members
+    this.#alone = new Map(members.map((member) => [member, [member]]))
     this.#nameOf = nameOf
   }
 
@@ -77,7 +80,7 @@ export class LocalHolders {
     )
     const found = this.#members.filter((_, place) => rows[place] !== undefined)
     // `filter` leaves room for more entries.
-    const members = found.length > 0 ? found.slice() : NOBODY
+    const members = found.length > 1 ? found.slice() : (this.#alone.get(found[0]) ?? NOBODY)
     if (unread.size === 0) memo.set(key, { members, since })
     return members
   }
