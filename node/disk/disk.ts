@@ -11,6 +11,8 @@ export interface Database {
   /** Writes again if the disk allows it; each write tries this first. */
   resume(): Promise<void>
   get(key: string): Promise<string | undefined>
+  /** Set while the database is reopened. Reads wait for it by themselves, except `getSync`. */
+  readonly reopening?: Promise<void> | undefined
   getSync(key: string): string | undefined
   getMany(keys: string[]): Promise<(string | undefined)[]>
   getBytes(key: string): Promise<Uint8Array | undefined>

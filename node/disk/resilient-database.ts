@@ -1,7 +1,7 @@
 /**
  * A database that survives a disk that accepts no writes. After a failed write LevelDB refuses everything until it is reopened, which
  * itself needs room. Until there is some, this database continues to read and refuses writes with an explanation; after that, the next
- * write reopens it. A refused batch is undone, even if LevelDB finds it in its own log afterwards.
+ * write reopens it, and reads wait for that. A refused batch is undone, even if LevelDB finds it in its own log afterwards.
  */
 import type { RegistryError } from '../../protocol/errors.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
@@ -9,7 +9,7 @@ import type { Database, DatabaseOperation, KeyRange } from './disk.js'
 import { refusalOf } from './disk-refusal.js'
 
 /** LevelDB itself. */
-export interface OpenDatabase extends Omit<Database, 'refusal' | 'resume'> {
+export interface OpenDatabase extends Omit<Database, 'refusal' | 'resume' | 'reopening'> {
   /** True if there is room for what reopening writes. Throws if the files are gone. */
   hasRoom(): Promise<boolean>
 }
@@ -24,6 +24,8 @@ export class ResilientDatabase implements Database {
   readonly #turn = new SerialQueue()
   #db: OpenDatabase
   #isClosed = false
+  /** Set while the database is reopened. It never rejects. */
+  #reopening: Promise<void> | undefined
   #openedMs = Number.NEGATIVE_INFINITY
   #refusal: RegistryError | undefined
   /** Operations that restore what the refused batch would have changed. */
@@ -48,8 +50,12 @@ export class ResilientDatabase implements Database {
     return this.#refusal ? this.#turn.run(() => this.#resume()) : Promise.resolve()
   }
 
+  get reopening(): Promise<void> | undefined {
+    return this.#reopening
+  }
+
   get(key: string): Promise<string | undefined> {
-    return this.#db.get(key)
+    return this.#read((db) => db.get(key))
   }
 
   getSync(key: string): string | undefined {
@@ -57,23 +63,23 @@ export class ResilientDatabase implements Database {
   }
 
   getMany(keys: string[]): Promise<(string | undefined)[]> {
-    return this.#db.getMany(keys)
+    return this.#read((db) => db.getMany(keys))
   }
 
   getBytes(key: string): Promise<Uint8Array | undefined> {
-    return this.#db.getBytes(key)
+    return this.#read((db) => db.getBytes(key))
   }
 
   iterator(range: KeyRange): AsyncIterable<[string, string]> {
-    return this.#db.iterator(range)
+    return this.#scan((db) => db.iterator(range))
   }
 
   bytes(range: KeyRange): AsyncIterable<[string, Uint8Array]> {
-    return this.#db.bytes(range)
+    return this.#scan((db) => db.bytes(range))
   }
 
   keys(range: KeyRange): AsyncIterable<string> {
-    return this.#db.keys(range)
+    return this.#scan((db) => db.keys(range))
   }
 
   batch(operations: readonly DatabaseOperation[], options?: { sync: boolean }): Promise<void> {
@@ -92,6 +98,20 @@ export class ResilientDatabase implements Database {
       this.#refusal = undefined
       await this.#db.close()
     })
+  }
+
+  #read<T>(read: (db: OpenDatabase) => Promise<T>): Promise<T> {
+    return this.#reopening ? this.#reopening.then(() => read(this.#db)) : read(this.#db)
+  }
+
+  #scan<T>(scan: (db: OpenDatabase) => AsyncIterable<T>): AsyncIterable<T> {
+    if (!this.#reopening) return scan(this.#db)
+    const later = () => this.#read(async (db) => scan(db))
+    return {
+      async *[Symbol.asyncIterator]() {
+        yield* await later()
+      },
+    }
   }
 
   #write(write: () => Promise<void>, keys: readonly string[]): Promise<void> {
@@ -113,6 +133,14 @@ export class ResilientDatabase implements Database {
     if (!this.#refusal || this.#nowMs() - this.#openedMs < REST_MS) return
     if (!(this.#isClosed || (await this.#db.hasRoom()))) return
     this.#openedMs = this.#nowMs()
+    const reopened = this.#reopen().finally(() => {
+      this.#reopening = undefined
+    })
+    this.#reopening = reopened.catch(() => undefined)
+    await reopened
+  }
+
+  async #reopen(): Promise<void> {
     if (!this.#isClosed) await this.#db.close()
     this.#isClosed = true
     try {

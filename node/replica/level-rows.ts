@@ -41,6 +41,7 @@ export class LevelRows implements Rows {
 
   async get<T extends Table>(key: RowKey<T>): Promise<Tables[T] | undefined> {
     const name = this.#key(key)
+    if (this.#db.reopening) await this.#db.reopening
     // Records are small and mostly in memory: the synchronous read is eight times faster than a thread's round trip.
     const text = this.#read(name)
     return text === undefined ? undefined : (this.#open(name, text) as Tables[T])

@@ -97,6 +97,20 @@ describe('a replica on a full disk', () => {
     assert.equal(replica.highest?.number, 3)
   })
 
+  it('answers the reads that arrive while it reopens its records', async () => {
+    flaky.isFull = true
+    const { items, note } = await publishNext('missed')
+    await replica.receive(items, note)
+    flaky.isFull = false
+    let reads: Promise<unknown> | undefined
+    flaky.onOpen = () => {
+      const paths = replica.state.files(record.scope, { limit: 5 }).then((files) => files.map(({ path }) => path))
+      reads ??= Promise.all([sizeOf('before'), paths])
+    }
+    await replica.resume()
+    assert.deepEqual(await reads, [100, ['before']])
+  })
+
   it('does not start if there is no room to open its records, and leaves them unchanged', async () => {
     await replica.close()
     flaky.isFull = true

@@ -11,6 +11,8 @@ export class FlakyDisk {
   nowMs = 0
   /** How often a database was opened. */
   opened = 0
+  /** Called before a database is opened. */
+  onOpen: (() => void) | undefined
 
   get disk(): Disk {
     return {
@@ -32,6 +34,7 @@ export class FlakyDisk {
   async #open(path: string): Promise<OpenDatabase> {
     if (this.isFull) throw refusalOf(full('open'))
     this.opened++
+    this.onOpen?.()
     const level = await LevelDatabase.open(path)
     let failed: readonly DatabaseOperation[] | undefined
     const attempt = async (write: () => Promise<void>, operations: readonly DatabaseOperation[]): Promise<void> => {
