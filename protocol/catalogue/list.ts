@@ -43,6 +43,8 @@ interface Row extends Place {
   /** The package's entry in the catalogue, as it is stored. undefined: it must be read. */
   line?: string | undefined
   use?: SizeAndDownloads | undefined
+  /** An earlier member of the virtual repository has a package with this name. */
+  isShadowed?: boolean
 }
 
 interface Place {
@@ -69,8 +71,9 @@ export async function listPackages(
     (sort === 'size' || sort === 'downloads' ? await byUse(parts, members, request, sort, view) : undefined) ??
     byText(parts, members, request, view)
   const isCertain = !mayRefuse(view.repository)
-  const show = (row: Row) => visible(parts, view, members, row, isCertain)
-  const { found, last } = await shownPage(limit, (row, most) => find(row ?? start, most), show)
+  const show = (row: Row) => visible(view, row, isCertain)
+  const next = async (row: Row | undefined, most: number) => withShadows(parts, members, await find(row ?? start, most))
+  const { found, last } = await shownPage(limit, next, show)
   const uses = await usesOf(parts.packageUses, view, found)
   return {
     items: found.map(({ entry, refusal }, i) => ({ entry, refusal, use: uses[i] })),
@@ -157,16 +160,33 @@ interface ShownRow extends PackageListItem {
   record: RepositoryRecord | undefined
 }
 
-/** In a virtual repository, the first member that has a package provides it. */
-async function visible(
+/** In a virtual repository, the first member that has a package provides it. The members are read once for all rows. */
+async function withShadows(
   { catalogue }: ListParts,
-  view: CatalogueView,
   members: readonly RepositoryRecord[],
-  { record, name, line, use }: Row,
+  candidates: Candidates<Row>,
+): Promise<Candidates<Row>> {
+  if (members.length === 1) return candidates
+  const rows = [...candidates.values()]
+  const before = ({ record }: Row) =>
+    record ? members.slice(0, members.indexOf(record)).map(({ scope }) => scope) : []
+  const holders = await catalogue.texts.scopesOf(
+    rows.flatMap(({ record, name }) => (record ? name : [])),
+    rows.flatMap(before),
+  )
+  const marked = rows.map((row) => ({
+    ...row,
+    isShadowed: before(row).some((scope) => holders.get(row.name)?.has(scope)),
+  }))
+  return { values: () => marked, isCut: candidates.isCut }
+}
+
+async function visible(
+  view: CatalogueView,
+  { record, name, line, use, isShadowed }: Row,
   isCertain: boolean,
 ): Promise<ShownRow | undefined> {
-  for (const { scope } of record ? members.slice(0, members.indexOf(record)) : [])
-    if ((await catalogue.texts.find(scope, name)) !== undefined) return undefined
+  if (isShadowed) return undefined
   if (isCertain && line !== undefined && view.maySee(name)) return { record, use, entry: readEntry(line) }
   const described = await describeKnown(view, name)
   return described && { record, use, entry: readEntry(described.texts), refusal: described.refusal }
