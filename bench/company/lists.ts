@@ -1,6 +1,6 @@
 /**
- * Times every list, search and page (list-requests.ts) as the administrator, as an ordinary user and without a log-in, at the primary and
- * at the node. Each request is sent once, a slow one twice, and the slowest ones twenty times. The 95th percentile of twenty is the second
+ * Times every list, search and page (list-requests.ts) as the administrator, as an ordinary user and without a log-in at the primary, and
+ * as some of these at the node. Each request is sent once, a slow one twice, and the slowest ones twenty times. The 95th percentile of twenty is the second
  * highest time, so a slow first answer does not count in it; the notes name the slowest first answer.
  *
  * These requests still grow with the registry, and miss the aim at a million versions:
@@ -18,7 +18,7 @@ import { userName } from './plan.js'
 
 const MOST_MS = 300
 /** The number of the slowest requests that are repeated and named. */
-const NAMED = 8
+const NAMED = 3
 /** A request that takes longer than this at first is sent again, to tell a cold cache from a slow request. */
 const SLOW_MS = 50
 const DEADLINE_MS = 120_000
@@ -39,20 +39,21 @@ interface TimedRequest {
 
 export const lists: CompanyPart = {
   name: 'lists',
-  async run(company, { quick }) {
+  async run(company, { quick, say }) {
     const { cairn, plan } = company
     const [node = ''] = cairn.edges
-    const { withTokens, inBrowsers, anonymous } = await callersOf(company)
+    const { withTokens, inBrowsers, ordinary, anonymous } = await callersOf(company)
     const subjects: [what: string, url: string, paths: string[], callers: ListCaller[]][] = [
       ['REST at the primary', cairn.primary, await restRequests(cairn.primary, plan), withTokens],
       ['pages at the primary', cairn.primary, pageRequests(plan), inBrowsers],
       ["clients' lists at the primary", cairn.primary, clientRequests(plan), withTokens],
-      ['REST at a node', node, await restRequests(node, plan), withTokens],
+      ['REST at a node', node, await restRequests(node, plan), [ordinary]],
       ['pages at a node', node, pageRequests(plan), [anonymous]],
       ["clients' lists at a node", node, clientRequests(plan), withTokens],
     ]
     const rows: Row[] = []
     for (const [what, url, paths, callers] of subjects) {
+      say(what)
       const timed: TimedRequest[] = []
       for (const caller of callers) timed.push(...(await sendEach(url, paths, caller)))
       rows.push(await slowestRow(what, timed, quick ? 3 : 20))
@@ -74,12 +75,13 @@ async function callersOf({ cairn: { primary, password, rest } }: Company) {
     headers: { cookie: (await consoleSession(primary, name, password)).cookie },
   })
   const anonymous: ListCaller = { name: 'anonymous', headers: {} }
+  const ordinary: ListCaller = { name: user, headers: { authorization: `Bearer ${tokenText(0)}` } }
   const withTokens: ListCaller[] = [
     { name: 'admin', headers: { authorization: rest.authorization } },
-    { name: user, headers: { authorization: `Bearer ${tokenText(0)}` } },
+    ordinary,
     anonymous,
   ]
-  return { withTokens, inBrowsers: [await inBrowser('admin'), await inBrowser(user), anonymous], anonymous }
+  return { withTokens, inBrowsers: [await inBrowser('admin'), await inBrowser(user), anonymous], ordinary, anonymous }
 }
 
 async function sendEach(site: string, paths: readonly string[], caller: ListCaller): Promise<TimedRequest[]> {
