@@ -144,11 +144,15 @@ async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Pr
 
   await command(cairn, ['retention', 'add', plan.largestImage.repository.key, 'bench', '--newest', '50'])
   const backup = await startJob(cairn, 'backup', { full: true })
-  const ids = [backup, await startJob(cairn, 'retention', {}), await startJob(cairn, 'garbage', {})]
+  const others = [await startJob(cairn, 'retention', {}), await startJob(cairn, 'garbage', {})]
   const first = await besidePublishes()
   await untilJob(cairn, backup, (job) => job.progress?.unit === 'files' || hasEnded(job))
   const second = await besidePublishes()
-  const reports = await Promise.all(ids.map((id) => ended(cairn, id)))
+  // The rest of the backup would add nothing but time.
+  await cairn.rest.send('POST', `/api/v1/jobs/${backup}/cancel`, json({}), JSON_TYPE)
+  const { state, error } = await untilJob(cairn, backup, hasEnded)
+  if (state !== 'cancelled' && state !== 'done') throw new Error(`the backup went wrong: ${error}`)
+  const reports = await Promise.all(others.map((id) => ended(cairn, id)))
   await command(cairn, ['retention', 'drop', plan.largestImage.repository.key, 'bench'])
 
   const p99 = (ms: readonly number[]) => percentile(ms, 0.99)
@@ -162,7 +166,7 @@ async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Pr
       'p99 ms without, beside': [p99(alone), p99(beside)],
       'p99 ms beside the publishes alone, in the first window, in the second': [withoutJobs, first, second].map(p99),
       'p50 ms without, beside': [percentile(alone, 0.5), percentile(beside, 0.5)],
-      's of backup, retention, garbage': reports.map(secondsOf),
+      's of retention, garbage': reports.map(secondsOf),
     },
     notes: [
       `The primary itself answers ${READS_PER_SECOND} reads a second over ${PATHS} addresses: for ${paced.seconds} s from the start of the jobs, and again while the backup copies files.`,
