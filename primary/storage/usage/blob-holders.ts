@@ -86,7 +86,10 @@ async function sharedBlobs(db: Queries, changes: readonly BlobHolding[]): Promis
   return blobs
 }
 
-/** The files that had these bytes at the position `at`. */
+/**
+ * The files that had these bytes at the position `at`. With `=`, a plan that was made for a small table may read all files from another index,
+ * for each digest. Only the right index gives a range in the inner order.
+ */
 async function recordedHoldings(
   db: Queries,
   digests: readonly string[],
@@ -96,10 +99,12 @@ async function recordedHoldings(
   const { rows } = await db.query<BlobHolding>({
     name: 'usage_single',
     text: `select file.scope, shown.*, 1 as files from unnest($1::text[]) as t(d) cross join lateral (
-             select scope, since, digest, value from record where kind = 'file' and until is null and digest = d
+             (select scope, since, digest, value from record
+              where kind = 'file' and until is null and digest between d and d order by digest offset 0)
              union all
-             select scope, since, digest, value from record
-             where kind = 'file' and until is not null and coalesce(digest, listing_digest) = d and until + 0 > $3::bigint offset 0
+             (select scope, since, digest, value from record
+              where kind = 'file' and until is not null and coalesce(digest, listing_digest) between d and d and until + 0 > $3::bigint
+              order by coalesce(digest, listing_digest) offset 0)
            ) as file cross join lateral (${visibleFile('file')}) as shown
            where file.since <= $3 and ${isAmong('file.scope', '$2')}`,
     values: [digests, scopes, at],
