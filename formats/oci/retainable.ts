@@ -70,23 +70,24 @@ async function removal(
   name: string,
   chosen: readonly string[],
 ): Promise<ReadonlyMap<string, Step[]>> {
-  const all = await removalSteps(repository, relations, name, relations.goingWith(...chosen))
+  const going = relations.goingWith(...chosen)
+  const all = await removalSteps(repository, relations, name, going)
   const remaining = new Map(all.map((step) => [keyOf(step), step]))
-  const steps = new Map<string, Step[]>()
-  for (const digest of chosen) {
-    const own: Step[] = []
-    for (const manifest of relations.goingWith(digest))
+  const manifests = new Map(chosen.map((digest) => [digest, [...relations.goingWith(digest)]]))
+  const unshared = new Set([...manifests.values()].flat())
+  const last = chosen.at(-1) ?? ''
+  for (const manifest of going) if (!unshared.has(manifest)) manifests.get(last)?.push(manifest)
+  const steps = new Map(chosen.map((digest): [string, Step[]] => [digest, []]))
+  // The images may go in several changes, and the later ones may stay after all. So what they share goes with the last one that needs it.
+  for (const digest of chosen.toReversed())
+    for (const manifest of manifests.get(digest) ?? [])
       for (const one of [manifest, ...relations.references(manifest)])
         for (const key of [`${name} ${one}`, `${blobsOf(name)} ${one}`]) {
           const step = remaining.get(key)
-          if (step) own.push(step)
+          if (step) steps.get(digest)?.push(step)
           remaining.delete(key)
         }
-    steps.set(digest, own)
-  }
-  // What several of the chosen images share is removed with the last one.
-  const last = chosen.at(-1)
-  if (last !== undefined) steps.get(last)?.push(...remaining.values())
+  steps.get(last)?.push(...remaining.values())
   return steps
 }
 

@@ -38,3 +38,23 @@ it('images go with their platforms, signatures and layers, and keep what others 
   const expected = [index, amd, arm, signature, 'amd64', 'arm64'].map(digestOf)
   assert.deepEqual(gone.sort(), expected.sort())
 })
+
+it('what several chosen images share goes with the last of them, so the others can go first without it', async () => {
+  const images = await Images.open()
+  const platform = imageOf(['base', 'amd64'])
+  const first = await images.push('app', 'first', ['base', 'tools', 'one'])
+  const second = await images.push('app', 'second', ['tools', 'two'])
+  await images.push('app', digestOf(platform), ['base', 'amd64'])
+  const indexes = [indexOf(platform), indexOf(platform, platform)]
+  for (const [i, index] of indexes.entries()) await images.put('app', `index-${i}`, index)
+
+  const { fleet, record } = images
+  const found = await retainable(oci, fleet.primary.repository(record, fleet.gate.anonymous), 'app')
+  const [early = '', late = ''] = indexes.map(digestOf)
+  const steps = await found?.removal(new Set([first, second, early, late]))
+  const goneWith = (image: string) => new Set(steps?.get(image)?.map((step) => ('version' in step ? step.version : '')))
+  assert.deepEqual(goneWith(first), new Set([first, digestOf('one')]))
+  assert.deepEqual(goneWith(second), new Set([second, ...['tools', 'two'].map(digestOf)]))
+  assert.deepEqual(goneWith(early), new Set([early]))
+  assert.deepEqual(goneWith(late), new Set([late, ...[platform, '{}', 'base', 'amd64'].map(digestOf)]))
+})
