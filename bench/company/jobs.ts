@@ -3,7 +3,7 @@
  * with the default throttles. Retention removes versions, so this part must come after those that need the company as it was planned.
  *
  * The time of a backup includes the tables, which are larger than the company's files, above all after the part `reads` has added its long
- * tail. Beside the jobs, reads still wait for work that is not sliced: a publish, a change of 500 steps with which retention removes
+ * tail. Beside the jobs, reads still wait for work that is not sliced: a publish, a change of 50 steps with which retention removes
  * versions, and the followers of that change. The raw figures show the share of the publishes, and the first window that of retention.
  */
 import { execFile } from 'node:child_process'

@@ -1,6 +1,6 @@
 /**
- * Times every list, search and page (list-requests.ts) as the administrator, as an ordinary user and without a log-in at the primary, and
- * as some of these at the node. Each request is sent once, a slow one twice, and the slowest ones twenty times. The 95th percentile of twenty is the second
+ * Times every list, search and page (list-requests.ts) as the administrator, as an ordinary user and without a log-in, at the primary and
+ * at the node. Each request is sent once, a slow one twice, and the slowest ones twenty times. The 95th percentile of twenty is the second
  * highest time, so a slow first answer does not count in it; the notes name the slowest first answer.
  *
  * These requests still grow with the registry, and miss the aim at a million versions:
@@ -18,7 +18,7 @@ import { userName } from './plan.js'
 
 const MOST_MS = 300
 /** The number of the slowest requests that are repeated and named. */
-const NAMED = 3
+const NAMED = 8
 /** A request that takes longer than this at first is sent again, to tell a cold cache from a slow request. */
 const SLOW_MS = 50
 const DEADLINE_MS = 120_000
@@ -42,12 +42,12 @@ export const lists: CompanyPart = {
   async run(company, { quick, say }) {
     const { cairn, plan } = company
     const [node = ''] = cairn.edges
-    const { withTokens, inBrowsers, ordinary, anonymous } = await callersOf(company)
+    const { withTokens, inBrowsers, anonymous } = await callersOf(company)
     const subjects: [what: string, url: string, paths: string[], callers: ListCaller[]][] = [
       ['REST at the primary', cairn.primary, await restRequests(cairn.primary, plan), withTokens],
       ['pages at the primary', cairn.primary, pageRequests(plan), inBrowsers],
       ["clients' lists at the primary", cairn.primary, clientRequests(plan), withTokens],
-      ['REST at a node', node, await restRequests(node, plan), [ordinary]],
+      ['REST at a node', node, await restRequests(node, plan), withTokens],
       ['pages at a node', node, pageRequests(plan), [anonymous]],
       ["clients' lists at a node", node, clientRequests(plan), withTokens],
     ]
@@ -81,7 +81,7 @@ async function callersOf({ cairn: { primary, password, rest } }: Company) {
     ordinary,
     anonymous,
   ]
-  return { withTokens, inBrowsers: [await inBrowser('admin'), await inBrowser(user), anonymous], ordinary, anonymous }
+  return { withTokens, inBrowsers: [await inBrowser('admin'), await inBrowser(user), anonymous], anonymous }
 }
 
 async function sendEach(site: string, paths: readonly string[], caller: ListCaller): Promise<TimedRequest[]> {

@@ -391,7 +391,7 @@ describe('retention', () => {
   for (const way of ['release', 'tag'])
     it(`a version stays if a ${way} comes to need it between two changes of retention`, async (t) => {
       const record = await create(`needed-by-${way}`, [{ newest: 1 }])
-      await Promise.all(Array.from({ length: 500 }, (_, i) => publish(record, 'many', `1.0.${i}`, 'the same')))
+      await Promise.all(Array.from({ length: 50 }, (_, i) => publish(record, 'many', `1.0.${i}`, 'the same')))
       for (const version of ['2.0.0', '2.0.1', '2.0.2']) await publish(record, 'many', version)
       const commit = ledger.commit.bind(ledger)
       t.after(() => {

@@ -41,8 +41,8 @@ export interface Preview {
 
 const DAY_S = 86_400
 const AT_MINUTE = 180
-/** Steps in one change of the log. */
-const MAX_STEPS = 500
+/** Steps in one change of the log. Requests wait while a change is applied. */
+const MAX_STEPS = 50
 const PREVIEW_MS = 5_000
 const RESTORE_PAGE = 500
 const BY: Principal = { name: 'retention', user: undefined, token: undefined }
