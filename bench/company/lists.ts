@@ -8,6 +8,9 @@
  *   index of trigrams would need an extension of Postgres, and more space for each version.
  * - The first look at a package with many thousands of versions reads them all, since no table has them in their order.
  * - The first proof at a node reads its whole log, and a node that is cut off reads all its files for a search.
+ * - The page of retention rules takes longer in a larger repository when a rule is being added.
+ *
+ * The report about copies (`/api/v1/mesh`) looks at a sample of some thousand blobs, and takes about as long as the aim allows at any size.
  */
 import { consoleSession } from '../../test/support/console-session.js'
 import type { Row } from '../bench.js'
@@ -35,6 +38,8 @@ interface TimedRequest {
   caller: ListCaller
   /** In the order of sending. */
   times: number[]
+  /** The first answer was 503. */
+  isUnavailable: boolean
 }
 
 export const lists: CompanyPart = {
@@ -86,12 +91,15 @@ async function callersOf({ cairn: { primary, password, rest } }: Company) {
 
 async function sendEach(site: string, paths: readonly string[], caller: ListCaller): Promise<TimedRequest[]> {
   const timed: TimedRequest[] = []
-  const note = async (url: string, firstMs: number) =>
-    timed.push({ url, caller, times: firstMs > SLOW_MS ? [firstMs, (await send(url, caller)).ms] : [firstMs] })
+  const time = async (url: string) => {
+    const { ms, body, status } = await send(url, caller)
+    const times = ms > SLOW_MS ? [ms, (await send(url, caller)).ms] : [ms]
+    timed.push({ url, caller, times, isUnavailable: status === 503 })
+    return body
+  }
   for (const path of paths) {
-    const { ms, body } = await send(site + path, caller)
-    await note(site + path, ms)
-    for (const link of linksToItself(path, body)) await note(site + link, (await send(site + link, caller)).ms)
+    const body = await time(site + path)
+    for (const link of linksToItself(path, body)) await time(site + link)
   }
   return timed
 }
@@ -106,14 +114,17 @@ function linksToItself(path: string, page: Buffer): string[] {
   return [...kinds.values()].slice(0, MOST_LINKS)
 }
 
-/** A refusal is an answer too, and must come as quickly. A failure of the server is not. */
-async function send(url: string, { headers }: ListCaller): Promise<{ ms: number; body: Buffer }> {
+/**
+ * A refusal is an answer too, and must come as quickly. A failure of the server is not. A new node answers 503 to requests for proofs until
+ * it has fetched the older entries of the log, so that status is reported in the notes and does not end the run.
+ */
+async function send(url: string, { headers }: ListCaller): Promise<{ ms: number; body: Buffer; status: number }> {
   const startedAt = performance.now()
   const reply = await fetch(url, { headers, redirect: 'manual', signal: AbortSignal.timeout(DEADLINE_MS) })
   const body = Buffer.from(await reply.arrayBuffer())
-  if (reply.status >= 500 || reply.status === 429)
+  if ((reply.status >= 500 && reply.status !== 503) || reply.status === 429)
     throw new Error(`${url} answered ${reply.status}: ${body.toString('utf8', 0, 300)}`)
-  return { ms: performance.now() - startedAt, body }
+  return { ms: performance.now() - startedAt, body, status: reply.status }
 }
 
 async function slowestRow(what: string, timed: readonly TimedRequest[], repeats: number): Promise<Row> {
@@ -135,6 +146,7 @@ async function slowestRow(what: string, timed: readonly TimedRequest[], repeats:
     notes: [
       `Of ${timed.length} different requests, ${late} took more than ${MOST_MS} ms when they were first sent.`,
       `The slowest first answer took ${Math.round(firstOf(coldest))} ms: ${nameOf(coldest)}.`,
+      ...timed.filter((one) => one.isUnavailable).map((one) => `Not measured, since it answered 503: ${nameOf(one)}.`),
     ],
   }
 }
