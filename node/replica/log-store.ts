@@ -139,7 +139,7 @@ export class LogStore {
     return text === undefined ? undefined : readNote(key, text)?.note
   }
 
-  /** Packed leaf hashes of entries (after, end]. Throws `unavailable` if one is damaged. */
+  /** Packed leaf hashes of entries (after, end]. Throws `unavailable` if one is missing or damaged. */
   async leaves(after: number, end: number): Promise<Uint8Array> {
     const leaves: Uint8Array[] = []
     for await (const [key, bytes] of this.#iterate(after, end)) {
@@ -147,7 +147,8 @@ export class LogStore {
       if (item?.number === after + leaves.length + 1) leaves.push(leafOf(item))
     }
     if (leaves.length === end - after) return Buffer.concat(leaves)
-    throw new RegistryError('unavailable', 'An entry of the log is damaged here; ask another node', { retryAfter: 60 })
+    const sentence = 'This node has not fetched all of the log yet, or an entry is damaged here; ask another node'
+    throw new RegistryError('unavailable', sentence, { retryAfter: 60 })
   }
 
   /** Everything stored beyond a number, and the operations that delete it. Damaged entries are missing from `items`. */
