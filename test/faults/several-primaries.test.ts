@@ -323,6 +323,8 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
 async function seen(url: string, method: 'GET' | 'HEAD' | 'DELETE', sent: Record<string, string>): Promise<unknown> {
   const { statusCode, headers, body } = await request(url, { method, headers: { 'x-request-id': 'compared', ...sent } })
   const { date, ...kept } = headers
+  // A HEAD reads no bytes, so it knows their source only if it repeats the reply to a GET.
+  if (method === 'HEAD') delete kept['x-cairn-source']
   return { statusCode, headers: kept, body: Buffer.from(await body.arrayBuffer()).toString('latin1') }
 }
 
