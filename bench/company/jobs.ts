@@ -4,7 +4,8 @@
  *
  * The time of a backup includes the tables, which are larger than the company's files, above all after the part `reads` has added its long
  * tail. Beside the jobs, reads still wait for work that is not sliced: a publish, a change of 50 steps with which retention removes
- * versions, and the followers of that change. The raw figures show the share of the publishes, and the first window that of retention.
+ * versions, and the followers of that change. The raw figures show the share of the publishes. The aim is missed by far in the first
+ * window, in which retention runs and the backup reads the tables. What holds reads up for so long there is not known.
  */
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'

@@ -2,6 +2,9 @@
  * A new node and `cairn run`, from the start of the program to the end of a real `npm install` with an empty cache. The install goes through
  * the private virtual repository, with a token. The new node then goes on until it has everything, which shows its peak memory.
  * The peak memory includes the tables that LevelDB has mapped.
+ *
+ * The first install misses its aim. The node's start and npm itself take about four seconds together, and a new process must still compile
+ * its code and ask the primary for every record and file.
  */
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -2,8 +2,10 @@
  * Reads over a long tail: npm's requests, evenly over thousands of packages, beside nginx with the same bytes as files. Every address is
  * read before the clock starts, so the node has fetched each file and rendered each document.
  *
- * Most rows miss their aims. A reply that is not repeated from memory passes the gate and reads its records, at several times the cost.
- * Over 50,000 packages a document takes about as long as its first rendering, for a reason that is not known.
+ * The rows at the primary and behind a proxy use the Node engine, and all others uWebSockets.js. Two rows over 4,000 packages miss their aims
+ * by far: documents without gzip, and documents through the virtual repository, whose copies share the cache with the direct ones. Neither
+ * set fits into the memory for indexes, so most of them should come from the file behind it. Why a reply then takes more than twice the
+ * processor time is not known.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
