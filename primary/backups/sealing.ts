@@ -39,7 +39,7 @@ export interface SealingSetup {
   sealing: string
   /** Whether small blobs share files in the backup. */
   usesPacks: boolean
-  /** For rows. Default: gzip. */
+  /** The compression of rows. Default: gzip. */
   compression?: RowCompression
 }
 

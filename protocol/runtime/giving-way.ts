@@ -41,7 +41,7 @@ const REAL_CLOCK: RestingClock = {
   rest: (ms) => (ms > 0 ? delay(ms) : setImmediate()),
 }
 
-/** For work that somebody waits for. */
+/** The clock for work that somebody waits for. */
 export const WITHOUT_RESTS: RestingClock = { ...REAL_CLOCK, rest: () => setImmediate() }
 
 export class GivingWay {

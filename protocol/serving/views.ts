@@ -92,10 +92,10 @@ interface SharedVirtual {
   /** The result of `#lettersOf` for each principal, while no member is stale. */
   letters: WeakMap<Principal, string>
   /** What principals with the same letters share. */
-  sights: Memo<VirtualSight>
+  byLetters: Memo<SharedMembers>
 }
 
-interface VirtualSight {
+interface SharedMembers {
   parts: VirtualParts
   /** The result of `forRepeats`. */
   repeating: Repository
@@ -134,25 +134,27 @@ export class RepositoryViews {
     const letters = this.#lettersOf(record, principal)
     // The refusal of a stale member says how old it is now.
     const isOwn = local.length > 0 || letters.includes('s')
-    const parts = isOwn ? this.#partsOf(record, principal, all, letters) : this.#sight(record, principal, letters).parts
+    const parts = isOwn
+      ? this.#partsOf(record, principal, all, letters)
+      : this.#sharedMembers(record, principal, letters).parts
     return new VirtualRepository(record, parts)
   }
 
   /** A virtual repository that many requests share, only to tell whether a reply can be repeated. */
   forRepeats(record: RepositoryRecord, principal: Principal): Repository {
-    return this.#sight(record, principal, this.#lettersOf(record, principal)).repeating
+    return this.#sharedMembers(record, principal, this.#lettersOf(record, principal)).repeating
   }
 
-  #sight(record: RepositoryRecord, principal: Principal, letters: string): VirtualSight {
-    const { sights } = this.#shared(record)
-    const known = sights.get(letters)
+  #sharedMembers(record: RepositoryRecord, principal: Principal, letters: string): SharedMembers {
+    const { byLetters } = this.#shared(record)
+    const known = byLetters.get(letters)
     if (known) return known
     const all = this.members(record)
     this.#refuseHalfKnown(record, all)
     const parts = this.#partsOf(record, principal, all, letters)
-    const sight = { parts, repeating: new VirtualRepository(record, parts) }
-    sights.set(letters, sight)
-    return sight
+    const shared = { parts, repeating: new VirtualRepository(record, parts) }
+    byLetters.set(letters, shared)
+    return shared
   }
 
   #partsOf(
@@ -276,8 +278,8 @@ export class RepositoryViews {
     const holders = known?.holders.isFor(holding)
       ? known.holders
       : new LocalHolders(metadata, holding, grammar(record)?.name)
-    const sights = new Memo<VirtualSight>(1000 + 32 * members.length)
-    const shared = { configured: metadata.configured, holders, letters: new WeakMap<Principal, string>(), sights }
+    const byLetters = new Memo<SharedMembers>(1000 + 32 * members.length)
+    const shared = { configured: metadata.configured, holders, letters: new WeakMap<Principal, string>(), byLetters }
     this.#virtuals.set(record, shared)
     return shared
   }

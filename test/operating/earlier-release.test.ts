@@ -85,7 +85,7 @@ describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git histo
   })
   after(() => rig.close())
 
-  it('is served by the primary and the node of today, beside new files in packs', async () => {
+  it('files of the earlier release are served after an upgrade, beside new files in packs', async () => {
     await up(today)
     const added = { new: randomBytes(1000), copy: files.small }
     for (const [name, bytes] of Object.entries(added)) await put(name, bytes)
@@ -93,7 +93,7 @@ describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git histo
     assert.notDeepEqual(await readdir(data('primary', 'store', 'packs')), [])
   })
 
-  it('is served by that release again after a downgrade, and takes new files', async () => {
+  it('the earlier release serves its files again after a downgrade, and takes new ones', async () => {
     await running?.stop(FOLLOW_MS)
     const args = ['downgrade', '--data', data('primary'), '--recovery-key-file', keyFile()]
     await run(process.execPath, [program(today), ...args], { env })

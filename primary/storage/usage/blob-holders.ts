@@ -16,7 +16,7 @@ export interface BlobHolding {
   size: number
 }
 
-/** By how much a repository's blobs have grown, in bytes. */
+/** The growth of a repository's blobs, in bytes. */
 export interface BlobGrowth {
   stored: number
   /** Only the blobs that no other repository has. */
@@ -66,7 +66,7 @@ export async function forgetHoldings(
   return rows.length === 0 ? undefined : applyChanges(db, await sharedBlobs(db, rows), rows)
 }
 
-/** Has an entry for each changed blob, with the holders that the table knows. */
+/** The result has an entry for each changed blob, with the holders that the table knows. */
 async function sharedBlobs(db: Queries, changes: readonly BlobHolding[]): Promise<Map<string, HeldBlob>> {
   const blobs = new Map<string, HeldBlob>(
     changes.map(({ digest, size }) => [digest, { size, files: new Map(), isInTable: false, unwritten: [] }]),

@@ -67,7 +67,7 @@ export class PlainConnection {
     if (this.#socket.isPaused()) this.#socket.resume()
   }
 
-  /** As in Node's module, a client that has closed its side counts as gone. */
+  /** A client that has closed its side counts as gone, as it does in Node's module. */
   readonly #end = (): void => {
     if (this.#current) this.#socket.destroy()
     else this.#socket.end()

@@ -39,7 +39,7 @@ it('images go with their platforms, signatures and layers, and keep what others 
   assert.deepEqual(gone.sort(), expected.sort())
 })
 
-it('what several chosen images share goes with the last of them, so the others can go first without it', async () => {
+it('retention removes a shared layer together with the last chosen image that uses it', async () => {
   const images = await Images.open()
   const platform = imageOf(['base', 'amd64'])
   const first = await images.push('app', 'first', ['base', 'tools', 'one'])

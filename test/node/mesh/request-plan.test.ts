@@ -240,7 +240,7 @@ test('a node that helps a slow home starts at the other end, and continues only 
   }
 })
 
-test('of two nodes that help a slow home, only one goes on', () => {
+test('only one node goes on fetching from the primary when two have begun to help a slow home', () => {
   const asksOf = (self: string, other: string) => {
     const plan = new RequestPlan({ pieces: 100, self, depth: 4, random: seeded(7) })
     plan.want({ next: 0, end: 100 })
