@@ -88,7 +88,8 @@ async function sharedBlobs(db: Queries, changes: readonly BlobHolding[]): Promis
 
 /**
  * The files that had these bytes at the position `at`. With `=`, a plan that was made for a small table may read all files from another index,
- * for each digest. Only the right index gives a range in the inner order.
+ * for each digest. Only the right index gives a range in the inner order. The inner queries have no condition that their index lacks, since
+ * the planner would read all of a second index for it, again for each digest.
  */
 async function recordedHoldings(
   db: Queries,
@@ -99,14 +100,15 @@ async function recordedHoldings(
   const { rows } = await db.query<BlobHolding>({
     name: 'usage_single',
     text: `select file.scope, shown.*, 1 as files from unnest($1::text[]) as t(d) cross join lateral (
-             (select scope, since, digest, value from record
+             (select kind, scope, since, until, digest, value from record
               where kind = 'file' and until is null and digest between d and d order by digest offset 0)
              union all
-             (select scope, since, digest, value from record
-              where kind = 'file' and until is not null and coalesce(digest, listing_digest) between d and d and until + 0 > $3::bigint
+             (select kind, scope, since, until, digest, value from record
+              where until is not null and coalesce(digest, listing_digest) between d and d
               order by coalesce(digest, listing_digest) offset 0)
            ) as file cross join lateral (${visibleFile('file')}) as shown
-           where file.since <= $3 and ${isAmong('file.scope', '$2')}`,
+           where file.kind = 'file' and file.since <= $3 and (file.until is null or file.until > $3)
+             and ${isAmong('file.scope', '$2')}`,
     values: [digests, scopes, at],
   })
   return rows
