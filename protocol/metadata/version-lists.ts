@@ -1,9 +1,9 @@
 /**
  * Reads the versions of a package in order of publication. A store orders them by name, so all of them are read before the first is known.
  * The cost for others does not grow with the package: readers of one package share a scan, a scan holds a limited amount of entries, and
- * readers pause between large entries, whatever they make of them.
+ * readers pause between large entries and in long lists, whatever they make of them.
  */
-import { pace } from '../reading/pace.js'
+import { FEW_ROWS, pace } from '../reading/pace.js'
 import type { VersionRecord } from '../records/packages.js'
 import { LargeLists, type LargeListsParts } from './large-lists.js'
 import { unmarked } from './review-mark.js'
@@ -47,11 +47,15 @@ export class VersionLists {
       return row && !row.removedAt ? unmarked(row) : undefined
     }
     const groups = groupsOf(await this.#shared(scope, name))
+    let count = 0
     for (const group of groups) {
       const isHeld = group.every(({ record }) => record)
       const records = isHeld ? group.map(({ record }) => record) : await Promise.all(group.map(again))
       if (groups.length > 1 && pace.isDue) await pace.rest()
-      for (const record of records) if (record) yield record
+      for (const record of records) {
+        if (++count > FEW_ROWS && pace.isDue) await pace.rest()
+        if (record) yield record
+      }
     }
   }
 

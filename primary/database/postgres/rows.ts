@@ -11,7 +11,7 @@ import {
   type Table,
   type Tables,
 } from '../../../protocol/metadata/rows.js'
-import { pace } from '../../../protocol/reading/pace.js'
+import { FEW_ROWS, pace } from '../../../protocol/reading/pace.js'
 import type { Position } from '../../../protocol/records/changes.js'
 import { byBytes } from '../../../protocol/runtime/byte-order.js'
 import type { RecentRows } from './recent-rows.js'
@@ -144,9 +144,10 @@ export class PostgresRows implements Rows {
     scope: string,
     scan: RowScan,
   ): AsyncIterable<{ key: RowKey<T>; value: Tables[T] }> {
+    let count = 0
     for await (const rows of this.#pages(table, scope, scan))
       for (const { name, sub, value } of rows) {
-        if (value.length > LARGE_ROW && pace.isDue) await pace.rest()
+        if ((++count > FEW_ROWS || value.length > LARGE_ROW) && pace.isDue) await pace.rest()
         const key = rowKey(table, scope, name, sub)
         if (scan.anyCase === undefined || isInScan(key, scan)) yield { key, value: JSON.parse(value) as Tables[T] }
       }
