@@ -118,12 +118,12 @@ export class Retention {
   ): Promise<Map<LabelledVersion, RetentionRule>> {
     const victims = new Map<LabelledVersion, RetentionRule>()
     const isFree = new Set(versions.filter((version) => !this.#alwaysStays(name, version)))
-    if (isFree.size === 0) return victims
+    const rules = this.#rules.filter(({ rule }) => this.#isOf(rule, name))
+    // Most packages lose nothing, and need no further query.
+    if (isFree.size === 0 || !rules.some((ready) => this.#mayChoose(ready, versions, nowMs))) return victims
     const grammar = this.#grammar.release?.(name) ? undefined : this.#grammar
     const order = { grammar, lastTags: await lastTags(), unusable, places }
-    const chosen = this.#rules
-      .filter(({ rule }) => this.#isOf(rule, name))
-      .map((ready) => ({ rule: ready.rule, versions: this.#chosenBy(ready, versions, order, nowMs) }))
+    const chosen = rules.map((ready) => ({ rule: ready.rule, versions: this.#chosenBy(ready, versions, order, nowMs) }))
     const asked = new Set(
       chosen.flatMap(({ rule, versions: some }) =>
         rule.unusedDays === undefined ? [] : some.filter((one) => isFree.has(one)),
@@ -150,22 +150,33 @@ export class Retention {
     })?.rule
   }
 
+  /** False if the rule keeps everything, whatever the times of tags and downloads are. */
+  #mayChoose(ready: ReadyRule, versions: readonly LabelledVersion[], nowMs: number): boolean {
+    const matching = this.#matching(ready, versions)
+    const youngMs = youngSince(ready.rule, nowMs)
+    const kept = isPlainFile(versions) ? 0 : ready.rule.newest
+    return matching.length > kept && matching.some(({ record }) => Date.parse(record.publishedAt) <= youngMs)
+  }
+
+  #matching({ rule, concerns }: ReadyRule, versions: readonly LabelledVersion[]): LabelledVersion[] {
+    return versions.filter(
+      ({ record, tags }) => concerns(this.#label(record), tags) && !(rule.untagged && tags.length > 0),
+    )
+  }
+
   /** What a rule would remove if nobody had downloaded anything. */
   #chosenBy(
-    { rule, concerns }: ReadyRule,
+    ready: ReadyRule,
     versions: readonly LabelledVersion[],
     order: VersionOrder,
     nowMs: number,
   ): LabelledVersion[] {
-    const matching = versions.filter(
-      ({ record, tags }) => concerns(this.#label(record), tags) && !(rule.untagged && tags.length > 0),
-    )
-    // A package with a single, unnamed version is a plain file: it has no newer ones, and only time can decide about it.
-    const isFile = versions.every(({ record }) => record.version === '')
+    const { rule } = ready
+    const matching = this.#matching(ready, versions)
+    const isFile = isPlainFile(versions)
     if (isFile && rule.days === undefined && rule.unusedDays === undefined) return []
     const newest = newestVersions(matching, isFile ? 0 : rule.newest, order)
-    // A version that was published or tagged later than it would have to be downloaded has not had the chance to be used.
-    const youngMs = nowMs - Math.max(rule.days ?? 0, rule.unusedDays ?? 0) * DAY_MS
+    const youngMs = youngSince(rule, nowMs)
     const lastMs = ({ record }: LabelledVersion) =>
       Math.max(Date.parse(record.publishedAt), order.lastTags.get(record.version) ?? 0)
     return matching.filter((version) => !newest.has(version) && lastMs(version) <= youngMs)
@@ -193,4 +204,14 @@ export class Retention {
   #label({ meta, version }: VersionRecord): string {
     return this.#grammar.version?.(meta) ?? version
   }
+}
+
+/** A package with a single, unnamed version is a plain file: it has no newer ones, and only time can decide about it. */
+function isPlainFile(versions: readonly LabelledVersion[]): boolean {
+  return versions.every(({ record }) => record.version === '')
+}
+
+/** A version that was published or tagged later than it would have to be downloaded has not had the chance to be used. */
+function youngSince({ days = 0, unusedDays = 0 }: RetentionRule, nowMs: number): number {
+  return nowMs - Math.max(days, unusedDays) * DAY_MS
 }

@@ -44,6 +44,7 @@ const AT_MINUTE = 180
 /** Steps in one change of the log. Requests wait while a change is applied. */
 const MAX_STEPS = 50
 const PREVIEW_MS = 5_000
+const PREVIEWED_AT_ONCE = 16
 const RESTORE_PAGE = 500
 const BY: Principal = { name: 'retention', user: undefined, token: undefined }
 
@@ -259,7 +260,7 @@ export class Retentions {
     const pace = new GivingWay(undefined, WITHOUT_RESTS)
     const search = await Victims.in({ ...this.#parts, removals: this.#removals, seen, pace }, record, policies)
     if (!search) return
-    for await (const { package: cursor, victims } of search.all(after))
+    for await (const { package: cursor, victims } of search.all(after, PREVIEWED_AT_ONCE))
       yield { cursor, some: victims.map(({ steps: _, ...victim }) => victim) }
   }
 

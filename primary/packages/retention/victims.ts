@@ -62,6 +62,8 @@ export interface PackageVictims {
 }
 
 const PAGE = 500
+/** In versions. */
+const SMALL_PACKAGE = 100
 /** Downloads and rules do not change a package, so a judgement is used for no longer than this. */
 const JUDGEMENT_MS = 10_000
 
@@ -115,11 +117,14 @@ export class Victims {
     return new Victims(parts, record, format, new Retention(policies, format.grammar), silent.length > 0)
   }
 
-  /** Packages that lose nothing are included, so that the caller knows how far the search is. */
-  async *all(after?: string): AsyncGenerator<PackageVictims> {
+  /**
+   * Packages that lose nothing are included, so that the caller knows how far the search is. `atOnce`: the number of packages that are
+   * judged together, and so share their queries.
+   */
+  async *all(after?: string, atOnce = 1): AsyncGenerator<PackageVictims> {
     for (let last = after; ; ) {
       const packages = await this.#repository.packages({ limit: PAGE, ...(last === undefined ? {} : { after: last }) })
-      for (const { name } of packages) yield await this.of(name)
+      for (const group of groupsOf(packages, atOnce)) yield* await Promise.all(group.map(({ name }) => this.of(name)))
       last = packages.at(-1)?.name
       if (packages.length < PAGE) return
     }
@@ -236,6 +241,18 @@ export class Victims {
       versions.map((version) => [version, Math.max(since, ...pathsOf(version).map((path) => last.get(path) ?? 0))]),
     )
   }
+}
+
+/** A large package is a group by itself, since all its versions are in memory, and the caller may stop before it. */
+function groupsOf(packages: readonly Package[], most: number): Package[][] {
+  const groups: Package[][] = []
+  const isSmall = ({ versions }: Package) => versions <= SMALL_PACKAGE
+  for (const one of packages) {
+    const group = groups.at(-1)
+    if (group && group.length < most && isSmall(one) && group.every(isSmall)) group.push(one)
+    else groups.push([one])
+  }
+  return groups
 }
 
 function isRestored(
