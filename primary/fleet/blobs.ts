@@ -85,13 +85,13 @@ export class FleetBlobs {
   async #recorded(wanted: readonly { scope: string; digest: Digest }[]): Promise<(StoredBlob | undefined)[]> {
     const { rows } = await this.#parts.pool.query<{ at: number; value: string }>({
       name: 'row_digests',
+      // The offset keeps the planner from reading all replaced files of the scope for each digest.
       text: `select wanted.at::int, found.value from unnest($1::text[], $2::text[]) with ordinality as wanted (digest, scope, at) cross join lateral (
                select value from record where kind = 'file' and digest = wanted.digest and scope = wanted.scope and until is null and value::json ->> 'removedAt' is null
                union all select value::json ->> 'blob' from record where kind = 'listing' and listing_digest = wanted.digest and scope = wanted.scope and until is null
-               union all select value::json ->> 'blob' from record where kind = 'listing' and coalesce(digest, listing_digest) = wanted.digest and scope = wanted.scope
-                 and until is not null
-               union all select value from record where kind = 'file' and coalesce(digest, listing_digest) = wanted.digest and scope = wanted.scope
-                 and until is not null and value::json ->> 'package' like '%/' limit 1) found`,
+               union all select case kind when 'listing' then value::json ->> 'blob' else value end from (
+                 select kind, scope, value from record where coalesce(digest, listing_digest) = wanted.digest and until is not null offset 0
+               ) as replaced where scope = wanted.scope and (kind = 'listing' or value::json ->> 'package' like '%/') limit 1) found`,
       values: [wanted.map(({ digest }) => digest), wanted.map(({ scope }) => scope)],
     })
     const found = new Map(rows.map(({ at, value }) => [at, JSON.parse(value) as StoredBlob]))
