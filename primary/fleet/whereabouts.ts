@@ -5,8 +5,8 @@
  */
 import type pg from 'pg'
 import { pageFrom } from '../../protocol/api/page.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { Digest } from '../../protocol/records/files.js'
-import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { endOfSample } from '../../protocol/wire/holdings.js'
 import type { HoldingsSurvey } from './holdings-survey.js'
 
@@ -127,9 +127,14 @@ async function locate({ pool, holdings, has, sample = SAMPLE }: WhereaboutsOptio
   const bits = await bitsFor(pool, sample)
   const [blobs, { told, silent }] = await Promise.all([recorded(pool, bits), holdings.ask(bits, DEADLINE_MS)])
   const nodes = new Map<string, number>([[PRIMARY, 1]])
-  const queue = new ParallelQueue(CHECKED_AT_ONCE)
-  const check = async (digest: Digest) => (await queue.run(() => has(digest))) && put(blobs.get(digest), PRIMARY)
-  await Promise.all([...blobs.keys()].map(check))
+  const unchecked = blobs.entries()
+  const check = async () => {
+    for (const [digest, blob] of unchecked) {
+      if (pace.isDue) await pace.rest()
+      if (await has(digest)) put(blob, PRIMARY)
+    }
+  }
+  await Promise.all(Array.from({ length: CHECKED_AT_ONCE }, check))
   for (const { node, site, digests } of told) {
     const place = site ?? node.name
     nodes.set(place, (nodes.get(place) ?? 0) + 1)

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { closeSync, constants, openSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
+import type { Digest } from '../../records/files.js'
 import { diskError, removeFile, truncateFile, writeFully } from '../descriptor.js'
 import type { ListedBlob } from '../store.js'
 import type { PackDescriptors } from './descriptors.js'
@@ -137,6 +138,14 @@ export class Pack {
     const entry = entryOf(header, position, this.#salt)
     if (entry) return blobAt(entry, 0)
     return isZeros(header) ? undefined : this.listed(ordinal)
+  }
+
+  /** The digest in the header of a record, if that is intact. It blocks the process. */
+  digestNow(ordinal: number): Digest | undefined {
+    const position = this.positionOf(ordinal)
+    const header = this.#descriptors.readNow(this.path, position, HEADER_BYTES)
+    const entry = header && entryOf(Buffer.from(header), position, this.#salt)
+    return entry && blobAt(entry, 0).digest
   }
 
   /** What the table says about a record. */

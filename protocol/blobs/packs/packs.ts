@@ -123,6 +123,8 @@ export class Packs {
   }
 
   async has(digest: Digest): Promise<boolean> {
+    for (const { pack, ordinal } of this.#folder.index.find(digest))
+      if (this.#blocking.run(() => pack.digestNow(ordinal)) === digest) return true
     return (await this.#look(digest, async (record) => (await holds(record, digest)) || undefined)) === true
   }
 
