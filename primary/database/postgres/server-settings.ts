@@ -16,6 +16,8 @@ const SETTINGS: Readonly<Record<string, string>> = {
   checkpoint_completion_target: '0.9',
   password_encryption: 'scram-sha-256',
   jit: 'off',
+  // A query whose deadline has passed would otherwise run on beside its next attempt. Postgres cannot check this on Windows.
+  client_connection_check_interval: process.platform === 'win32' ? '0' : '5s',
   timezone: 'UTC',
   log_timezone: 'UTC',
   logging_collector: 'off',
