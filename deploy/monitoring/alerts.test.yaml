@@ -21,6 +21,7 @@ tests:
       - { series: 'cairn_jobs_failed', values: 0+0x400 }
       - { series: 'cairn_credentials_due', values: 0+0x400 }
       - { series: 'cairn_webhooks_failing', values: 0+0x400 }
+      - { series: 'cairn_log_follower_lag{follower="usage"}', values: 5000-10x400 }
       - { series: 'cairn_plugins_failing', values: 0+0x400 }
       - { series: 'cairn_upstream_failing', values: 1+0x400 }
       - { series: 'cairn_upstream_requests_total{outcome="failed"}', values: 3+0x400 }
@@ -59,6 +60,7 @@ tests:
       - { series: 'cairn_jobs_failed', values: 1+0x400 }
       - { series: 'cairn_credentials_due', values: 1+0x400 }
       - { series: 'cairn_webhooks_failing', values: 1+0x400 }
+      - { series: 'cairn_log_follower_lag{follower="usage"}', values: 1+1x400 }
       - { series: 'cairn_plugins_failing', values: 1+0x400 }
       - { series: 'cairn_upstream_failing', values: 1+0x400 }
       - { series: 'cairn_upstream_requests_total{outcome="failed"}', values: 0+1x400 }
@@ -98,6 +100,7 @@ tests:
           - { labels: '{alertname="CairnNodeDiskFull"}', value: 1 }
           - { labels: '{alertname="CairnBackupLate"}', value: 1 }
           - { labels: '{alertname="CairnJobFailed"}', value: 1 }
+          - { labels: '{alertname="CairnFollowerStuck"}', value: 1 }
           - { labels: '{alertname="CairnCredentialExpires"}', value: 1 }
           - { labels: '{alertname="CairnWebhookFails"}', value: 1 }
           - { labels: '{alertname="CairnPluginFails"}', value: 1 }

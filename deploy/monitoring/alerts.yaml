@@ -81,6 +81,13 @@ groups:
         annotations:
           summary: The last run of a job failed
           description: Read why in `cairn job list`, remove the cause, and run the job again.
+      - alert: CairnFollowerStuck
+        expr: cairn_log_follower_lag > 0 and resets(cairn_log_follower_lag[15m]) == 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The follower {{ $labels.follower }} does not catch up with the log, so what it reports is out of date
+          description: Search the log of the primary for the follower's name, and check the load of Postgres.
       - alert: CairnCredentialExpires
         expr: cairn_credentials_due > 0
         labels: { severity: warning }
