@@ -21,6 +21,7 @@ import { rateLimited } from '../protocol/http/rate-limit.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { serve } from '../protocol/http/server.js'
 import { openAbsences } from '../protocol/kinds/absences.js'
+import { ListingCache } from '../protocol/kinds/listings.js'
 import { publicKeyObject } from '../protocol/log/checkpoint.js'
 import { Prover } from '../protocol/log/prover.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
@@ -279,6 +280,7 @@ async function compose(
   observeAdvisories(metrics, state, advisories.lists)
   const absences = openAbsences(join(settings.data, 'absences'), log, life)
   const caches = await openCaches(settings, life, settings.cacheBytes / 5)
+  const listings = new ListingCache(caches.memory.listings)
   const registry: Registry = new Registry({
     advisories,
     publicUrls: settings.publicUrls,
@@ -292,7 +294,7 @@ async function compose(
       blobs,
       hosted: publishes.hosted,
       absences,
-      listingsBytes: caches.memory.listings,
+      listings,
       onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
     }),
     indexProgress: new LinkIndexProgress({
@@ -321,6 +323,7 @@ async function compose(
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),
     doubted: (error) => incompleteRecordsError(error, replica.isComplete),
     ...caches,
+    listings,
   })
   const lockReporter = new LockReporter({
     node: self.node,

@@ -4,7 +4,7 @@ import { formats } from '../../formats/index.js'
 import type { Absences } from '../../protocol/kinds/absences.js'
 import { FileLicences } from '../../protocol/kinds/file-facts.js'
 import { type HostedParts, HostedRepository } from '../../protocol/kinds/hosted.js'
-import { ListingCache } from '../../protocol/kinds/listings.js'
+import type { ListingCache } from '../../protocol/kinds/listings.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
 import type { RegistryOptions } from '../../protocol/serving/registry.js'
 import type { NodeBlobs } from '../cache/blobs.js'
@@ -23,8 +23,7 @@ export interface NodeRepositoriesParts {
   blobs: NodeBlobs
   hosted: HostedParts
   absences: Absences
-  /** Memory for the listings of upstreams. */
-  listingsBytes: number
+  listings: ListingCache
   onListingRead: (scope: string, name: string) => void
 }
 
@@ -34,12 +33,11 @@ export function openRepositories({
   blobs,
   hosted,
   absences,
-  listingsBytes,
+  listings,
   onListingRead,
 }: NodeRepositoriesParts): Pick<RegistryOptions, 'open' | 'buildIndexes'> {
   const { state } = replica
   const licences = new FileLicences(archiveReader())
-  const listings = new ListingCache(listingsBytes)
   const origin = new LinkOrigin({
     link,
     reached: (position, timeoutMs) => replica.reached(position, timeoutMs),

@@ -1,6 +1,7 @@
 /**
  * A cache of rendered indexes: the recently used ones in memory, with a limit in bytes, and many more in a file (index-file.ts). Each key is
- * rendered once at a time, and other requests for it wait. Keys contain the version of the data, so nothing is ever invalidated.
+ * rendered once at a time, and other requests for it wait. Keys contain the version of the data, so nothing is ever invalidated. The cache
+ * borrows the memory that other caches leave unused, and gives it back within a second when they need it.
  */
 import { LRUCache } from 'lru-cache'
 import { Turnover } from '../runtime/turnover.js'
@@ -9,21 +10,29 @@ import { type PreparedReply, preparedOf } from './prepared.js'
 
 /** In bytes. Larger indexes are streamed, and rendered for each request. */
 const LARGEST_BYTES = 8 * 1024 * 1024
+const GIVE_BACK_MS = 1000
 
 export class IndexCache {
   /** The largest body that is cached. */
   readonly maxEntryBytes: number
   readonly #kept: LRUCache<string, PreparedReply>
+  readonly #ownBytes: number
+  readonly #spareBytes: () => number
   readonly #file: IndexFile | undefined
   readonly #turnover: Turnover
   readonly #flights = new Map<string, Promise<PreparedReply | undefined>>()
+  #giveBack: NodeJS.Timeout | undefined
 
-  constructor(maxBytes: number, file?: IndexFile) {
-    this.maxEntryBytes = Math.min(LARGEST_BYTES, Math.ceil(maxBytes / (file ? 3 : 8)))
+  /** `spareBytes`: the memory that other caches do not use at the moment. */
+  constructor(ownBytes: number, file?: IndexFile, spareBytes: () => number = () => 0) {
+    this.maxEntryBytes = Math.min(LARGEST_BYTES, Math.ceil(ownBytes / (file ? 3 : 8)))
+    this.#ownBytes = ownBytes
+    this.#spareBytes = spareBytes
     this.#file = file
-    this.#turnover = new Turnover(maxBytes)
+    this.#turnover = new Turnover(ownBytes + spareBytes())
     this.#kept = new LRUCache({
-      maxSize: maxBytes,
+      // The limit changes, so `#fit` applies it.
+      maxSize: Number.MAX_SAFE_INTEGER,
       sizeCalculation: (prepared, key) => prepared.size + key.length * 2,
     })
   }
@@ -35,6 +44,7 @@ export class IndexCache {
 
   set(key: string, prepared: PreparedReply): void {
     this.#kept.set(key, prepared)
+    this.#fit()
     void this.#file?.write(key, prepared)
   }
 
@@ -64,7 +74,24 @@ export class IndexCache {
     const { reply, file, size } = prepared
     const kept = preparedOf(reply.headers, new Uint8Array(reply.body), file)
     this.#kept.set(key, kept)
+    this.#fit()
     this.#turnover.spend(size)
     return kept
+  }
+
+  /** Evicts what is beyond the limit, now and for as long as any memory is borrowed. */
+  #fit(): void {
+    const limit = this.#ownBytes + this.#spareBytes()
+    while (this.#kept.calculatedSize > limit) this.#kept.pop()
+    if (this.#kept.calculatedSize > this.#ownBytes)
+      this.#giveBack ??= setTimeout(IndexCache.#fitAgain, GIVE_BACK_MS, new WeakRef(this)).unref()
+  }
+
+  /** The timer does not keep a cache alive that nobody uses any more. */
+  static #fitAgain(reference: WeakRef<IndexCache>): void {
+    const cache = reference.deref()
+    if (!cache) return
+    cache.#giveBack = undefined
+    cache.#fit()
   }
 }

@@ -22,6 +22,10 @@ export class ListingCache {
     this.#known = new LRUCache({ maxSize: bytes, maxEntrySize: bytes })
   }
 
+  get unusedBytes(): number {
+    return this.#known.maxSize - this.#known.calculatedSize
+  }
+
   /** Adds a listing that was just stored, so that it need not be read back. */
   know(name: string, blob: StoredBlob, text: string): void {
     if (blob.size <= this.#bufferedBytes)

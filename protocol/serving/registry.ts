@@ -32,6 +32,7 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
 import { isReviewRefusal } from '../rules/review.js'
 import { type CacheShares, cacheShares } from '../runtime/cache-memory.js'
+import { memos } from '../runtime/memo.js'
 import { refuseSnapshot } from '../snapshots/snapshot.js'
 import { Addresses } from './addresses.js'
 import { Callers } from './callers.js'
@@ -86,6 +87,8 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   buildIndexes?: (record: RepositoryRecord, set: string) => Promise<boolean>
   /** Default: those of the default setting. */
   memory?: Pick<CacheShares, 'indexes' | 'replies'>
+  /** The cache of listings, whose unused memory goes to rendered indexes. */
+  listings?: { readonly unusedBytes: number }
   /** Default: rendered indexes are kept in memory only. */
   indexFile?: IndexFile | undefined
   /** The clock by which the ages of versions are measured. Default: the machine's. */
@@ -132,10 +135,11 @@ export class Registry {
     this.#forwarding = new Forwarding(primary, access, (record) => this.#views.hasUpstream(record))
     const forward = primary && ((request: HttpRequest) => primary.forward(request))
     this.#roots = new RootRoutes({ ...options, callers: this.#callers, views: this.#views, forward })
-    this.#indexes = new IndexCache(memory.indexes, options.indexFile)
     this.#countFor = counting(metadata, options.count)
     const [views, countFor] = [this.#views, this.#countFor]
     this.#hot = new HotReplies({ metadata, gate: access, views, countFor, maxBytes: memory.replies })
+    const spareBytes = () => memos.unusedBytes + this.#hot.unusedBytes + (options.listings?.unusedBytes ?? 0)
+    this.#indexes = new IndexCache(memory.indexes, options.indexFile, spareBytes)
     this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request), options.publicUrls)
   }
 

@@ -131,6 +131,7 @@ export function openRepositories(
     advisories: parts.knownAdvisories,
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),
     ...caches,
+    listings: upstreams.listings,
     indexed: (scope) => indexer.built(scope),
     indexProgress: { isBehind: (record) => indexer.isBehind(record), listed: (record) => indexer.listed(record) },
     buildIndexes: (record, set) => indexer.include(record, set),

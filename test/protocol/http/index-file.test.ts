@@ -92,3 +92,17 @@ test('the file of indexes is removed at the end, and a place that takes no file 
   assert.equal(existsSync(path), false)
   assert.equal(await IndexFile.open(join(path, 'nowhere'), 20_000), undefined)
 })
+
+test('the cache of indexes borrows unused memory, and gives it back although nobody asks for an index', (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  let spareBytes = 100_000
+  const cache = new IndexCache(10_000, undefined, () => spareBytes)
+  const names = Array.from({ length: 20 }, (_, i) => `stone-${i}`)
+  for (const name of names) cache.set(name, indexOf(name, 2000))
+  const kept = () => names.filter((name) => cache.get(name))
+  assert.deepEqual(kept(), names)
+  t.mock.timers.tick(1000)
+  spareBytes = 0
+  t.mock.timers.tick(1000)
+  assert.deepEqual(kept(), names.slice(-3))
+})
