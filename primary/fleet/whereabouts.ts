@@ -152,8 +152,8 @@ async function bitsFor(pool: WhereaboutsOptions['pool'], sample: number): Promis
 async function recorded(pool: WhereaboutsOptions['pool'], bits: number): Promise<Map<Digest, LocatedBlob>> {
   const { rows } = await pool.query<{ scope: string; digest: Digest; bytes: string }>(
     `select scope, digest, value::json ->> 'size' as bytes from record
-     where kind = 'file' and until is null and digest < $1 and strpos(value, '"removedAt":') = 0`,
-    // 'g' sorts after every digest.
+     where kind = 'file' and until is null and digest >= '' and digest < $1 and strpos(value, '"removedAt":') = 0 order by digest`,
+    // 'g' sorts after every digest. Without the lower bound, the planner would expect a third of all files, and read them all.
     [endOfSample(bits) ?? 'g'],
   )
   const blobs = new Map<Digest, LocatedBlob>()
