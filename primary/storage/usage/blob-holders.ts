@@ -73,8 +73,10 @@ async function sharedBlobs(db: Queries, changes: readonly BlobHolding[]): Promis
   )
   const { rows } = await db.query<Pick<BlobHolding, 'digest' | 'scope' | 'files'>>({
     name: 'usage_shared',
+    // The offset keeps the planner from reading the whole table in the order of scopes, for each digest.
     text: `select d as digest, held.* from unnest($1::text[]) as t(d) cross join lateral (
-             select scope, sum(files)::float8 as files from shared_blob where digest = d group by scope) as held`,
+             select scope, sum(files)::float8 as files from (select scope, files from shared_blob where digest = d offset 0) as holder
+             group by scope) as held`,
     values: [[...blobs.keys()]],
   })
   for (const { digest, scope, files } of rows) {

@@ -31,6 +31,18 @@ it('usage finds the holders of blobs by their digests in a registry where most r
     assert.ok(read < 10, `${read} entries of indexes were read`)
   }))
 
+it('usage finds the holders of blobs by their digests when many packages share one layer', () =>
+  inTransaction(async (client) => {
+    await client.query(
+      `insert into shared_blob (digest, scope, package, files, size)
+       select 'base', 'scope-' || n / 10, 'image-' || n, 1, 1 from generate_series(1, $1::int) as n`,
+      [FILES],
+    )
+    await client.query('analyze shared_blob')
+    const read = await entriesReadForBlob(client, 'new')
+    assert.ok(read < 10, `${read} entries of indexes were read`)
+  }))
+
 async function inTransaction(work: (client: pg.PoolClient) => Promise<void>): Promise<void> {
   const database = await testDatabase()
   const client = await database.pool.connect()
@@ -57,7 +69,8 @@ async function addFiles(client: pg.PoolClient, first: number, last: number): Pro
 async function entriesReadForBlob(client: pg.PoolClient, digest: string): Promise<number> {
   const entriesRead = async () => {
     const { rows } = await client.query(
-      `select sum(pg_stat_get_xact_tuples_returned(indexrelid)) as n from pg_index where indrelid = 'record'::regclass`,
+      `select sum(pg_stat_get_xact_tuples_returned(indexrelid)) as n from pg_index
+       where indrelid in ('record'::regclass, 'shared_blob'::regclass)`,
     )
     return Number(rows[0].n)
   }
