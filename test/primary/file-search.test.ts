@@ -48,7 +48,7 @@ describe('the search for files in Postgres', () => {
     }
     const versions = (...names: string[]) => names.flatMap((name) => ['1.0', '2.0'].map((one) => published(name, one)))
     await fill('a', {}, [
-      ...versions('Left-Pad', 'left_pad', 'Ärger', '100%', 'gone-pad'),
+      ...versions('Left-Pad', 'left_pad', 'Ärger', '日本語', '100%', 'gone-pad'),
       published('long', 'sha256:0123456789-a'),
       published('long', 'sha256:0123456789-b'),
       { kind: 'remove', package: 'gone-pad', version: '1.0' },
@@ -96,6 +96,7 @@ describe('the search for files in Postgres', () => {
     [{ name: 'LEFT-' }, ['a Left-Pad/1.0', 'a Left-Pad/2.0']],
     [{ name: 't_p' }, ['a left_pad/1.0', 'a left_pad/2.0']],
     [{ name: 'ärg*' }, ['a Ärger/1.0', 'a Ärger/2.0']],
+    [{ name: '本' }, ['a 日本語/1.0', 'a 日本語/2.0']],
     [{ name: '0%', version: '2.0' }, ['a 100%/2.0']],
     [
       { name: '*-pad', version: '1.0' },
@@ -122,6 +123,21 @@ describe('the search for files in Postgres', () => {
         assert.deepEqual(await search(terms, limit, async () => undefined), expected, 'while the index is away')
       }
     })
+
+  it('a search for a letter outside ASCII gets no files from Postgres whose names cannot have it', async () => {
+    const candidatesFor = async (name: string) => {
+      const terms = { name, version: undefined, path: undefined, checksum: undefined }
+      const found = await fileSearchIn(database.pool)({
+        repositories: state.repositories(),
+        terms,
+        after: undefined,
+        limit: 100,
+      })
+      return found?.map(({ path }) => path)
+    }
+    assert.deepEqual(await candidatesFor('*中*'), [])
+    assert.deepEqual(await candidatesFor('*ö*'), ['Ärger/1.0', 'Ärger/2.0', '日本語/1.0', '日本語/2.0'])
+  })
 
   it('a search that matches nothing reads no file', async () => {
     filesRead = 0

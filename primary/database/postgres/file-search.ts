@@ -56,7 +56,7 @@ export function fileSearchIn(pool: Pick<pg.Pool, 'query'>): FindFiles {
 function filesIn({ name, version }: FileQuestion['terms'], add: AddValue): string {
   const files = `select name, value from ${CURRENT_FILES} and scope = t.scope`
   if (name !== undefined)
-    return `(select file.* from (select name from (${PACKAGE_NAMES}) as names where lower(name) like ${add(likeName(name))} offset 0) as package
+    return `(select file.* from (select name from (${PACKAGE_NAMES}) as names where ${nameCondition(name, add)} offset 0) as package
              cross join lateral (${files} and ${PACKAGE} = package.name collate "default" offset 0) as file)`
   if (version === undefined) return `(${files})`
   return `(${files} and left(value::json ->> 'version', 16) = left(${add(version)}, 16) offset 0)`
@@ -84,7 +84,11 @@ function like(glob: string): string {
   return glob.replace(/[\\%_]/g, '\\$&').replaceAll('*', '%')
 }
 
-/** Postgres lowers only ASCII in these columns, so any other character matches everything. */
-function likeName(glob: string): string {
-  return like(glob.replace(/[^ -~]/g, '*'))
+/**
+ * Postgres lowers only ASCII in these columns. Any other character that may have a capital form therefore matches everything, but only in
+ * names that are not all ASCII.
+ */
+function nameCondition(glob: string, add: AddValue): string {
+  const pattern = like(glob.replace(/[^\p{ASCII}\p{Lo}]/gu, '*'))
+  return `lower(name) like ${add(pattern)}${/\P{ASCII}/u.test(glob) ? ` and name ~ '[^ -~]'` : ''}`
 }
