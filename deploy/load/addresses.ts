@@ -64,7 +64,8 @@ async function addressesIn(
 function documentOf({ upstream, root }: Format, name: string, repository: URL): LoadAddress | undefined {
   const folder = upstream?.root ?? root
   const base = folder === undefined ? repository : new URL(`${folder}/`, repository)
-  const asked = upstream?.listing?.locate ? undefined : upstream?.listing?.ask(name, base)
+  // Some formats add the usual folder of their indexes only to an address without a path.
+  const asked = upstream?.listing?.locate ? undefined : upstream?.listing?.ask(name, new URL('/', base))
   const url = asked && URL.canParse(asked.path, base.href) ? new URL(asked.path, base) : undefined
   if (!url?.href.startsWith(repository.href)) return undefined
   return { path: url.pathname + url.search, headers: asked?.headers ?? {}, kind: 'document' }

@@ -4,7 +4,7 @@ import { Client } from '../client.js'
 import { type ClientFlags, print, registryFor, size, type Terminal, table } from '../terminal.js'
 import { findAddresses, type LoadAddress } from './addresses.js'
 import type { LoadResult } from './load.js'
-import { isHeld, type RampLimits, rampUp, SLOW_P99_MS } from './ramp.js'
+import { hasFailed, isHeld, type RampLimits, rampUp, SLOW_P99_MS } from './ramp.js'
 
 export interface LoadTestFlags extends ClientFlags, RampLimits {
   repository?: string[]
@@ -35,11 +35,15 @@ export async function loadTest(terminal: Terminal, flags: LoadTestFlags): Promis
   print(terminal, flags, value, () =>
     [
       table(['READS', 'CONNECTIONS', 'PER SECOND', 'DATA', 'MEDIAN', 'P99', 'FAILED'], rows),
-      '',
-      `The repeated reads used ${amountOf([...first.answered])}.`,
+      ...(steps.length > 0 ? ['', `The repeated reads used ${amountOf([...first.answered])}.`] : []),
       ...(best ? conclusion(best, steps.at(-1) ?? best) : []),
     ].join('\n'),
   )
+  if (hasFailed(first))
+    throw new RegistryError(
+      'unavailable',
+      'More than 1 % of the first reads failed, so no load was put on the registry',
+    )
   if (!best) throw new RegistryError('unavailable', 'The registry did not hold the load of one connection')
 }
 

@@ -12,7 +12,7 @@ export interface RampLimits {
 export interface RampResult {
   /** Each address once, so caches do not help. */
   first: LoadResult
-  /** Only over the addresses that have answered. The last step may be one that the registry did not hold. */
+  /** Only over the addresses that have answered. The last step may be one that the registry did not hold. Empty if the first reads failed. */
   steps: LoadResult[]
 }
 
@@ -30,6 +30,7 @@ export async function rampUp(
   const unread = shuffled(addresses).values()
   const firstLimits = { connections: Math.min(most, FIRST_CONNECTIONS), seconds: FIRST_STEPS * seconds }
   const first = await sendLoad(target, () => unread.next().value, firstLimits)
+  if (hasFailed(first)) return { first, steps: [] }
   const known = [...first.answered]
   // A tenth of the addresses gets nearly half of the requests.
   const draw = () => known[Math.floor(known.length * Math.random() ** 3)]
@@ -42,8 +43,12 @@ export async function rampUp(
   return { first, steps }
 }
 
-export function isHeld({ requestsPerSecond, failedShare, p99Ms }: LoadResult): boolean {
-  return requestsPerSecond > 0 && failedShare <= FAILED_SHARE && p99Ms <= SLOW_P99_MS
+export function isHeld(result: LoadResult): boolean {
+  return !hasFailed(result) && result.p99Ms <= SLOW_P99_MS
+}
+
+export function hasFailed({ requestsPerSecond, failedShare }: LoadResult): boolean {
+  return !(requestsPerSecond > 0 && failedShare <= FAILED_SHARE)
 }
 
 function shuffled<T>(items: readonly T[]): T[] {

@@ -7,6 +7,7 @@ import { PackageMaker } from '../../bench/load/npm-package.js'
 import { publishDocument } from '../../bench/rig/rest.js'
 import { isHeld, rampUp } from '../../deploy/load/ramp.js'
 import { signIn, type TestFleet, testFleet } from '../support/fleet.js'
+import { FORM_TYPE, uploadForm, wheel } from '../support/python-package.js'
 import { cairn } from './scripted.js'
 
 describe('cairn bench --url', () => {
@@ -33,6 +34,10 @@ describe('cairn bench --url', () => {
     const maker = new PackageMaker(500)
     for (const name of ['stone', '@quarry/slate'])
       await publishDocument(fleet.primaryUrl, `/repository/own/${name}`, fleet.admin, maker.publish(name, '1.0.0'))
+    await create({ key: 'wheels', format: 'pypi', repo_type: 'local', is_public: false })
+    const headers = { authorization: fleet.admin, 'content-type': FORM_TYPE }
+    const body = uploadForm(wheel({ name: 'stone', version: '1.0' }))
+    assert.ok((await fetch(`${fleet.primaryUrl}/repository/wheels/`, { method: 'POST', headers, body })).ok)
     token = (await signIn(fleet.primaryUrl)).replace('Bearer ', '')
   })
   after(async () => {
@@ -44,7 +49,7 @@ describe('cairn bench --url', () => {
     const before = upstreamRequests
     const { code, out } = await bench({ CAIRN_TOKEN: token }, '--json')
     const result = JSON.parse(out)
-    assert.deepEqual([code, result.repositories, result.addresses, result.answered], [0, 1, 4, 4])
+    assert.deepEqual([code, result.repositories, result.addresses, result.answered], [0, 2, 7, 7])
     assert.deepEqual(result.steps[0].failures, {})
     assert.ok(result.holds_requests_per_second > 0)
     assert.equal(upstreamRequests, before)
@@ -60,6 +65,16 @@ describe('cairn bench --url', () => {
     const { code, err } = await bench({ CAIRN_TOKEN: token }, '--repository', 'mirror')
     assert.equal(code, 2)
     assert.match(err, /mirror is no hosted repository/)
+  })
+
+  it('puts no load on a registry that fails the first reads, and concludes nothing from the few that answered', async (t) => {
+    const failing = createServer(({ url }, response) => response.writeHead(url === '/a' ? 200 : 503).end())
+    await new Promise<void>((resolve) => failing.listen(0, '127.0.0.1', resolve))
+    t.after(() => failing.close())
+    const target = { url: `http://127.0.0.1:${(failing.address() as AddressInfo).port}`, token: undefined }
+    const addresses = ['/a', '/b'].map((path) => ({ path, headers: {}, kind: 'file' as const }))
+    const { first, steps } = await rampUp(target, addresses, { seconds: 1, connections: 1 })
+    assert.deepEqual([first.failures, steps], [{ 503: 1 }, []])
   })
 
   it('stops at the first step in which requests fail, and counts no failure as a read', async (t) => {
