@@ -93,6 +93,17 @@ describe('packs after a crash', () => {
 })
 
 describe('damaged packs', () => {
+  it('a lost pack can be put back although a newer one has its number', async (t) => {
+    const bodies = numbered(4)
+    const { folder, pack, whole } = await closedPack(t, bodies.slice(0, 2))
+    await rm(pack)
+    const meanwhile = await opened(t, folder)
+    await writeAll(meanwhile, bodies.slice(2))
+    await meanwhile.close()
+    await writeFile(pack, whole)
+    await assertHolds(await opened(t, folder), bodies)
+  })
+
   for (const hasTable of [true, false])
     it(`a flipped bit anywhere in a pack ${hasTable ? 'with' : 'without'} its table costs at most the blob that it hits`, async (t) => {
       const bodies = ['first', 'second', 'third'].map((text) => Buffer.from(text))

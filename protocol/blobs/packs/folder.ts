@@ -4,6 +4,7 @@
  * have moved since, which its reader notices by the digest.
  */
 import { readdir } from 'node:fs/promises'
+import { RegistryError } from '../../errors.js'
 import type { Digest } from '../../records/files.js'
 import { diskError } from '../descriptor.js'
 import { PackDescriptors } from './descriptors.js'
@@ -45,7 +46,7 @@ export class PackFolder {
     for (; found.length > 0; found = await this.#newPacks())
       for (const pack of found) {
         if (pack.number === this.#lastNumber)
-          throw new Error(`Two packs in ${this.path} have the number ${pack.number}`)
+          throw new RegistryError('conflict', `Two packs in ${this.path} have the number ${pack.number}`)
         this.#lastNumber = pack.number
         try {
           const table = await pack.load(verifies)

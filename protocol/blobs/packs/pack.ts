@@ -42,7 +42,19 @@ export function isPackName(name: string): boolean {
 }
 
 export function newPackName(number: number): string {
-  return `${String(number).padStart(10, '0')}-${randomBytes(8).toString('hex')}`
+  return nameOf(number, randomBytes(8).toString('hex'))
+}
+
+export function numberOfPack(name: string): number {
+  return Number(name.slice(0, 10))
+}
+
+export function renumbered(name: string, number: number): string {
+  return nameOf(number, name.slice(11))
+}
+
+function nameOf(number: number, salt: string): string {
+  return `${String(number).padStart(10, '0')}-${salt}`
 }
 
 export class Pack {
@@ -69,7 +81,7 @@ export class Pack {
 
   constructor(folder: string, name: string, descriptors: PackDescriptors) {
     this.path = `${folder}/${name}`
-    this.number = Number(name.slice(0, 10))
+    this.number = numberOfPack(name)
     this.#salt = crc32(name.slice(11))
     this.#descriptors = descriptors
   }

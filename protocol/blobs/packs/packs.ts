@@ -18,6 +18,7 @@ import { type Durability, PackAppender } from './appending.js'
 import { Compaction, stepsToFree } from './compaction.js'
 import { PackFolder } from './folder.js'
 import { blobAt, digestOfBytes, ENTRY_BYTES, HEADER_BYTES, OVERHEAD_BYTES } from './format.js'
+import { renumberDuplicates } from './numbering.js'
 import type { Pack } from './pack.js'
 import type { PackedRecord } from './record-index.js'
 import { RecordVerifier, type VerifyingOptions } from './verifying.js'
@@ -72,6 +73,7 @@ export class Packs {
   }
 
   async start(): Promise<void> {
+    if (await renumberDuplicates(this.#folder.path)) await this.#durability.syncNames()
     await this.#folder.load({
       verifies: true,
       onUnreadable: (path, cause) => this.#onFault(new Error(`The pack ${path} cannot be read`, { cause })),

@@ -1,0 +1,16 @@
+/**
+ * A new pack can get the number of one that was lost. If an administrator then puts the lost one back, one of the two gets a new number.
+ * That is safe, since no checksum covers the number, and a blob may have records in several packs.
+ */
+import { readdir, rename } from 'node:fs/promises'
+import { isPackName, numberOfPack, renumbered } from './pack.js'
+
+/** Only the process that owns the packs may call this, before it loads them. Returns whether any was renamed. */
+export async function renumberDuplicates(folder: string): Promise<boolean> {
+  const names = (await readdir(folder).catch(() => [])).filter(isPackName).sort()
+  const numbers = names.map(numberOfPack)
+  const duplicates = names.filter((_, i) => numbers[i] === numbers[i - 1])
+  let last = numbers.at(-1) ?? 0
+  for (const name of duplicates) await rename(`${folder}/${name}`, `${folder}/${renumbered(name, ++last)}`)
+  return duplicates.length > 0
+}
