@@ -92,7 +92,9 @@ it('the check of all files goes on where it was interrupted, and fails if files 
   const again = await second.add('scrub', {}, 'admin')
   await until(async () => (await second.get(again.id)).state === 'failed')
   assert.equal((await second.get(again.id)).error, '1 damaged and 1 missing files could not be repaired')
-  assert.match((await second.lines(again.id))[0]?.line ?? '', new RegExp(`^files: .*${digests[1]} is missing`))
+  const log = (await second.lines(again.id)).map(({ line }) => line).join('\n')
+  assert.match(log, new RegExp(`^files: \\S+ with the SHA-256 ${digests[0]} is damaged`, 'm'))
+  assert.match(log, new RegExp(`^files: \\S+ with the SHA-256 ${digests[1]} is missing`, 'm'))
   await second.close()
 })
 

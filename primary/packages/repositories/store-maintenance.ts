@@ -119,10 +119,13 @@ function scrubJob(
           yield* blobs.check(stored, scope, signal)
         } catch (error) {
           const repository = state.scope(scope)
+          const name = `${repository?.key ?? scope}: ${'path' in stored ? stored.path : 'the file'} with the SHA-256 ${stored.digest}`
+          if (error instanceof RegistryError && error.kind === 'corrupt')
+            job.log(`${name} is damaged, and no node has it`)
           // Files of an upstream may have been evicted, and are fetched again when somebody wants them.
           if (isAway(error) && repository?.type === 'local' && !(await blobs.has(stored.digest))) {
             done.missing++
-            job.log(`${repository.key}: the file with the SHA-256 ${stored.digest} is missing, and no node has it`)
+            job.log(`${name} is missing, and no node has it`)
           }
           throw error
         }
