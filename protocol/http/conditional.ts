@@ -16,7 +16,7 @@ export function conditional(request: ConditionalRequest, reply: Reply): Reply {
   // "A server MUST ignore all received preconditions if its response to the same request without those conditions, prior
   // to processing the request content, would have been a status code other than a 2xx (Successful) or 412." (13.2.1)
   if (reply.status !== 200 || (request.method !== 'GET' && request.method !== 'HEAD')) return reply
-  const outcome = evaluate(request.headers, reply.headers)
+  const outcome = evaluate(request.headers, reply)
   if (outcome === 412) return failed(request)
   if (outcome === 304) return notModified(reply)
   const coded = codedTagHeld(request.headers, reply.headers)
@@ -25,7 +25,7 @@ export function conditional(request: ConditionalRequest, reply: Reply): Reply {
 }
 
 /** Follows the order of 13.2.2: each step is reached only if the previous conditions are absent or true. */
-function evaluate(asked: ReadonlyMap<string, string>, has: Reply['headers']): 200 | 304 | 412 {
+function evaluate(asked: ReadonlyMap<string, string>, { headers: has, isDateWeak }: Reply): 200 | 304 | 412 {
   const match = asked.get('if-match')
   const unmodifiedSince = asked.get('if-unmodified-since')
   const noneMatch = asked.get('if-none-match')
@@ -41,7 +41,7 @@ function evaluate(asked: ReadonlyMap<string, string>, has: Reply['headers']): 20
   if (noneMatch !== undefined) {
     // "A recipient MUST use the weak comparison function when comparing entity tags for If-None-Match" (13.1.2)
     if (listed(noneMatch, has.etag, weak)) return 304
-  } else if (modifiedSince !== undefined) {
+  } else if (modifiedSince !== undefined && !isDateWeak) {
     // "A recipient MUST ignore If-Modified-Since if the request contains an If-None-Match header field" (13.1.3)
     // Only the same date counts, as in nginx. gem sends the time at which it made its copy, and a node may have answered it just before
     // it heard of a change: that copy would pass for the newest one for ever.

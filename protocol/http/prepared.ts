@@ -1,6 +1,7 @@
 /**
  * A rendered index in the form that a client has requested, uncompressed or gzip. It is created once and sent many times, so its headers
- * are frozen, and are checked and formatted only once (reply-head.ts).
+ * are frozen, and are checked and formatted only once (reply-head.ts). Its date is that of its package, which does not tell when rules,
+ * rights or the members of a virtual repository changed it.
  */
 import { createHash } from 'node:crypto'
 import { compressed, compressedStream, gzipHeaders, identityHeaders, isCompressible } from './compress.js'
@@ -43,12 +44,13 @@ export async function prepareReply(
   const headers = isGzip ? gzipHeaders(own) : compressible ? identityHeaders(own) : own
   return 'whole' in body
     ? preparedOf(headers, alone(body.whole), index.file)
-    : { status: 200, headers, body: body.stream }
+    : { status: 200, headers, isDateWeak: true, body: body.stream }
 }
 
 /** The headers and the body must not be changed afterwards. */
 export function preparedOf(headers: Record<string, string>, body: Uint8Array, file: string | undefined): PreparedReply {
-  return { reply: { status: 200, headers: Object.freeze(headers), body }, size: OVERHEAD + body.byteLength, file }
+  const reply = { status: 200, headers: Object.freeze(headers), isDateWeak: true, body } as const
+  return { reply, size: OVERHEAD + body.byteLength, file }
 }
 
 /** A stream counts as large enough to be compressed. */

@@ -10,6 +10,8 @@ export interface Reply {
   reason?: string | undefined
   /** Names are in lowercase. `etag` and `last-modified` enable conditional requests; a Bytes body enables ranges. */
   headers: Record<string, string>
+  /** The body can change while `last-modified` stays the same, so If-Modified-Since is ignored. */
+  isDateWeak?: true
   /** Value of the Content-Range header. It is separate from `headers`, which all ranges of a file share. */
   contentRange?: string
   /** Strings are sent as UTF-8. A stream is sent in chunks as they arrive. */

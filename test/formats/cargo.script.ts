@@ -180,13 +180,15 @@ export const cargoScript: Script = {
       },
     },
     {
-      name: 'replies 304 for an unchanged index, by ETag and by time',
+      name: 'replies 304 for an unchanged index by its ETag, but not by its date, which rules do not change',
       run: async (place) => {
         const first = await read(place, '/ma/tr/matrix_plain')
         const etag = first.headers.get('etag') ?? ''
         const since = first.headers.get('last-modified') ?? ''
-        for (const header of [{ 'if-none-match': etag }, { 'if-modified-since': since }])
-          assert.equal((await read(place, '/ma/tr/matrix_plain', 'readFrom', header)).status, 304)
+        const statusWith = async (header: Record<string, string>) =>
+          (await read(place, '/ma/tr/matrix_plain', 'readFrom', header)).status
+        assert.equal(await statusWith({ 'if-none-match': etag }), 304)
+        assert.equal(await statusWith({ 'if-modified-since': since }), 200)
       },
     },
     {
