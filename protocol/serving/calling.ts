@@ -36,6 +36,8 @@ interface CallParts {
   /** Accounts for a client at this request's address. */
   accounts: () => Accounts
   indexes: IndexCache
+  /** Whether shared caches may keep the reply. */
+  isPublic: boolean
   /** Whether the caller wants `made`. */
   isToBeRepeated: boolean
   count: CountDownload | undefined
@@ -208,7 +210,8 @@ export class RepositoryCall implements RouteCall {
 
   get #sending(): FileReplyContext {
     const { request, repository } = this
-    return { format: this.#format, repository, request, count: this.#parts.count }
+    const { isPublic, count } = this.#parts
+    return { format: this.#format, repository, request, isPublic, count }
   }
 
   async index(
@@ -218,10 +221,10 @@ export class RepositoryCall implements RouteCall {
     reference?: string,
   ): Promise<Reply> {
     const { repository, request, base } = this
-    const { indexes } = this.#parts
+    const { indexes, isPublic } = this.#parts
     const stamped = repository.stamp(name, reference)
     const stamp = typeof stamped === 'string' ? stamped : await stamped
-    const lookup = new IndexLookup({ indexes, repository, request, base, name, variant, reference, stamp })
+    const lookup = new IndexLookup({ indexes, repository, request, isPublic, base, name, variant, reference, stamp })
     const kept = lookup.shared()
     const found = kept ?? (await lookup.find(render))
     const reply = 'reply' in found ? this.#prepared(found) : found

@@ -26,18 +26,20 @@ export interface FileReplyContext {
   format: Format
   repository: Repository
   request: HttpRequest
+  /** Whether shared caches may keep the reply. */
+  isPublic: boolean
   count: CountDownload | undefined
 }
 
 export async function fileReply(
-  { format, repository, request, count }: FileReplyContext,
+  { format, repository, request, isPublic, count }: FileReplyContext,
   file: FileRecord,
   headers: Record<string, string> = {},
 ): Promise<Reply> {
   const { record } = repository
   const bytes = request.method === 'HEAD' ? unread(file.size) : await repository.open(file)
   if (request.method === 'GET') count?.(record, file.path)
-  const about = described(format, record, file.path)
+  const about = described(format, record, file.path, isPublic)
   if (bytes.link && !CONDITIONS.some((name) => request.headers.has(name)))
     return {
       status: 307,
@@ -56,7 +58,7 @@ export async function fileReply(
 
 /** The reply for a file whose digest is not known yet. Its last bytes are sent only after the whole file has been verified. */
 export function arrivingReply(
-  { format, repository, request, count }: FileReplyContext,
+  { format, repository, request, isPublic, count }: FileReplyContext,
   path: string,
   arrival: Arrival,
 ): Reply {
@@ -66,7 +68,11 @@ export function arrivingReply(
   if (request.method === 'GET') count?.(record, path)
   return {
     status: 200,
-    headers: { ...described(format, record, path), ...lastModifiedHeader(arrival), 'x-cairn-source': 'upstream' },
+    headers: {
+      ...described(format, record, path, isPublic),
+      ...lastModifiedHeader(arrival),
+      'x-cairn-source': 'upstream',
+    },
     body: size === undefined ? read() : { size, source: 'upstream', read },
   }
 }
@@ -77,10 +83,10 @@ export function lastModifiedHeader({ upstreamAt }: Arrival): Record<string, stri
 }
 
 /** The headers that follow from the path alone. */
-function described(format: Format, record: RepositoryRecord, path: string): Record<string, string> {
+function described(format: Format, record: RepositoryRecord, path: string, isPublic: boolean): Record<string, string> {
   const type = format.contentType?.(path) ?? contentTypeOf(path)
   const changes = record.redeploy || (record.type !== 'local' && format.upstream?.mutable?.(path) === true)
-  const caching = `${record.public ? 'public' : 'private'}, ${changes ? 'no-cache' : IMMUTABLE}`
+  const caching = `${isPublic ? 'public' : 'private'}, ${changes ? 'no-cache' : IMMUTABLE}`
   return Object.assign({ 'content-type': type, 'cache-control': caching }, downloadHeaders(path, type))
 }
 

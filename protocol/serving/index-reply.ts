@@ -18,6 +18,8 @@ export interface IndexQuestion {
   indexes: IndexCache
   repository: Repository
   request: HttpRequest
+  /** Whether shared caches may keep the reply. */
+  isPublic: boolean
   /** The repository's URL, which the index may contain. */
   base: string
   name: string
@@ -33,10 +35,11 @@ export class IndexLookup {
   readonly #question: IndexQuestion
 
   constructor(question: IndexQuestion) {
-    const { repository, request, base, name, variant, stamp } = question
+    const { repository, request, isPublic, base, name, variant, stamp } = question
     this.#question = question
     this.isGzipWanted = wantsGzip(request)
-    this.sharedKey = [repository.record.scope, variant, name, base, stamp, this.isGzipWanted ? 'gzip' : ''].join('\0')
+    const form = `${isPublic ? 'public' : ''} ${this.isGzipWanted ? 'gzip' : ''}`
+    this.sharedKey = [repository.record.scope, variant, name, base, stamp, form].join('\0')
   }
 
   /** Whether the handler has read nothing but the package so far. */
@@ -70,14 +73,14 @@ export class IndexLookup {
   }
 
   async #prepare(render: Render): Promise<PreparedReply | Reply> {
-    const { indexes, repository, name, reference, stamp } = this.#question
+    const { indexes, repository, isPublic, name, reference, stamp } = this.#question
     // With a reference, looking up a blocked version has already thrown the reason.
     const rendered = await (reference === undefined ? this.#orRefused(render) : render())
     if (!rendered) throw new RegistryError('missing', `There is no ${name} in ${repository.key}`)
     const headers = {
       'content-type': rendered.contentType,
       'last-modified': new Date(rendered.modified).toUTCString(),
-      'cache-control': repository.record.public ? 'public, no-cache' : 'private, no-cache',
+      'cache-control': isPublic ? 'public, no-cache' : 'private, no-cache',
       ...(isPending(stamp) ? PENDING_HEADER : {}),
       ...rendered.headers,
     }

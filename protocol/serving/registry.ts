@@ -53,6 +53,7 @@ import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from '.
 import { reservedNameIn } from './reserved-request.js'
 import { type RequestTarget, Resolver } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
+import { SharedCaches } from './shared-caches.js'
 import { asIncomplete, consultUpstreams, type UpstreamGateway } from './upstream-questions.js'
 import type { RepositoryAddress } from './url-forms.js'
 import type { ViewOptions } from './views.js'
@@ -107,6 +108,7 @@ export class Registry {
   readonly #roots: RootRoutes
   readonly #indexes: IndexCache
   readonly #hot: HotReplies
+  readonly #sharedCaches: SharedCaches
   readonly #countFor: CountFor
   /** Set when the catalogue is open, which needs this registry. */
   search: FindForClient | undefined
@@ -135,6 +137,7 @@ export class Registry {
     this.#forwarding = new Forwarding(primary, access, (record) => this.#views.hasUpstream(record))
     const forward = primary && ((request: HttpRequest) => primary.forward(request))
     this.#roots = new RootRoutes({ ...options, callers: this.#callers, views: this.#views, forward })
+    this.#sharedCaches = new SharedCaches(access, metadata)
     this.#countFor = counting(metadata, options.count)
     const [views, countFor] = [this.#views, this.#countFor]
     this.#hot = new HotReplies({ metadata, gate: access, views, countFor, maxBytes: memory.replies })
@@ -225,7 +228,8 @@ export class Registry {
   file(repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal): Promise<Reply> {
     const format = this.#resolver.format(repository.record.format)
     if (!format) throw formatMissingError(repository.record)
-    return fileReply({ format, repository, request, count: this.#countFor(principal, request) }, file)
+    const isPublic = this.#sharedCaches.mayKeep(repository.record)
+    return fileReply({ format, repository, request, isPublic, count: this.#countFor(principal, request) }, file)
   }
 
   /** A caller who may not see the repository gets the same reply as if it did not exist. */
@@ -246,10 +250,11 @@ export class Registry {
       if (login) return await login.handle().catch((error: unknown) => this.#refuse(error, request, login.format))
       if (seen?.route?.writes && seen.route.action !== 'read') refuseSnapshot(seen.record)
       answered = seen
-      if (seen)
-        return await this.#forwarding.answer(request, seen, caller !== undefined, (asked) =>
-          this.#answerHere(asked, address, seen, principal),
-        )
+      if (seen) {
+        const here = (asked: HttpRequest) => this.#answerHere(asked, address, seen, principal)
+        const reply = await this.#forwarding.answer(request, seen, caller !== undefined, here)
+        return this.#sharedCaches.corrected(seen.record, reply)
+      }
       // The primary is asked alike about what is hidden and about what never existed.
       if (this.#callers.mayPrimaryKnowMore(request, named)) return await this.#forwarding.send(request)
       const record = this.#options.metadata.repository(address.key)
@@ -320,6 +325,8 @@ export class Registry {
     // Only replies that the handler returned unchanged. A package's lists depend on the files that are denied to the caller.
     const { made } = call
     if (reply !== made?.reply || call.isBeyondStamps) return reply
+    // A repeated reply would lack the correction.
+    if (this.#sharedCaches.corrected(record, reply) !== reply) return reply
     const denied = access.deniedPaths(principal, 'read', record)
     // With denies, the members of a virtual repository are not those that others see.
     const { repeatable, drawnFrom } = made
@@ -351,6 +358,7 @@ export class Registry {
         access,
         accounts: () => accounts(request.remote),
         indexes: this.#indexes,
+        isPublic: this.#sharedCaches.mayKeep(record),
         isToBeRepeated: this.#hot.wants(request),
         count: this.#countFor(principal, request),
         repository: (other) => this.repository(other, principal),
