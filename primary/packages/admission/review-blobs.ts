@@ -8,11 +8,13 @@ import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import type { Digest, RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { BlobKeeper } from '../../database/feature-state.js'
+import { LONG_QUERY } from '../../database/postgres/pool.js'
 import { includesFile, storedFiles } from './versions.js'
 
 type Queryable = Pick<pg.Pool, 'query'>
 
 const PAGE = 1000
+const IS_HELD = `value like '%"review":{"state":%' and substring(value from '"review":\\{"state":"([a-z]+)"') = 'held'`
 
 export const quarantinedBlobs: BlobKeeper = {
   others: {
@@ -22,7 +24,9 @@ export const quarantinedBlobs: BlobKeeper = {
         yield { stored, scope, name: stored.path, package: '' }
     },
     keeper: async (database, _, { scopes, removedSince }) => {
-      const kept = await keptForReviews(database, scopes, removedSince)
+      const kept = await keptForReviews(database, scopes)
+      const removed = removedSince === undefined ? [] : await blobsOfRemoved(database, removedSince, scopes)
+      for (const { digest, size } of removed) kept.set(digest, size)
       return (digest) => kept.has(digest)
     },
     forBackup: (database) => keptForReviews(database),
@@ -35,40 +39,49 @@ export function filesOfReview({ files, review }: VersionRecord): RecordedFile[] 
   return [...storedFiles(review.before?.files ?? []), ...review.arrived].filter((file) => !includesFile(files, file))
 }
 
-/**
- * `scopes`: the repositories to search. Default: all that ever existed. `removedSince` (ISO 8601): also includes versions that were removed
- * after this time. No index covers those, so the query then reads every version.
- */
+/** `scopes`: the repositories to search. Default: all that ever existed. */
 async function* blobsOfReviews(
   database: Queryable,
   scopes?: readonly string[],
-  removedSince?: string,
 ): AsyncGenerator<{ stored: RecordedFile; scope: string }, void, undefined> {
-  const orRemoved = removedSince === undefined ? '' : `or substring(value from '"removedAt":"([^"]+)"') > $5`
   for (let after = ['', '', '']; ; ) {
     const { rows } = await database.query<Record<'scope' | 'name' | 'sub' | 'value', string>>(
       // The conditions repeat those of the index `record_review`, so that the query uses it.
       `select scope, name, sub, value from record
-       where kind = 'version' and until is null and value like '%"review":{"state":%' and (value not like '%"removedAt":%' ${orRemoved})
-         and substring(value from '"review":\\{"state":"([a-z]+)"') = 'held' and ($4::text[] is null or scope = any($4))
-         and (scope, name, sub) > ($1, $2, $3) order by scope, name, sub limit ${PAGE}`,
-      [...after, scopes ?? null, ...(removedSince === undefined ? [] : [removedSince])],
+       where kind = 'version' and until is null and value not like '%"removedAt":%' and ${IS_HELD}
+         and ($4::text[] is null or scope = any($4)) and (scope, name, sub) > ($1, $2, $3) order by scope, name, sub limit ${PAGE}`,
+      [...after, scopes ?? null],
     )
     for (const { scope, name, sub, value } of rows) {
-      for (const stored of filesOfReview(unmarked(JSON.parse(value) as VersionRecord))) yield { stored, scope }
+      for (const stored of filesIn(value)) yield { stored, scope }
       after = [scope, name, sub]
     }
     if (rows.length < PAGE) return
   }
 }
 
+/** The same for versions that were removed while they were held, after a time in ISO 8601. */
+async function blobsOfRemoved(database: Queryable, since: string, scopes?: readonly string[]): Promise<RecordedFile[]> {
+  const { rows } = await database.query<{ value: string }>({
+    // The inner conditions are those of the index `record_removed`, so that the query reads no other version.
+    text: `select value from (
+             select scope, value from record where kind = 'version' and until is null and value like '%"removedAt":%'
+             order by scope, since offset 0
+           ) as removed
+           where ${IS_HELD} and substring(value from '"removedAt":"([^"]+)"') > $1 and ($2::text[] is null or scope = any($2))`,
+    values: [since, scopes ?? null],
+    ...LONG_QUERY,
+  })
+  return rows.flatMap(({ value }) => filesIn(value))
+}
+
+function filesIn(row: string): RecordedFile[] {
+  return filesOfReview(unmarked(JSON.parse(row) as VersionRecord))
+}
+
 /** The sizes of these blobs, by digest. */
-async function keptForReviews(
-  database: Queryable,
-  scopes?: readonly string[],
-  removedSince?: string,
-): Promise<Map<Digest, number>> {
+async function keptForReviews(database: Queryable, scopes?: readonly string[]): Promise<Map<Digest, number>> {
   const sizes = new Map<Digest, number>()
-  for await (const { stored } of blobsOfReviews(database, scopes, removedSince)) sizes.set(stored.digest, stored.size)
+  for await (const { stored } of blobsOfReviews(database, scopes)) sizes.set(stored.digest, stored.size)
   return sizes
 }
