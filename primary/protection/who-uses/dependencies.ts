@@ -54,8 +54,11 @@ interface ReadVersion {
   rows: DependencyRow[]
 }
 
-/** Versions that are read at the same time, so that requests still get connections to the database. */
-const AT_ONCE = 4
+/**
+ * Versions that are read at the same time. Those of a local repository share their queries. Each cached version needs a connection to the
+ * database, and requests must still get theirs.
+ */
+const AT_ONCE = { local: 32, remote: 4 }
 const GATHER_MS = 5000
 const RETRY_MS = 600_000
 
@@ -180,9 +183,10 @@ export class DependencyIndex {
 
   async #readAll({ record, format }: IndexedSource, stored: readonly IndexedVersion[]): Promise<ReadVersion[]> {
     const read: ReadVersion[] = []
-    for (let at = 0; at < stored.length; at += AT_ONCE) {
+    const atOnce = record.type === 'local' ? AT_ONCE.local : AT_ONCE.remote
+    for (let at = 0; at < stored.length; at += atOnce) {
       this.#parts.ending.throwIfAborted()
-      read.push(...(await Promise.all(stored.slice(at, at + AT_ONCE).map((one) => this.#read(record, format, one)))))
+      read.push(...(await Promise.all(stored.slice(at, at + atOnce).map((one) => this.#read(record, format, one)))))
     }
     return read
   }
