@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { getEventListeners } from 'node:events'
 import { describe, it } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -27,6 +28,27 @@ describe('deadlines', () => {
       collectGarbage()
     }
     assert.ok(signal.aborted)
+  })
+
+  it('an expired deadline leaves nothing in memory, although the signal that it followed lives on', async () => {
+    const lasting = new AbortController()
+    const expired = Array.from({ length: 20 }, () => new WeakRef(deadline(1, lasting.signal)))
+    await new Promise((resolve) => setTimeout(resolve, 20))
+    for (let i = 0; i < 5; i++) {
+      await new Promise((resolve) => setImmediate(resolve))
+      collectGarbage()
+    }
+    assert.equal(expired.filter((signal) => signal.deref()).length, 0)
+    assert.equal(getEventListeners(lasting.signal, 'abort').length, 0)
+  })
+
+  it('a deadline still follows a signal after an earlier deadline on that signal has expired', async () => {
+    const stop = new AbortController()
+    deadline(1, stop.signal)
+    const later = deadline(60_000, stop.signal)
+    await new Promise((resolve) => setTimeout(resolve, 20))
+    stop.abort(new Error('enough'))
+    assert.deepEqual([later.reason, deadline(60_000, stop.signal).reason], [stop.signal.reason, stop.signal.reason])
   })
 
   it('a deadline aborts with a timeout error, unless another signal is aborted first', async () => {
