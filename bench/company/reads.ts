@@ -2,10 +2,10 @@
  * Reads over a long tail: npm's requests, evenly over thousands of packages, beside nginx with the same bytes as files. Every address is
  * read before the clock starts, so the node has fetched each file and rendered each document.
  *
- * The rows at the primary and behind a proxy use the Node engine, and all others uWebSockets.js. Two rows over 4,000 packages miss their aims
- * by far: documents without gzip, and documents through the virtual repository, whose copies share the cache with the direct ones. Neither
- * set fits into the memory for indexes, so most of them should come from the file behind it. Why a reply then takes more than twice the
- * processor time is not known.
+ * The rows at the primary and behind a proxy use the Node engine, and all others uWebSockets.js. Over 4,000 packages, documents without gzip
+ * miss their aim. They take about 75 MB, which is more than the memory for indexes, so many come from the file behind it, at nearly twice
+ * the processor time. With memory for all of them, a node takes more than the 384 MiB that it should. Documents through the virtual
+ * repository share that memory with the direct ones.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'

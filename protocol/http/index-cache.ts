@@ -1,7 +1,7 @@
 /**
  * A cache of rendered indexes: the recently used ones in memory, with a limit in bytes, and many more in a file (index-file.ts). Each key is
  * rendered once at a time, and other requests for it wait. Keys contain the version of the data, so nothing is ever invalidated. The cache
- * borrows the memory that other caches leave unused, and gives it back within a second when they need it.
+ * borrows the memory that another cache leaves unused, and gives it back within a second when that one needs it.
  */
 import { LRUCache } from 'lru-cache'
 import { Turnover } from '../runtime/turnover.js'
@@ -23,7 +23,7 @@ export class IndexCache {
   readonly #flights = new Map<string, Promise<PreparedReply | undefined>>()
   #giveBack: NodeJS.Timeout | undefined
 
-  /** `spareBytes`: the memory that other caches do not use at the moment. */
+  /** `spareBytes`: the memory that the other cache does not use at the moment. */
   constructor(ownBytes: number, file?: IndexFile, spareBytes: () => number = () => 0) {
     this.maxEntryBytes = Math.min(LARGEST_BYTES, Math.ceil(ownBytes / (file ? 3 : 8)))
     this.#ownBytes = ownBytes

@@ -5,7 +5,7 @@ export interface CacheShares {
   memos: number
   /** What is needed to repeat recent replies. */
   replies: number
-  /** Rendered indexes. They also borrow what the others leave unused, and more of them are kept on disk. */
+  /** Rendered indexes. They also borrow what the listings leave unused, and more of them are kept on disk. */
   indexes: number
   /** The listings of upstreams. */
   listings: number

@@ -30,10 +30,6 @@ export class MemoPool {
     this.limit = limit
   }
 
-  get unusedBytes(): number {
-    return Math.max(0, this.limit - this.#used)
-  }
-
   join(member: Shrinkable): void {
     this.#members.push(new WeakRef(member))
   }

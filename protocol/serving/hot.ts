@@ -75,10 +75,6 @@ export class HotReplies {
     this.#turnover = new Turnover(parts.maxBytes)
   }
 
-  get unusedBytes(): number {
-    return this.#hot.maxSize - this.#hot.calculatedSize
-  }
-
   /** undefined: the request must be handled in full, which also explains refusals. `scratch`: memory that the body may lie in. */
   reply(request: HttpRequest, scratch?: Buffer): Reply | undefined {
     if (request.method !== 'GET' && request.method !== 'HEAD') return undefined

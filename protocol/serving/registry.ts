@@ -32,7 +32,6 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
 import { isReviewRefusal } from '../rules/review.js'
 import { type CacheShares, cacheShares } from '../runtime/cache-memory.js'
-import { memos } from '../runtime/memo.js'
 import { refuseSnapshot } from '../snapshots/snapshot.js'
 import { Addresses } from './addresses.js'
 import { Callers } from './callers.js'
@@ -141,8 +140,7 @@ export class Registry {
     this.#countFor = counting(metadata, options.count)
     const [views, countFor] = [this.#views, this.#countFor]
     this.#hot = new HotReplies({ metadata, gate: access, views, countFor, maxBytes: memory.replies })
-    const spareBytes = () => memos.unusedBytes + this.#hot.unusedBytes + (options.listings?.unusedBytes ?? 0)
-    this.#indexes = new IndexCache(memory.indexes, options.indexFile, spareBytes)
+    this.#indexes = new IndexCache(memory.indexes, options.indexFile, () => options.listings?.unusedBytes ?? 0)
     this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request), options.publicUrls)
   }
 
