@@ -79,6 +79,16 @@ interface ReadyRule {
   concerns: TagRange
 }
 
+/** The versions of one package that a rule is about. */
+interface RuleCandidates {
+  rule: RetentionRule
+  matching: readonly LabelledVersion[]
+  /** The number of the newest ones that stay. */
+  newest: number
+  /** Versions that were published or tagged after this time stay. */
+  youngMs: number
+}
+
 /** Applies the policies of a repository and of its project. */
 export class Retention {
   readonly #policies: readonly RetentionPolicy[]
@@ -118,12 +128,15 @@ export class Retention {
   ): Promise<Map<LabelledVersion, RetentionRule>> {
     const victims = new Map<LabelledVersion, RetentionRule>()
     const isFree = new Set(versions.filter((version) => !this.#alwaysStays(name, version)))
-    const rules = this.#rules.filter(({ rule }) => this.#isOf(rule, name))
+    if (isFree.size === 0) return victims
+    const rules = this.#rules
+      .filter(({ rule }) => this.#isOf(rule, name))
+      .map((ready) => this.#candidatesOf(ready, versions, nowMs))
     // Most packages lose nothing, and need no further query.
-    if (isFree.size === 0 || !rules.some((ready) => this.#mayChoose(ready, versions, nowMs))) return victims
+    if (!rules.some(mayChoose)) return victims
     const grammar = this.#grammar.release?.(name) ? undefined : this.#grammar
     const order = { grammar, lastTags: await lastTags(), unusable, places }
-    const chosen = rules.map((ready) => ({ rule: ready.rule, versions: this.#chosenBy(ready, versions, order, nowMs) }))
+    const chosen = rules.map((candidates) => ({ rule: candidates.rule, versions: chosenAmong(candidates, order) }))
     const asked = new Set(
       chosen.flatMap(({ rule, versions: some }) =>
         rule.unusedDays === undefined ? [] : some.filter((one) => isFree.has(one)),
@@ -150,36 +163,16 @@ export class Retention {
     })?.rule
   }
 
-  /** False if the rule keeps everything, whatever the times of tags and downloads are. */
-  #mayChoose(ready: ReadyRule, versions: readonly LabelledVersion[], nowMs: number): boolean {
-    const matching = this.#matching(ready, versions)
-    const youngMs = youngSince(ready.rule, nowMs)
-    const kept = isPlainFile(versions) ? 0 : ready.rule.newest
-    return matching.length > kept && matching.some(({ record }) => Date.parse(record.publishedAt) <= youngMs)
-  }
-
-  #matching({ rule, concerns }: ReadyRule, versions: readonly LabelledVersion[]): LabelledVersion[] {
-    return versions.filter(
-      ({ record, tags }) => concerns(this.#label(record), tags) && !(rule.untagged && tags.length > 0),
+  #candidatesOf({ rule, concerns }: ReadyRule, versions: readonly LabelledVersion[], nowMs: number): RuleCandidates {
+    // A package with a single, unnamed version is a plain file: it has no newer ones, and only time can decide about it.
+    const isFile = versions.every(({ record }) => record.version === '')
+    const isLasting = isFile && rule.days === undefined && rule.unusedDays === undefined
+    const matching = versions.filter(
+      ({ record, tags }) => !isLasting && concerns(this.#label(record), tags) && !(rule.untagged && tags.length > 0),
     )
-  }
-
-  /** What a rule would remove if nobody had downloaded anything. */
-  #chosenBy(
-    ready: ReadyRule,
-    versions: readonly LabelledVersion[],
-    order: VersionOrder,
-    nowMs: number,
-  ): LabelledVersion[] {
-    const { rule } = ready
-    const matching = this.#matching(ready, versions)
-    const isFile = isPlainFile(versions)
-    if (isFile && rule.days === undefined && rule.unusedDays === undefined) return []
-    const newest = newestVersions(matching, isFile ? 0 : rule.newest, order)
-    const youngMs = youngSince(rule, nowMs)
-    const lastMs = ({ record }: LabelledVersion) =>
-      Math.max(Date.parse(record.publishedAt), order.lastTags.get(record.version) ?? 0)
-    return matching.filter((version) => !newest.has(version) && lastMs(version) <= youngMs)
+    // A version that was published or tagged later than it would have to be downloaded has not had the chance to be used.
+    const youngMs = nowMs - Math.max(rule.days ?? 0, rule.unusedDays ?? 0) * DAY_MS
+    return { rule, matching, newest: isFile ? 0 : rule.newest, youngMs }
   }
 
   #alwaysStays(name: string, { record, tags }: RetainableVersion): boolean {
@@ -206,12 +199,15 @@ export class Retention {
   }
 }
 
-/** A package with a single, unnamed version is a plain file: it has no newer ones, and only time can decide about it. */
-function isPlainFile(versions: readonly LabelledVersion[]): boolean {
-  return versions.every(({ record }) => record.version === '')
+/** False if the rule keeps everything, whatever the times of tags and downloads are. */
+function mayChoose({ matching, newest, youngMs }: RuleCandidates): boolean {
+  return matching.length > newest && matching.some(({ record }) => Date.parse(record.publishedAt) <= youngMs)
 }
 
-/** A version that was published or tagged later than it would have to be downloaded has not had the chance to be used. */
-function youngSince({ days = 0, unusedDays = 0 }: RetentionRule, nowMs: number): number {
-  return nowMs - Math.max(days, unusedDays) * DAY_MS
+/** What a rule would remove if nobody had downloaded anything. */
+function chosenAmong({ matching, newest, youngMs }: RuleCandidates, order: VersionOrder): LabelledVersion[] {
+  const kept = newestVersions(matching, newest, order)
+  const lastMs = ({ record }: LabelledVersion) =>
+    Math.max(Date.parse(record.publishedAt), order.lastTags.get(record.version) ?? 0)
+  return matching.filter((version) => !kept.has(version) && lastMs(version) <= youngMs)
 }

@@ -35,7 +35,7 @@ export async function rampUp(
   // A tenth of the addresses gets nearly half of the requests.
   const draw = () => known[Math.floor(known.length * Math.random() ** 3)]
   const steps: LoadResult[] = []
-  for (let connections = 1; known.length > 0; connections = Math.min(most, 4 * connections)) {
+  for (let connections = 1; ; connections = Math.min(most, 4 * connections)) {
     const step = await sendLoad(target, draw, { connections, seconds })
     steps.push(step)
     if (connections === most || !isHeld(step)) break

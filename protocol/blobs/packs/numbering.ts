@@ -1,6 +1,6 @@
 /**
  * A new pack can get the number of one that was lost. If an administrator then puts the lost one back, one of the two gets a new number.
- * That is safe, since no checksum covers the number, and a blob may have records in several packs.
+ * Renaming is safe, since no checksum covers the number, and a blob may have records in several packs.
  */
 import { readdir, rename } from 'node:fs/promises'
 import { isPackName, numberOfPack, renumbered } from './pack.js'
