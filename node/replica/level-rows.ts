@@ -23,6 +23,7 @@ import {
 } from '../../protocol/metadata/rows.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 
@@ -138,17 +139,16 @@ export class LevelRows implements Rows {
     }
   }
 
-  /** Reads every row and returns their number, or undefined if one is damaged. */
+  /** Reads every row and returns their number, or undefined if one is damaged. It gives way to requests, since it can take a minute. */
   async sound(signal: AbortSignal): Promise<number | undefined> {
+    const way = new GivingWay(signal)
     let count = 0
     try {
       const range = { gt: `${this.generation}\0`, lt: `${this.generation}\u0001` }
       for await (const [name, text] of this.#db.iterator(range)) {
         if (!isSound(name, text)) return undefined
         count++
-        if (count % 2000 !== 0) continue
-        await new Promise((resolve) => setImmediate(resolve))
-        signal.throwIfAborted()
+        if (way.isDue) await way.pause()
       }
       return count
     } catch (error) {
