@@ -12,9 +12,10 @@ import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { MAX_RANGE } from '../../protocol/wire/range.js'
 import { type RangeFetch, rangeEnd } from './range-fetch.js'
 import type { Replica } from './replica.js'
+import { STORED_RUN } from './stored-tree.js'
 
 export interface LogRepairOptions {
-  replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair' | 'isBorrowing'>
+  replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair' | 'isBorrowing' | 'heldLog'>
   ranges: Pick<RangeFetch, 'fetch'>
   bytesPerSecond: number
   /** Number of entries at the beginning of the log that need not be checked. Default 0. */
@@ -54,7 +55,7 @@ export async function repairLog(
 const EVERY_MS = 86_400_000
 const FIRST_MS = 30_000
 
-/** Checks the log soon after the start, and then once a day. */
+/** Checks the log soon after the start, and then once a day. Afterwards it prepares the tree, so that no proof waits for that. */
 export class LogRepairer {
   readonly #options: LogRepairOptions & { onError: (error: unknown) => void }
   readonly #turn = new SerialQueue()
@@ -91,6 +92,11 @@ export class LogRepairer {
       const giveWay = async () => (way.isDue ? way.pause() : undefined)
       try {
         this.repaired += await repairLog({ ...this.#options, bytesPerSecond, giveWay }, this.#stop.signal)
+        const { replica } = this.#options
+        for (let length = STORED_RUN; length <= replica.head.number; length += STORED_RUN) {
+          await replica.heldLog.tree.prepare(length)
+          await way.pause()
+        }
       } catch (error) {
         if (!this.#stop.signal.aborted) throw error
       }

@@ -10,7 +10,7 @@ import type { Checkpoint } from '../../protocol/log/checkpoint.js'
 import { decodeChange, type LogItem, leafOf } from '../../protocol/log/entry.js'
 import { wholeRuns } from '../../protocol/log/groups.js'
 import { Frontier } from '../../protocol/log/merkle.js'
-import { LogTree } from '../../protocol/log/tree.js'
+import type { LogTree } from '../../protocol/log/tree.js'
 import type { Rows } from '../../protocol/metadata/rows.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { type Change, FLEET, type Position } from '../../protocol/records/changes.js'
@@ -34,6 +34,7 @@ import {
 import { type Reduced, reduced } from './reduced.js'
 import { type GivenRows, RowsInMemory } from './rows-in-memory.js'
 import { needsReplay, type StoppedRepositories, understood } from './stopped.js'
+import { storedTree } from './stored-tree.js'
 import { keepTakenBack } from './taken-back.js'
 
 export interface RecordsOptions {
@@ -115,7 +116,7 @@ export class Records {
   #stand: RecordsPosition
   #frontier: Frontier
   /** The tree over the stored entries. */
-  #tree = new LogTree((start, end) => this.#log.leaves(start, end))
+  #tree = this.#newTree()
   #rebuilding: Promise<void> | undefined
   #checking: Promise<void> | undefined
   readonly #stop = new AbortController()
@@ -319,7 +320,11 @@ export class Records {
     const beyond = await this.#log.beyond(checkpoint.number)
     await keepTakenBack(this.#options.dir, checkpoint, beyond, this.#options.disk)
     await this.replay({ ...checkpoint, note, operations: beyond.operations })
-    this.#tree = new LogTree((start, end) => this.#log.leaves(start, end))
+    this.#tree = this.#newTree()
+  }
+
+  #newTree(): LogTree {
+    return storedTree(() => ({ db: this.#db, epoch: this.#stand.epoch }))
   }
 
   /** Rebuilds all rows from the stored log, as the next generation. */

@@ -82,6 +82,11 @@ export class LogTree {
     return this.#range(0, length)
   }
 
+  /** Reads in advance what proofs need of the first `length` entries. */
+  prepare(length: number): Promise<void> {
+    return this.#grow(Math.floor(length / TILE))
+  }
+
   /** Root of a subtree of the log. A subtree larger than a tile begins at a tile. */
   async #range(start: number, end: number): Promise<Uint8Array> {
     if (end - start <= TILE) return rootOf(await this.#read(start, end))
