@@ -15,6 +15,7 @@ import { FLEET } from '../../../protocol/records/changes.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import { GivingWay } from '../../../protocol/runtime/giving-way.js'
 import type { DeclaredState } from '../../database/declared-state.js'
+import { isAmong } from '../../database/postgres/among.js'
 
 export interface GarbageOptions {
   pool: Pick<pg.Pool, 'query'>
@@ -122,11 +123,11 @@ async function unreferenced(
     name: 'unreferenced',
     // The limits never cut anything off. They make the planner look each digest up in an index instead of joining with whole tables.
     text: `select d as digest from unnest($1::text[]) as t(d) where (
-             select true from record where kind = 'file' and digest = t.d and until is null and scope = any($4)
+             select true from record where kind = 'file' and digest = t.d and until is null and ${isAmong('scope', '$4')}
                and (value::json ->> 'removedAt' is null or value::json ->> 'removedAt' >
                  case when value::json ->> 'package' like '%/' then $3 else $2 end) limit 1) is null
              and (select true from record
-               where kind = 'listing' and listing_digest = t.d and until is null and scope = any($4) limit 1) is null
+               where kind = 'listing' and listing_digest = t.d and until is null and ${isAmong('scope', '$4')} limit 1) is null
              and (select true from record join log on number = until
                where coalesce(digest, listing_digest) = t.d and until is not null and at > $3::timestamptz limit 1) is null`,
     values: [

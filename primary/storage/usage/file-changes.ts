@@ -56,7 +56,7 @@ export class FileChanges {
   /** Removes a part of what is known about repositories that were deleted. Returns false if there is nothing. */
   async forgetOthers(scopes: readonly string[], most: number): Promise<boolean> {
     const { rows } = await this.#client.query<{ scope: string }>(
-      'select scope from repository_use where not scope = any($1) limit 1',
+      `select scope from repository_use where not (${isAmong('scope', '$1')}) limit 1`,
       [scopes],
     )
     const [gone] = rows
