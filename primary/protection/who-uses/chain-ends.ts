@@ -53,11 +53,15 @@ export async function missingDependencies(
   visibility: UseVisibility,
   asked: ReadonlySet<string>,
 ): Promise<Gap[]> {
-  const gaps: Gap[] = []
-  for (const format of formats) {
-    const isUsed = visibility.repositories.some(({ record }) => record.format === format.name)
-    if (isUsed && gaps.length < MOST_NAMED) gaps.push(...(await missingIn(pool, format, visibility, asked)))
+  const used = formats.filter(({ name }) => visibility.repositories.some(({ record }) => record.format === name))
+  // If one format has too many, the answer stays open whatever is found, so a few examples are enough.
+  for (const format of used) {
+    const beyond = await requirementsAfter(pool, packageKey(format.name, ''), undefined, 1, MOST_STEPS)
+    if (beyond.length > 0) return missingIn(pool, format, visibility, asked, PAGE)
   }
+  const gaps: Gap[] = []
+  for (const format of used)
+    if (gaps.length < MOST_NAMED) gaps.push(...(await missingIn(pool, format, visibility, asked, MOST_STEPS)))
   return gaps
 }
 
@@ -66,6 +70,7 @@ async function missingIn(
   format: Format,
   visibility: UseVisibility,
   asked: ReadonlySet<string>,
+  mostSteps: number,
 ): Promise<Gap[]> {
   const prefix = packageKey(format.name, '')
   const scopes = new Set(visibility.repositories.map(({ record }) => record.scope))
@@ -76,7 +81,7 @@ async function missingIn(
   }
   const gaps: Gap[] = []
   let after: Occurrence | undefined
-  for (let seen = 0; seen < MOST_STEPS; seen += PAGE) {
+  for (let seen = 0; seen < mostSteps; seen += PAGE) {
     const page = await requirementsAfter(pool, prefix, after, PAGE)
     const needs = page.filter(({ kind, key, scope }) => kind === 'needs' && scopes.has(scope) && !asked.has(key))
     const unmet = await unmetAmong(pool, format, visibility, needs)

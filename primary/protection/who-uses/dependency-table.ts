@@ -11,6 +11,7 @@ import {
   subjectOf,
 } from '../../../protocol/advisories/affects.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
+import { isAmong } from '../../database/postgres/among.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 
 /**
@@ -187,13 +188,14 @@ export async function occurrencesOf(
 
 /**
  * Goes through the requirements for the keys that begin with `prefix`, in the order of the index. A key also yields its first occurrence of
- * another kind, so that each step counts towards the limit.
+ * another kind, so that each step counts towards the limit. `skipped`: the number of steps before the first that is returned.
  */
 export async function requirementsAfter(
   db: Queries,
   prefix: string,
   after: Occurrence | undefined,
   limit: number,
+  skipped = 0,
 ): Promise<Occurrence[]> {
   const ifNeeds = (column: string) => `case when found.kind = 'needs' then found.${column} else '' end`
   const { rows } = await db.query<Occurrence>(
@@ -204,10 +206,29 @@ export async function requirementsAfter(
          select ${PLACE} from ingredient where (${PLACE}) > (found.key, 'needs', ${ifNeeds('wanted')}, ${ifNeeds('scope')})
          order by ${PLACE} limit 1) as next
        where starts_with(next.key, $5))
-     select * from found offset 1 limit $6`,
-    [after?.key ?? prefix, after?.kind ?? '', after?.wanted ?? '', after?.scope ?? '', prefix, limit],
+     select * from found offset $7 limit $6`,
+    [after?.key ?? prefix, after?.kind ?? '', after?.wanted ?? '', after?.scope ?? '', prefix, limit, 1 + skipped],
   )
   return rows
+}
+
+/** The keys that begin with `prefix` and end with `suffix`, of rows in these repositories. It takes one step for each key with the prefix. */
+export async function keysEndingWith(
+  db: Queries,
+  { prefix, suffix }: { prefix: string; suffix: string },
+  scopes: readonly string[],
+  limit: number,
+): Promise<string[]> {
+  const { rows } = await db.query<{ key: string }>(
+    `with recursive found(key) as (
+       select $1::text collate "C"
+       union all
+       select (select key from ingredient where key > found.key order by key limit 1) from found where starts_with(key, $1))
+     select key from (select key from found where starts_with(key, $1) and right(key, length($2)) = $2 offset 0) as named
+     where exists (select from ingredient where key = named.key and ${isAmong('scope', '$3')} offset 0) limit $4`,
+    [prefix, suffix, scopes, limit],
+  )
+  return rows.map(({ key }) => key)
 }
 
 /** The packages inside the versions of some repositories. `isWhole` is false if the repositories have more than `limit` such rows. */

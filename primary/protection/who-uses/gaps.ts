@@ -5,6 +5,7 @@ import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { Format } from '../../../protocol/format.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
+import { isAmong } from '../../database/postgres/among.js'
 import type { Inventory } from '../inventory/inventory.js'
 import type { UseQuestion } from './affected-packages.js'
 import { missingDependencies, unknownDependencies } from './chain-ends.js'
@@ -108,7 +109,7 @@ async function uncoveredEcosystems(
   })
   const { rows } = await pool.query<{ prefix: string }>(
     `select prefix from unnest($1::text[]) as prefix cross join lateral (
-       select from ingredient where key > prefix collate "C" and key < (rtrim(prefix) || '!') collate "C" and scope = any($2)
+       select from ingredient where key > prefix collate "C" and key < (rtrim(prefix) || '!') collate "C" and ${isAmong('scope', '$2')}
        order by key limit 1) as used`,
     [
       uncovered.map(({ prefix }) => prefix),

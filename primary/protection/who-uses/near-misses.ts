@@ -6,7 +6,7 @@ import type pg from 'pg'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
-import { occurrencesOf } from './dependency-table.js'
+import { keysEndingWith, occurrencesOf } from './dependency-table.js'
 import { readVisibleRows, type UseVisibility } from './visibility.js'
 
 type Queries = Pick<pg.Pool, 'query'>
@@ -34,12 +34,9 @@ async function withGroups(
   { repositories }: UseVisibility,
 ): Promise<NearMiss[]> {
   const prefix = packageKey(format.name, '')
-  const { rows } = await pool.query<{ key: string }>(
-    `select distinct key from ingredient
-     where key > $1 and key < (rtrim($1) || '!') collate "C" and right(key, length($2)) = $2 and scope = any($3) order by key limit $4`,
-    [prefix, `:${name}`, repositories.map(({ record }) => record.scope), MOST_GROUPS],
-  )
-  return rows.map(({ key }) => ({
+  const scopes = repositories.map(({ record }) => record.scope)
+  const keys = await keysEndingWith(pool, { prefix, suffix: `:${name}` }, scopes, MOST_GROUPS)
+  return keys.map((key) => ({
     key,
     reason: `The ${format.name} package ${key.slice(prefix.length)} was not searched for: ask for it with its group`,
   }))

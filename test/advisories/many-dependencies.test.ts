@@ -1,0 +1,78 @@
+/** What who-uses says, and how much it reads, if the table of dependencies is large. */
+import assert from 'node:assert/strict'
+import { after, before, describe, it } from 'node:test'
+import type pg from 'pg'
+import { formats } from '../../formats/index.js'
+import { missingDependencies } from '../../primary/protection/who-uses/chain-ends.js'
+import {
+  addDependencies,
+  type DependencyRelation,
+  type DependencyRow,
+  keysEndingWith,
+} from '../../primary/protection/who-uses/dependency-table.js'
+import type { UseVisibility } from '../../primary/protection/who-uses/visibility.js'
+import { repositoryRecord } from '../contracts/metadata.js'
+import { type TestDatabase, testDatabase } from '../support/postgres.js'
+
+const record = { ...repositoryRecord('main'), format: 'npm' }
+const visibility: UseVisibility = {
+  repositories: [{ record, isWhole: true }],
+  seesFile: () => true,
+  seesLockFile: () => true,
+}
+
+function row(kind: DependencyRelation, key: string, scope = record.scope): DependencyRow {
+  const shown = { package: 'app', version: '1.0.0' }
+  return { ...shown, scope, kind, key, wanted: '1.0.0', details: { shown, path: 'app.tgz', place: 'development' } }
+}
+
+describe('a large table of dependencies', () => {
+  let database: TestDatabase
+  before(async () => {
+    database = await testDatabase()
+  })
+  after(() => database.close())
+
+  it('says after a few queries that there are too many to check, and never that all are stored', async () => {
+    let queries = 0
+    const query = (text: string, values: unknown[]) => {
+      queries++
+      return database.pool.query(text, values)
+    }
+    const npm = formats.filter(({ name }) => name === 'npm')
+    const reasons = async () =>
+      (await missingDependencies({ query } as pg.Pool, npm, visibility, new Set())).map(({ reason }) => reason)
+    const addLibraries = (prefix: string, length: number) =>
+      addDependencies(
+        database.pool,
+        Array.from({ length }, (_, i) => [row('is', `npm ${prefix}${i}`), row('needs', `npm ${prefix}${i}`)]).flat(),
+      )
+    await addLibraries('few-', 600)
+    assert.deepEqual(await reasons(), [])
+
+    await addLibraries('many-', 5000)
+    await addDependencies(database.pool, [row('needs', 'npm absent')])
+    queries = 0
+    assert.deepEqual(await reasons(), [
+      'app@1.0.0 in main needs absent 1.0.0, which is not stored here, so the chain ends there',
+      'There are too many npm dependencies to check that all are stored here',
+    ])
+    assert.ok(queries < 10, `${queries} queries`)
+  })
+
+  it('finds the groups of an artifact in the given repositories only', async () => {
+    await addDependencies(database.pool, [
+      row('is', 'maven a:core', 'hidden'),
+      row('is', 'maven b:core', 'hidden'),
+      row('needs', 'maven b:core'),
+      row('is', 'maven c:hardcore'),
+      row('is', 'maven d:core'),
+      row('is', 'maven e:core'),
+      row('is', 'pypi f:core'),
+    ])
+    const keys = (limit: number) =>
+      keysEndingWith(database.pool, { prefix: 'maven ', suffix: ':core' }, [record.scope], limit)
+    assert.deepEqual(await keys(10), ['maven b:core', 'maven d:core', 'maven e:core'])
+    assert.deepEqual(await keys(2), ['maven b:core', 'maven d:core'])
+  })
+})
