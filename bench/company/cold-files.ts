@@ -6,12 +6,11 @@
  * file, while the primary still looks it up and reads it.
  */
 import { pairCount } from '../rate.js'
-import { untilIdle } from '../rig/fleet-state.js'
 import { load } from '../rig/load.js'
 import { cpuSeconds } from '../rig/proc.js'
 import { shuffled } from '../simulation/random.js'
 import { median, pairs } from '../statistics.js'
-import { type CompanyPart, restartCold } from './company.js'
+import { type CompanyPart, restartCold, untilQuiet } from './company.js'
 import { filePathOf } from './formats/makers.js'
 import type { CompanyPlan } from './plan.js'
 
@@ -26,7 +25,7 @@ export const coldFiles: CompanyPart = {
     const { primary, edges, rest, nodePid, primaryPid } = company.cairn
     const [node = ''] = edges
     const pids = { node: await nodePid(0), primary: await primaryPid() }
-    await untilIdle(Object.values(pids))
+    await untilQuiet(company)
     const unread = shuffledFiles(company.plan)
     // The first pair only warms the processes up.
     const count = Math.min(MOST_FILES, Math.floor(unread.length / (2 * (pairCount(context) + 1))))

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { BEHIND } from '../../primary/protection/who-uses/gaps.js'
 import type { Context, Row } from '../bench.js'
 import { type Cairn, resumeCairn, startCairn } from '../rig/cairn.js'
+import { untilIdle } from '../rig/fleet-state.js'
 import { get, metric } from '../rig/rest.js'
 import { queryStopped } from '../rig/stopped-database.js'
 import { until } from '../rig/until.js'
@@ -67,6 +68,11 @@ export async function openCompany(context: Context, dir: string, sizes: CompanyS
       cairn = await start()
     },
   }
+}
+
+/** Waits for the checks that a node makes after its start, which take minutes at a million versions, and for all other background work. */
+export async function untilQuiet({ cairn }: Company): Promise<void> {
+  await untilIdle([await cairn.primaryPid(), await cairn.nodePid(0)])
 }
 
 /** Restarts the company with a node that has no files in its cache. */

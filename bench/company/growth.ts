@@ -6,11 +6,10 @@ import { dirname, join } from 'node:path'
 import type { Context, Row } from '../bench.js'
 import { NPM_HEADERS } from '../load/npm-headers.js'
 import { pairCount } from '../rate.js'
-import { untilIdle } from '../rig/fleet-state.js'
 import { load } from '../rig/load.js'
 import { shuffled } from '../simulation/random.js'
 import { median, pairs } from '../statistics.js'
-import { type Company, type CompanyPart, openCompany, restartCold } from './company.js'
+import { type Company, type CompanyPart, openCompany, restartCold, untilQuiet } from './company.js'
 import { documentPathOf, filePathOf } from './formats/makers.js'
 import { tokenText } from './people.js'
 import { type CompanyPlan, type PlannedPackage, sizesAt } from './plan.js'
@@ -72,7 +71,7 @@ export const growth: CompanyPart = {
     const small = await openCompany(context, join(dirname(large.cairn.dir), 'tenth'), sizesAt(share))
     try {
       for (const company of [large, small]) await restartCold(company, { CAIRN_SCRUB_RATE: '0' })
-      for (const { cairn } of [large, small]) await untilIdle([await cairn.primaryPid(), await cairn.nodePid(0)])
+      for (const company of [large, small]) await untilQuiet(company)
       const row = (what: string, of: (company: Company) => Measurement) =>
         compare(`${what} ÷ with a tenth of the versions`, of(large), of(small), context)
       const rows: Row[] = []

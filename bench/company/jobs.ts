@@ -22,7 +22,7 @@ import { get } from '../rig/rest.js'
 import { until } from '../rig/until.js'
 import { seeded } from '../simulation/random.js'
 import { percentile } from '../statistics.js'
-import type { Company, CompanyPart } from './company.js'
+import { type Company, type CompanyPart, untilQuiet } from './company.js'
 import { MAKERS } from './formats/makers.js'
 import { type CompanyPlan, FOUNDED_AT, versionName } from './plan.js'
 
@@ -66,6 +66,7 @@ export const jobs: CompanyPart = {
     await command(company.cairn, ['recovery', 'status']).catch(() =>
       command(company.cairn, ['recovery', 'create', '--out', join(scratch, 'key')]),
     )
+    await untilQuiet(company)
     const rates: Row[] = []
     for (const job of MEASURED) {
       context.say(job.what)
@@ -75,6 +76,7 @@ export const jobs: CompanyPart = {
     await addGarbage(company)
     await rm(env.CAIRN_BACKUP, { recursive: true })
     await company.restart(env)
+    await untilQuiet(company)
     const beside = await readsBesideJobs(company, context)
     await company.restart()
     return [disk, ...rates, beside]

@@ -14,7 +14,7 @@
  */
 import { consoleSession } from '../../test/support/console-session.js'
 import type { Row } from '../bench.js'
-import type { Company, CompanyPart } from './company.js'
+import { type Company, type CompanyPart, untilQuiet } from './company.js'
 import { clientRequests, pageRequests, restRequests } from './list-requests.js'
 import { tokenText } from './people.js'
 import { userName } from './plan.js'
@@ -47,6 +47,7 @@ export const lists: CompanyPart = {
   async run(company, { quick, say }) {
     const { cairn, plan } = company
     const [node = ''] = cairn.edges
+    await untilQuiet(company)
     const { withTokens, inBrowsers, anonymous } = await callersOf(company)
     const subjects: [what: string, url: string, paths: string[], callers: ListCaller[]][] = [
       ['REST at the primary', cairn.primary, await restRequests(cairn.primary, plan), withTokens],

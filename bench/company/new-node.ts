@@ -20,7 +20,7 @@ import { Rig } from '../rig/rig.js'
 import { serve } from '../rig/served.js'
 import { until } from '../rig/until.js'
 import { median } from '../statistics.js'
-import type { Company, CompanyPart } from './company.js'
+import { type Company, type CompanyPart, untilQuiet } from './company.js'
 
 const DEPENDENCIES = 20
 const MOST_SECONDS = 5
@@ -36,7 +36,7 @@ export const newNode: CompanyPart = {
     const isMade = async () => ((await metric(cairn.primary, 'cairn_snapshot_number')) ?? 0) > 0
     // A hundredth of the company is too small for a baseline.
     if (!context.quick) await until(isMade, { what: 'a baseline', deadlineMs: LOADING_MS, everyMs: 1000 })
-    await untilIdle([await cairn.primaryPid(), await cairn.nodePid(0)])
+    await untilQuiet(company)
     const rig = new Rig()
     try {
       return [...(await joining(company, { ...context, rig })), await building(company, { ...context, rig })]

@@ -17,7 +17,7 @@ import { type Nginx, startNginx } from '../rig/nginx.js'
 import { get } from '../rig/rest.js'
 import { type WrkRequest, wrkMissing, wrkOver } from '../rig/wrk.js'
 import { median, pairs } from '../statistics.js'
-import type { Company, CompanyPart } from './company.js'
+import { type Company, type CompanyPart, untilQuiet } from './company.js'
 import { longTail, type TailPackage, type TailPaths } from './long-tail.js'
 import { tokenText } from './people.js'
 
@@ -58,6 +58,7 @@ export const reads: CompanyPart = {
     if (!nginx) return [{ what: 'reads over a long tail', skipped: missing ?? NGINX_MISSING }]
     const all = await longTail(company, context.quick ? 8000 : 50_000)
     await company.restart(QUIET)
+    await untilQuiet(company)
     const office = all.slice(0, 4000)
     const bench = new ReadBench(company, context, nginx)
     const rows: Row[] = []
@@ -68,6 +69,7 @@ export const reads: CompanyPart = {
       for (const kind of [GZIP, FILES]) rows.push(await bench.throughVirtual(kind, packages))
     }
     await company.restart({ ...QUIET, CAIRN_TRUSTED_PROXIES: '127.0.0.1' })
+    await untilQuiet(company)
     for (const kind of [GZIP, FILES]) {
       const proxied = { ...kind, headers: { ...kind.headers, ...PROXY_HEADERS } }
       rows.push(await bench.besideNginx('at a node behind a trusted proxy', proxied, office, 0.4))

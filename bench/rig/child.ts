@@ -16,7 +16,8 @@ export interface RigProcess {
 }
 
 const KEPT_BYTES = 4096
-const GRACE_MS = 20_000
+/** `cairn up` waits up to 110 s for its parts. If it is killed before, they keep running. */
+const GRACE_MS = 120_000
 
 export async function start(
   rig: Rig,
