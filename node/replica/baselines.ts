@@ -55,6 +55,8 @@ interface FoundBaseline {
 }
 
 const DEADLINE_MS = 10_000
+/** A baseline loads about this many times as fast as its entries are replayed. It has the rows of the whole log, also those that a node holds. */
+const SPEED_UP = 3
 
 export class NodeBaselines {
   readonly #options: NodeBaselinesOptions
@@ -80,7 +82,7 @@ export class NodeBaselines {
   async shorten(signal: AbortSignal): Promise<void> {
     const { replica, onAdopted, onError, far = FAR } = this.#options
     const behind = (replica.highest?.number ?? 0) - replica.head.number
-    if (behind < far) return
+    if (behind < far || (replica.head.number + behind) / behind > SPEED_UP) return
     for await (const { start, rows } of this.offered(signal))
       try {
         // A baseline must save at least half of the way.

@@ -228,6 +228,17 @@ describe('a node that is far behind', () => {
     assert.equal(await catchUp(other.replica, other.ranges, signal), true)
   })
 
+  it('replays the log instead if it already has most of the rows', async () => {
+    const { highest, keys } = (await node(primary())).replica
+    const adopting: number[] = []
+    for (const number of [100, 250]) {
+      const adopt = async () => adopting.push(number) > 0
+      const replica = { head: { epoch: 1, number }, highest, keys, adopt }
+      await (await node(primary(), { far: 10, replica })).baselines.shorten(signal)
+    }
+    assert.deepEqual(adopting, [100])
+  })
+
   it('a node with access to one repository gets only its part of the baseline', async () => {
     const sees = (scope: string) => scope === FLEET || scope === open.scope
     const source = primary(sees)
