@@ -28,6 +28,7 @@ import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 
 const CRC_CHARACTERS = 8
+const CLEARED_AT_ONCE = 20_000
 
 export class LevelRows implements Rows {
   readonly generation: string
@@ -157,9 +158,19 @@ export class LevelRows implements Rows {
     }
   }
 
-  async clear(): Promise<void> {
-    for (const part of [this.generation, `${this.generation}d`, `${this.generation}l`])
-      await this.#db.clear({ gt: `${part}\0`, lt: `${part}\u0001` })
+  /** Deletes the generation in steps, so that the node can stop in between. Throws the reason of the signal. */
+  async clear(signal: AbortSignal): Promise<void> {
+    for (const part of [this.generation, `${this.generation}d`, `${this.generation}l`]) {
+      const rest = { gt: `${part}\0`, lt: `${part}\u0001` }
+      let count = 0
+      for await (const key of this.#db.keys({ ...rest })) {
+        if (++count % CLEARED_AT_ONCE !== 0) continue
+        await this.#db.clear({ gt: rest.gt, lte: key })
+        rest.gt = key
+        signal.throwIfAborted()
+      }
+      if (count > 0) await this.#db.clear(rest)
+    }
   }
 
   #digestKey(digest: Digest, scope: string, path: string): string {

@@ -340,7 +340,10 @@ export class Records {
     const sound = await this.#rows.sound(this.#stop.signal).catch(() => stand.rows)
     // If changes were applied meanwhile, the number of rows is unknown, and only damaged rows count as damage.
     const lost = sound !== undefined && stand === this.#stand && sound !== stand.rows
-    if (sound === undefined || lost) this.rebuild()
+    if (sound === undefined || lost) return this.rebuild()
+    // The node may have stopped while it deleted the rows before these. If that fails again, they only take up room.
+    const earlier = new LevelRows(this.#db, `g${this.#stand.generation - 1}`, () => undefined)
+    await earlier.clear(this.#stop.signal).catch(() => undefined)
   }
 
   async #noteMissedMoves(): Promise<void> {
@@ -472,7 +475,7 @@ export class Records {
     const generation = this.#stand.generation + 1
     const rows = new LevelRows(this.#db, `g${generation}`, () => this.rebuild())
     this.#next = rows
-    await rows.clear()
+    await rows.clear(this.#stop.signal)
     return { generation, rows }
   }
 
@@ -513,7 +516,10 @@ export class Records {
     this.#stand = stand
     this.#frontier = Frontier.fromJSON(stand.frontier)
     await this.#showRows(stand, fleet)
-    await before.clear()
+    await before.clear(this.#stop.signal).catch((error: unknown) => {
+      // The next start deletes the rest.
+      if (!this.#stop.signal.aborted) throw error
+    })
   }
 
   #verified(tail: Tail, before: Frontier): { checkpoint: Checkpoint; frontier: Frontier } | undefined {

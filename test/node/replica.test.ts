@@ -411,6 +411,36 @@ describe('a replica', () => {
     assert.equal((await replica.state.file(record.scope, 'p7'))?.size, 100)
   })
 
+  it('deletes the earlier rows that a stop has left, also over several starts, and keeps its own', async () => {
+    await publishMany(3)
+    const { items, note } = log.batch()
+    await replica.receive(items, note)
+    await replica.close()
+    const stored = async (added: readonly string[] = []) => {
+      const db = new Level<string, string>(join(dir, 'records'))
+      await db.batch(added.map((key) => ({ type: 'put', key, value: '' })))
+      const keys = await db.keys({ gt: 'g', lt: 'h' }).all()
+      await db.close()
+      return keys
+    }
+    const own = await stored()
+    const earlier = `g${Number.parseInt(own[0]?.slice(1) ?? '', 10) - 1}`
+    const all = await stored([...Array.from({ length: 45_000 }, (_, i) => `${earlier}\0${i}`), `${earlier}d\0digest`])
+
+    await reopen()
+    replica.start()
+    await replica.close()
+    const { length } = await stored()
+    assert.ok(length > own.length && length < all.length, `${length} keys`)
+
+    await reopen()
+    replica.start()
+    await replica.checked()
+    await replica.close()
+    assert.deepEqual(await stored(), own)
+    await reopen()
+  })
+
   it('starts from nothing if LevelDB lost its files, and still knows the highest checkpoint', async () => {
     await publishMany(5)
     const { items, note } = log.batch()
