@@ -1,6 +1,9 @@
 /**
  * Whether a request takes longer because the registry is larger. The company runs beside one with a tenth of its size, and both get the
  * same kinds of requests in turn. No package or file is asked for twice, so no cache of replies hides what the records cost.
+ *
+ * Searches miss the aim. A search for packages finds parts of names and forgives slips, so it reads the catalogue's line about every
+ * package, up to three times. Both kinds of search also ask the gate about each repository, and there are ten times as many.
  */
 import { dirname, join } from 'node:path'
 import type { Context, Row } from '../bench.js'

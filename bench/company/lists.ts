@@ -7,8 +7,8 @@
  * - A search for a `path` that begins with `*`, and one for a `subject` in the audit trail, compare every row until a page is full. An
  *   index of trigrams would need an extension of Postgres, and more space for each version.
  * - The first look at a package with many thousands of versions reads them all, since no table has them in their order.
- * - The first proof at a node reads its whole log, and a node that is cut off reads all its files for a search.
- * - The page of retention rules takes longer in a larger repository when a rule is being added.
+ * - A node that is cut off reads all its files for a search.
+ * - The preview of a retention rule judges one package after another until its page is full, for up to five seconds.
  *
  * The report about copies (`/api/v1/mesh`) looks at a sample of some thousand blobs, and takes about as long as the aim allows at any size.
  */

@@ -4,7 +4,8 @@
  * The peak memory includes the tables that LevelDB has mapped.
  *
  * The first install misses its aim. The node's start and npm itself take about four seconds together, and a new process must still compile
- * its code and ask the primary for every record and file.
+ * its code and ask the primary for every record and file. Before it answers, a node also takes in all users, tokens and repositories, of
+ * which the million has ten times as many.
  */
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
