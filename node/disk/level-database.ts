@@ -74,7 +74,9 @@ export class LevelDatabase implements OpenDatabase {
   }
 
   bytes(range: KeyRange): AsyncIterable<[string, Uint8Array]> {
-    return this.#level.iterator<string, Uint8Array>({ ...range, ...AS_BYTES, highWaterMarkBytes: READ_BYTES })
+    return entriesOf(
+      this.#level.iterator<string, Uint8Array>({ ...range, ...AS_BYTES, highWaterMarkBytes: READ_BYTES }),
+    )
   }
 
   keys(range: KeyRange): AsyncIterable<string> {

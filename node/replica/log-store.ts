@@ -81,9 +81,9 @@ export class LogStore {
     }
   }
 
-  /** The stored entries, undecoded. */
+  /** The stored entries, undecoded. The range has room after its last key, which makes it cheaper to end (level-entries.ts). */
   #iterate(after: number, end = Number.MAX_SAFE_INTEGER): AsyncIterable<[string, Uint8Array]> {
-    return this.#db.bytes({ gt: logKey(after), lte: logKey(end) })
+    return this.#db.bytes({ gt: logKey(after), lt: `${logKey(end)}\u0001` })
   }
 
   #read(key: string): Promise<Uint8Array | undefined> {

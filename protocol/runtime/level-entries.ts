@@ -4,7 +4,7 @@
  * that each rendered index reads would add up to hundreds of megabytes.
  */
 
-type KeyOrEntry = string | readonly [key: string, value: string]
+type KeyOrEntry = string | readonly [key: string, value: string | Uint8Array]
 
 interface LevelIterator<T> {
   nextv(size: number): Promise<T[]>
