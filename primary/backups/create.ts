@@ -7,8 +7,10 @@
 import { join } from 'node:path'
 import type pg from 'pg'
 import { RegistryError } from '../../protocol/errors.js'
-import { MetadataState } from '../../protocol/metadata/state.js'
+import { rowKey } from '../../protocol/metadata/rows.js'
+import { FLEET } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
+import type { RecoveryRecord } from '../../protocol/records/recovery.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import type { DeclaredState } from '../database/declared-state.js'
@@ -147,8 +149,7 @@ async function readDatabase(
   const { settings, database, declared, fleet, at, isFull, without = [], sealing: given, signal, onProgress } = options
   // Postgres must not take further cores for a backup.
   await client.query('set local max_parallel_workers_per_gather = 0')
-  const state = await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 })
-  const sealing = given ?? state.access('recovery', 'key')?.sealing
+  const sealing = given ?? (await recoveryKeyIn(client))?.sealing
   if (sealing === undefined)
     throw new RegistryError(
       'conflict',
@@ -172,7 +173,7 @@ async function readDatabase(
   const pace = new GivingWay(signal)
   let bytes = 0
   await withSealing(setup, signal, async (threads) => {
-    const store = (rows: Buffer) =>
+    const store = (rows: Uint8Array<ArrayBuffer>) =>
       rows.length < THREAD_ROWS_BYTES ? vault.addRows(key, rows, sealer, compression) : threads.addRows(rows)
     for (const table of shape.tables.filter(({ name }) => isBackedUp(declared, name, hasBlobs))) {
       signal?.throwIfAborted()
@@ -200,6 +201,10 @@ async function readDatabase(
     recorded: hasBlobs ? await listBlobs(vault, client, declared, base?.number ?? 0) : [],
     bytes,
   }
+}
+
+async function recoveryKeyIn(client: pg.Client): Promise<RecoveryRecord | undefined> {
+  return (await new PostgresRows(client).get(rowKey('access', FLEET, 'recovery', 'key'))) as RecoveryRecord | undefined
 }
 
 async function positionOf(

@@ -10,6 +10,7 @@ import { withSnapshot } from '../database/postgres/contents.js'
 import type { VaultCreateOptions, VaultReport } from './create.js'
 import type { KeptBackups, PruneReport } from './prune.js'
 import { errorOf, failureOf, type ThreadFailure } from './thread-failure.js'
+import { THREAD_LIMITS } from './threads.js'
 import type { Vault } from './vault.js'
 import type { VerifyReport } from './verify.js'
 
@@ -58,7 +59,7 @@ export async function inThread<T extends VaultTask>(
   signal.throwIfAborted()
   shareRequestCount()
   const workerData: JobThreadData = { place, allow, task }
-  const thread = new Worker(new URL('./job-thread.js', import.meta.url), { workerData })
+  const thread = new Worker(new URL('./job-thread.js', import.meta.url), { workerData, resourceLimits: THREAD_LIMITS })
   const send = (message: ToJobThread) => thread.postMessage(message)
   const stop = () => send('stop')
   const outcome: { report?: unknown; error?: unknown } = {}

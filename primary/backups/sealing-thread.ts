@@ -23,7 +23,6 @@ import { FileSealer } from './contents/sealed-file.js'
 import { SealedPackWriter } from './contents/sealed-packs.js'
 import type { LocatedBlob } from './packed-places.js'
 import { chunksOf } from './place/disk.js'
-import { lowerPriority } from './priority.js'
 import type {
   SealingAnswer,
   SealingOrder,
@@ -34,6 +33,7 @@ import type {
 } from './sealing.js'
 import { begun, verified } from './streams.js'
 import { failureOf } from './thread-failure.js'
+import { lowerPriority } from './threads.js'
 import { blobPath, Vault } from './vault.js'
 
 interface OpenedContent {

@@ -12,6 +12,7 @@ import type { RecordedBlob } from './contents/backup-contents.js'
 import type { RowCompression } from './contents/row-compression.js'
 import { type LocatedBlob, PackedPlaces } from './packed-places.js'
 import { errorOf, type ThreadFailure } from './thread-failure.js'
+import { THREAD_LIMITS } from './threads.js'
 import type { AddedRows } from './vault.js'
 
 /** What became of a blob; `absent`: the content store lacks it. */
@@ -46,7 +47,7 @@ export interface SealingSetup {
 /** `stop`: one number, which is not 0 once the thread should give up. */
 export type SealingThreadData = SealingSetup & { stop: Int32Array }
 /** `end`: makes everything durable, after which the thread ends. */
-export type SealingOrder = readonly LocatedBlob[] | { rows: Uint8Array } | 'end'
+export type SealingOrder = readonly LocatedBlob[] | { rows: Uint8Array<ArrayBuffer> } | 'end'
 export type SealingResult = SealingOutcome[] | AddedRows
 export type SealingAnswer = { result: SealingResult } | { failure: ThreadFailure }
 
@@ -95,10 +96,9 @@ export class Sealing {
     return await this.#addLocated((await this.#packed?.locate(blobs)) ?? blobs.map((blob) => ({ ...blob, places: [] })))
   }
 
-  /** Like `Vault.addRows`. The rows are durable after `end`. */
-  addRows(rows: Uint8Array): Promise<AddedRows> {
-    // A message would carry all of the memory that the rows are a part of.
-    return this.#run({ rows: new Uint8Array(rows) })
+  /** Like `Vault.addRows`. The rows are durable after `end`. Their memory moves to the thread, so the caller cannot use it again. */
+  addRows(rows: Uint8Array<ArrayBuffer>): Promise<AddedRows> {
+    return this.#run({ rows })
   }
 
   #run<R extends SealingResult>(order: SealingOrder): Promise<R> {
@@ -132,13 +132,16 @@ export class Sealing {
 
   #start(): Worker {
     const workerData: SealingThreadData = { ...this.#setup, stop: this.#stop }
-    const thread = new Worker(new URL('./sealing-thread.js', import.meta.url), { workerData })
+    const thread = new Worker(new URL('./sealing-thread.js', import.meta.url), {
+      workerData,
+      resourceLimits: THREAD_LIMITS,
+    })
     // Whoever waits for an answer learns of it, too.
     return thread.on('error', () => undefined)
   }
 
   async #ask(thread: Worker, order: SealingOrder): Promise<SealingResult> {
-    thread.postMessage(order)
+    thread.postMessage(order, order !== 'end' && 'rows' in order ? [order.rows.buffer] : [])
     const [answer] = (await once(thread, 'message')) as [SealingAnswer]
     if (order !== 'end') this.#idle.push(thread)
     if ('failure' in answer) throw errorOf(answer.failure)

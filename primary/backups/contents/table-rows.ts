@@ -44,7 +44,7 @@ export async function* rowChunks(
   { name, columns }: TableShape,
   condition: string | undefined,
   pace: GivingWay,
-): AsyncGenerator<Buffer, void, undefined> {
+): AsyncGenerator<Uint8Array<ArrayBuffer>, void, undefined> {
   const { rows: keys } = await client.query<{ name: string }>(
     `select a.attname::text as name from pg_index i join pg_attribute a on a.attrelid = i.indrelid and a.attnum = any(i.indkey)
      where i.indrelid = $1::regclass and i.indisprimary order by array_position(i.indkey::int2[], a.attnum)`,
@@ -67,35 +67,33 @@ async function* paced(parts: AsyncIterable<Uint8Array>, pace: GivingWay): AsyncG
   }
 }
 
-/** Cuts after lines whose checksum says so, so that a changed row changes only the chunk around it. */
-export async function* cutRows(rows: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, undefined> {
-  let parts: Uint8Array[] = []
-  let size = 0
+/**
+ * Cuts after lines whose checksum says so, so that a changed row changes only the chunk around it. Each chunk is a copy with memory of its
+ * own. No part of `rows` is kept, so the next collection of young garbage frees it.
+ */
+export async function* cutRows(
+  rows: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array<ArrayBuffer>, void, undefined> {
+  let room = Buffer.alloc(0)
+  /** The bytes in `room`, and the start of the line that has not ended yet. */
+  let [size, line] = [0, 0]
   for await (const part of rows) {
-    parts.push(part)
-    size += part.length
-    if (size < MAX_CHUNK) continue
-    const { chunks, rest } = cut(Buffer.concat(parts))
-    yield* chunks
-    parts = [rest]
-    size = 0
-  }
-  const { chunks, rest } = cut(Buffer.concat(parts))
-  yield* chunks
-  if (rest.length > 0) yield rest
-}
-
-function cut(lines: Buffer): { chunks: Buffer[]; rest: Buffer } {
-  const chunks: Buffer[] = []
-  let [start, line] = [0, 0]
-  for (let end = lines.indexOf(10); end >= 0; end = lines.indexOf(10, line)) {
-    const next = end + 1
-    const length = next - start
-    if (length >= MAX_CHUNK || (length >= MIN_CHUNK && crc32(lines.subarray(line, next)) % ROWS_PER_CHUNK === 0)) {
-      chunks.push(lines.subarray(start, next))
-      start = next
+    if (size + part.length > room.length) room = Buffer.concat([room], 2 * (size + part.length))
+    room.set(part, size)
+    const held = room.subarray(0, size + part.length)
+    let start = 0
+    for (let end = held.indexOf(10, size); end >= 0; end = held.indexOf(10, line)) {
+      const next = end + 1
+      const length = next - start
+      if (length >= MAX_CHUNK || (length >= MIN_CHUNK && crc32(held.subarray(line, next)) % ROWS_PER_CHUNK === 0)) {
+        yield new Uint8Array(held.subarray(start, next))
+        start = next
+      }
+      line = next
     }
-    line = next
+    if (start > 0) held.copyWithin(0, start)
+    size = held.length - start
+    line -= start
   }
-  return { chunks, rest: lines.subarray(start) }
+  if (size > 0) yield new Uint8Array(room.subarray(0, size))
 }

@@ -88,11 +88,19 @@ describe('a sealed file of an earlier release', () => {
 
 describe('the rows of a table', () => {
   const rows = Array.from({ length: 50_000 }, (_, i) => `${i}\tname-${i}\t${i * 7919}\n`)
-  const chunksOf = async (lines: readonly string[]) => {
-    const chunks: string[] = []
-    for await (const chunk of cutRows(singleChunk(Buffer.from(lines.join(''))))) chunks.push(chunk.toString())
-    return chunks
+  const chunksOf = async (lines: readonly string[], arriving: typeof uneven = singleChunk) => {
+    const chunks: Uint8Array[] = []
+    for await (const chunk of cutRows(arriving(Buffer.from(lines.join(''))))) chunks.push(chunk)
+    return chunks.map((chunk) => Buffer.from(chunk).toString())
   }
+
+  it('rows are cut at the same lines however they arrive, also around a line that is longer than a chunk', async () => {
+    const lines = rows.with(20_000, `${'x'.repeat(5_000_000)}\n`)
+    const chunks = await chunksOf(lines, uneven)
+    assert.equal(chunks.join(''), lines.join(''))
+    assert.ok(chunks.every((chunk) => chunk.endsWith('\n')))
+    assert.deepEqual(chunks, await chunksOf(lines))
+  })
 
   it('rows come back from either compression, and have another name in each', async () => {
     const text = Buffer.from(rows.join(''))
