@@ -1,13 +1,12 @@
 /**
  * The log that a node holds and the rows that result from it, in one LevelDB that is always at a single position. If rows are damaged or
- * lost, all rows are rebuilt from the stored log as the next generation. The log itself is repaired separately (log-repair.ts).
- * A generation that borrows has only the rows of the fleet, until a complete one has been loaded beside it (loading.ts).
+ * lost, all rows are rebuilt from the stored log as the next generation (generation.ts). The log itself is repaired separately
+ * (log-repair.ts). A generation that borrows has only the rows of the fleet, until a complete one has been loaded beside it (loading.ts).
  */
 import { join } from 'node:path'
 import { RegistryError } from '../../protocol/errors.js'
 import type { EpochBeginning } from '../../protocol/log/beginning.js'
-import type { Checkpoint } from '../../protocol/log/checkpoint.js'
-import { decodeChange, type LogItem, leafOf } from '../../protocol/log/entry.js'
+import type { LogItem } from '../../protocol/log/entry.js'
 import { wholeRuns } from '../../protocol/log/groups.js'
 import { Frontier } from '../../protocol/log/merkle.js'
 import type { LogTree } from '../../protocol/log/tree.js'
@@ -20,8 +19,9 @@ import type { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { Database, DatabaseOperation, Disk } from '../disk/disk.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { isDamage, openDatabase, startOver } from './database.js'
+import { type CheckpointVerifier, Generation } from './generation.js'
 import { LevelRows } from './level-rows.js'
-import { LogStore, type StoredNote, type Tail } from './log-store.js'
+import { LogStore, type StoredNote } from './log-store.js'
 import { missedMoves } from './missed-moves.js'
 import {
   EMPTY,
@@ -33,7 +33,7 @@ import {
 } from './records-position.js'
 import { type Reduced, reduced } from './reduced.js'
 import { type GivenRows, RowsInMemory } from './rows-in-memory.js'
-import { needsReplay, type StoppedRepositories, understood } from './stopped.js'
+import { type ChangeInLog, changesIn, needsReplay, type StoppedRepositories, understood } from './stopped.js'
 import { storedTree } from './stored-tree.js'
 import { keepTakenBack } from './taken-back.js'
 
@@ -55,7 +55,7 @@ export type RepositoryRows = Rows & Pick<LevelRows, 'held' | 'holders'>
 
 /** The part of Belief that verifies and learns from the log. */
 interface TrustedLog {
-  keys: { verify(note: string): { checkpoint: Checkpoint } }
+  keys: CheckpointVerifier
   learn(changes: readonly { change: Change }[]): Promise<void>
   learnRecovery(record: RecoveryRecord): Promise<void>
 }
@@ -81,7 +81,7 @@ export interface BaselineStart {
 
 /** One atomic write, and the state after it. */
 interface Step extends Pick<Reduced, 'writes' | 'operations'> {
-  changes: { change: Change; number: number }[]
+  changes: ChangeInLog[]
   stand: RecordsPosition
   frontier: Frontier
   sync: boolean
@@ -94,7 +94,6 @@ interface ReplayEnd extends Position {
   operations: DatabaseOperation[]
 }
 
-const REPLAY_PAGE = 5000
 /** Number of entries in a step, unless it would end within a group. */
 const STEP = 128
 /** Number of entries that are applied to rows being loaded before new changes have their turn. */
@@ -112,7 +111,7 @@ export class Records {
   #log: LogStore
   #rows: LevelRows
   /** The generation that is being written. There is only one at a time. */
-  #next: LevelRows | undefined
+  #next: Generation | undefined
   #stand: RecordsPosition
   #frontier: Frontier
   /** The tree over the stored entries. */
@@ -254,7 +253,7 @@ export class Records {
   /** `before`: the step that is still being written. */
   async #prepare({ items, leaves, epoch, notes, sync }: ProvedEntries, before?: Step): Promise<Step> {
     const last = before?.stand ?? this.#stand
-    const { changes, unknown } = understood(visible(items), last)
+    const { changes, unknown } = understood(changesIn(items), last)
     const stored = last.isBorrowing ? changes.filter(({ change }) => change.scope === FLEET) : changes
     const { writes, operations, grown } = await reduced(this.#rows, stored, before?.writes)
     const frontier = (before?.frontier ?? this.#frontier).with(leaves)
@@ -399,25 +398,13 @@ export class Records {
    * hold the turn.
    */
   async replay(end?: ReplayEnd): Promise<void> {
-    const { generation, rows } = await this.#beginGeneration()
-    let stand: RecordsPosition = { ...EMPTY, generation, epoch: this.#stand.epoch }
-    let frontier = new Frontier()
-    while (!this.#stop.signal.aborted) {
-      const tail = await this.#log.tail(stand.number, REPLAY_PAGE, end)
-      const next = tail && this.#verified(tail, frontier)
-      if (!tail || !next) break
-      const { changes, unknown } = understood(visible(tail.items), stand)
-      const { operations, grown } = await reduced(rows, changes)
-      frontier = next.frontier
-      const { number, epoch } = next.checkpoint
-      stand = { ...stand, number, epoch, frontier: frontier.toJSON(), rows: stand.rows + grown, ...unknown }
-      await this.#db.batch(operations)
-    }
+    const next = await this.#beginGeneration()
+    await next.replay(this.#log, this.#options.belief.keys, (operations) => this.#db.batch(operations), end)
     if (this.#stop.signal.aborted) return
+    const { rows, stand } = next
     const isThere = stand.number === end?.number
-    if (isThere) stand = { ...stand, epoch: end.epoch }
     const noted = isThere ? this.#log.operations([], [end]) : []
-    await this.#switchTo(rows, stand, [...(end?.operations ?? []), ...noted])
+    await this.#switchTo(rows, isThere ? { ...stand, epoch: end.epoch } : stand, [...(end?.operations ?? []), ...noted])
   }
 
   /**
@@ -425,11 +412,10 @@ export class Records {
    * been mended. `isBorrowing`: the rows are those of the fleet alone. The caller must hold the turn.
    */
   async adopt({ epoch, frontier }: BaselineStart, given: GivenRows, isBorrowing: boolean): Promise<void> {
-    const { generation, rows } = await this.#beginGeneration()
+    const next = await this.#beginGeneration()
     const fleet = isBorrowing ? new RowsInMemory() : undefined
-    const count = await this.#store(rows, fleet?.keep(given) ?? given, (operations) => this.#db.batch(operations))
-    const stand = { generation, epoch, number: frontier.size, frontier: frontier.toJSON(), rows: count }
-    await this.#switchTo(rows, isBorrowing ? { ...stand, isBorrowing } : stand, [], fleet)
+    await next.store(frontier, fleet?.keep(given) ?? given, (operations) => this.#db.batch(operations))
+    await this.#switchTo(next.rows, { ...next.stand, epoch, ...(isBorrowing && { isBorrowing }) }, [], fleet)
   }
 
   /**
@@ -439,68 +425,36 @@ export class Records {
    */
   async load(start: Frontier, given: GivenRows, giveWay: () => Promise<void>): Promise<void> {
     const { turn } = this.#options
-    const { generation, rows } = await turn.run(() => this.#beginGeneration())
+    const next = await turn.run(() => this.#beginGeneration())
+    const write = (operations: DatabaseOperation[]) => this.#write(operations, false)
+    const exists = (scope: string) => scope === FLEET || this.state.scope(scope) !== undefined
     const step = async <T>(work: () => Promise<T>) => {
       await giveWay()
       return turn.run(() => {
-        if (this.#next === rows && this.isBorrowing) return work()
+        if (this.#next === next && this.isBorrowing) return work()
         throw new RegistryError('unavailable', 'The records were replaced while others were being loaded')
       })
     }
-    const count = await this.#store(rows, given, (operations) => step(() => this.#write(operations, false)))
-    let stand: RecordsPosition = { ...EMPTY, generation, rows: count }
-    let frontier = start
+    await next.store(start, given, (operations) => step(() => write(operations)))
     const applyNext = async () => {
-      const held = await this.#log.held(frontier.size, Math.min(frontier.size + LOAD_STEP, this.head.number))
-      const items = held.filter((item) => item !== undefined)
-      if (items.length < held.length) throw new RegistryError('unavailable', 'An entry after the baseline is missing')
-      // The baseline may lack the rows of repositories that have been deleted.
-      const existing = visible(items).filter(({ change: { scope } }) => scope === FLEET || this.state.scope(scope))
-      const { changes, unknown } = understood(existing, stand)
-      const { operations, grown } = await reduced(rows, changes)
-      await this.#write(operations, false)
-      frontier = frontier.with(items.map(leafOf))
-      stand = { ...stand, rows: stand.rows + grown, ...unknown }
-      if (frontier.size < this.head.number) return false
-      if (Buffer.compare(frontier.root(), this.#frontier.root()) !== 0)
+      await next.follow(this.#log, Math.min(next.frontier.size + LOAD_STEP, this.head.number), exists, write)
+      if (next.frontier.size < this.head.number) return false
+      if (Buffer.compare(next.frontier.root(), this.#frontier.root()) !== 0)
         throw new RegistryError('corrupt', 'The baseline belongs to another log')
-      await this.#switchTo(rows, { ...stand, ...this.head, frontier: frontier.toJSON() })
+      await this.#switchTo(next.rows, { ...next.stand, ...this.head })
       return true
     }
     while (!(await step(applyNext)));
   }
 
   /** The caller must hold the turn. */
-  async #beginGeneration(): Promise<{ generation: number; rows: LevelRows }> {
+  async #beginGeneration(): Promise<Generation> {
     const generation = this.#stand.generation + 1
     const rows = new LevelRows(this.#db, `g${generation}`, () => this.rebuild())
-    this.#next = rows
+    const next = new Generation(rows, { generation, epoch: this.#stand.epoch }, this.#stop.signal)
+    this.#next = next
     await rows.clear(this.#stop.signal)
-    return { generation, rows }
-  }
-
-  /** Returns the number of rows. */
-  async #store(
-    rows: LevelRows,
-    given: GivenRows,
-    write: (operations: DatabaseOperation[]) => Promise<void>,
-  ): Promise<number> {
-    let count = 0
-    let written = Promise.resolve()
-    try {
-      for await (const some of given) {
-        this.#stop.signal.throwIfAborted()
-        const operations = rows.given(some)
-        // The next rows are read while these are written.
-        await written
-        written = write(operations)
-        written.catch(() => undefined)
-        count += some.length
-      }
-    } finally {
-      await written
-    }
-    return count
+    return next
   }
 
   /** Switches atomically to the new rows, then deletes the old ones. */
@@ -520,12 +474,6 @@ export class Records {
       // The next start deletes the rest.
       if (!this.#stop.signal.aborted) throw error
     })
-  }
-
-  #verified(tail: Tail, before: Frontier): { checkpoint: Checkpoint; frontier: Frontier } | undefined {
-    const { checkpoint } = this.#options.belief.keys.verify(tail.note)
-    const frontier = before.with(tail.items.map(leafOf))
-    return Buffer.compare(frontier.root(), checkpoint.root) === 0 ? { checkpoint, frontier } : undefined
   }
 
   /** Directs readers to the current rows. */
@@ -552,8 +500,4 @@ function shownRows(stored: Rows, { isBorrowing }: RecordsPosition, { wrapRows, b
 
 function recordsIn(dir: string): string {
   return join(dir, 'records')
-}
-
-function visible(items: readonly LogItem[]): { change: Change; number: number }[] {
-  return items.flatMap((item) => ('leaf' in item ? [] : [{ number: item.number, change: decodeChange(item.body) }]))
 }

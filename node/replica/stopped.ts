@@ -6,6 +6,7 @@
  * An unknown change that is marked as optional stops nothing. It is skipped, and its kind is noted, so that a newer version replays it too.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { decodeChange, type LogItem } from '../../protocol/log/entry.js'
 import { isKnownChange } from '../../protocol/metadata/reduce.js'
 import { type Change, FLEET } from '../../protocol/records/changes.js'
 
@@ -19,13 +20,18 @@ export interface UnknownChanges {
   skipped?: readonly string[]
 }
 
-type NumberedChange = { change: Change; number: number }
+export type ChangeInLog = { change: Change; number: number }
+
+/** The changes of those entries that this node may read. It has only the leaves of the others. */
+export function changesIn(items: readonly LogItem[]): ChangeInLog[] {
+  return items.flatMap((item) => ('leaf' in item ? [] : [{ number: item.number, change: decodeChange(item.body) }]))
+}
 
 /** Returns the changes that may be applied, and what was left out so far. Throws `unavailable` for an unknown change that the fleet needs. */
 export function understood(
-  changes: readonly NumberedChange[],
+  changes: readonly ChangeInLog[],
   before: UnknownChanges,
-): { changes: NumberedChange[]; unknown: Required<UnknownChanges> } {
+): { changes: ChangeInLog[]; unknown: Required<UnknownChanges> } {
   let { stopped = {}, skipped = [] } = before
   const known = changes.filter(({ change, number }) => {
     if (Object.hasOwn(stopped, change.scope)) return false
