@@ -18,6 +18,9 @@ import { Relations } from './relations.js'
 
 type ManifestCall = RouteCall<{ name: string; reference: string }>
 
+/** Retention can remove thousands of images at once, and the records of all their blobs need not be in memory together. */
+const BLOBS_AT_ONCE = 256
+
 export async function removeManifest(call: ManifestCall): Promise<Reply> {
   const name = checkName(call.params.name)
   const { reference } = call.params
@@ -78,11 +81,14 @@ export async function removalSteps(
 ): Promise<Step[]> {
   const blobs = blobsOf(name)
   const free = [...relations.onlyNamedBy(going)]
-  const held = await Promise.all(free.map((digest) => repository.version(blobs, digest)))
-  return [
-    ...[...going].map((version): Step => ({ kind: 'remove', package: name, version })),
-    ...held.flatMap((blob): Step[] => (blob ? [{ kind: 'remove', package: blobs, version: blob.version }] : [])),
-  ]
+  const steps = [...going].map((version): Step => ({ kind: 'remove', package: name, version }))
+  for (let at = 0; at < free.length; at += BLOBS_AT_ONCE) {
+    const held = await Promise.all(
+      free.slice(at, at + BLOBS_AT_ONCE).map((digest) => repository.version(blobs, digest)),
+    )
+    for (const blob of held) if (blob) steps.push({ kind: 'remove', package: blobs, version: blob.version })
+  }
+  return steps
 }
 
 function untagging(relations: Relations, name: string, manifests: Iterable<string>): Step[] {

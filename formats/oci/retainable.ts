@@ -5,6 +5,7 @@
 
 import type { KeepRecord, RetainablePackage, RetainableVersion } from '../../protocol/format/retainable.js'
 import type { Format } from '../../protocol/format.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { PackageRecords } from '../../protocol/repository.js'
 import { keepWhole } from '../../protocol/retention.js'
@@ -72,14 +73,23 @@ async function removal(
 ): Promise<ReadonlyMap<string, Step[]>> {
   const going = relations.goingWith(...chosen)
   const all = await removalSteps(repository, relations, name, going)
-  const remaining = new Map(all.map((step) => [keyOf(step), step]))
-  const manifests = new Map(chosen.map((digest) => [digest, [...relations.goingWith(digest)]]))
+  const remaining = new Map<string, Step>()
+  for (const step of all) {
+    if (pace.isDue) await pace.rest()
+    remaining.set(keyOf(step), step)
+  }
+  const manifests = new Map<string, string[]>()
+  for (const digest of chosen) {
+    if (pace.isDue) await pace.rest()
+    manifests.set(digest, [...relations.goingWith(digest)])
+  }
   const unshared = new Set([...manifests.values()].flat())
   const last = chosen.at(-1) ?? ''
   for (const manifest of going) if (!unshared.has(manifest)) manifests.get(last)?.push(manifest)
   const steps = new Map(chosen.map((digest): [string, Step[]] => [digest, []]))
   // The images may go in several changes, and the later ones may stay after all. So what they share goes with the last one that needs it.
-  for (const digest of chosen.toReversed())
+  for (const digest of chosen.toReversed()) {
+    if (pace.isDue) await pace.rest()
     for (const manifest of manifests.get(digest) ?? [])
       for (const one of [manifest, ...relations.references(manifest)])
         for (const key of [`${name} ${one}`, `${blobsOf(name)} ${one}`]) {
@@ -87,6 +97,7 @@ async function removal(
           if (step) steps.get(digest)?.push(step)
           remaining.delete(key)
         }
+  }
   steps.get(last)?.push(...remaining.values())
   return steps
 }

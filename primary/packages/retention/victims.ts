@@ -57,14 +57,18 @@ export interface PackageVictims {
   package: string
   /** Log number of the newest change to the package when it was judged. */
   last: number
-  judgedAtMs: number
+  /** After this time the package must be judged again. */
+  holdsUntilMs: number
   victims: readonly Victim[]
 }
 
 const PAGE = 500
 /** In versions. */
 const SMALL_PACKAGE = 100
-/** Downloads and rules do not change a package, so a judgement is used for no longer than this. */
+/**
+ * Downloads and rules do not change a package, so a judgement is used for no longer than this, or than it took to make. On a busy primary
+ * a very large package would otherwise be judged most of the time.
+ */
 const JUDGEMENT_MS = 10_000
 
 /** The rules of the repository and of its project. */
@@ -138,11 +142,12 @@ export class Victims {
   }
 
   async #judge(name: string, pace: GivingWay): Promise<PackageVictims> {
-    const nothing = { package: name, last: 0, judgedAtMs: 0, victims: [] }
+    const nothing = { package: name, last: 0, holdsUntilMs: 0, victims: [] }
     if (!this.#retention.concerns(name)) return nothing
     const entry = await this.#repository.package(name)
     const last = entry?.last ?? 0
     const { pool, metadata, seen, nowMs, removals } = this.#parts
+    const beganMs = nowMs()
     const found = await retainable(this.#format, pacedRecords(this.#repository, pace), name)
     if (!found) return nothing
     // A version that nobody can use yet must not displace one that is in use.
@@ -160,8 +165,7 @@ export class Victims {
     // What somebody restored stays: the rules would choose it again every day.
     const removed = await removals.of(this.#record.scope, name)
     const isKept = await this.#parts.keptIn?.(this.#record)
-    for (const one of [...chosen.keys()])
-      if (isRestored(one.record, removed) || isKept?.(one.record)) chosen.delete(one)
+    for (const one of chosen.keys()) if (isRestored(one.record, removed) || isKept?.(one.record)) chosen.delete(one)
     if (chosen.size === 0) return nothing
     const versions = new Set([...chosen.keys()].map(({ record }) => record.version))
     const steps = await found.removal(versions)
@@ -184,7 +188,7 @@ export class Victims {
         steps: own,
       }
     })
-    return { package: name, last, judgedAtMs: nowMs(), victims }
+    return { package: name, last, holdsUntilMs: nowMs() + Math.max(JUDGEMENT_MS, nowMs() - beganMs), victims }
   }
 
   /**
@@ -195,7 +199,7 @@ export class Victims {
     const victims = found.victims.slice(removed)
     const { last } = (await this.#repository.package(found.package)) ?? {}
     const isKept = await this.#parts.keptIn?.(this.#record)
-    const isFresh = this.#parts.nowMs() - found.judgedAtMs < JUDGEMENT_MS
+    const isFresh = this.#parts.nowMs() < found.holdsUntilMs
     const holds = isFresh && last !== undefined && last <= number && !victims.some((victim) => isKept?.(victim))
     return holds ? { ...found, last, victims } : await this.of(found.package)
   }
