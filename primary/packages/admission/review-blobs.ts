@@ -24,9 +24,11 @@ export const quarantinedBlobs: BlobKeeper = {
         yield { stored, scope, name: stored.path, package: '' }
     },
     keeper: async (database, _, { scopes, removedSince }) => {
+      const removed = async () => (removedSince === undefined ? [] : blobsOfRemoved(database, removedSince, scopes))
+      // A version may be restored or removed between two queries, so the removed ones are read before and after the others.
+      const before = await removed()
       const kept = await keptForReviews(database, scopes)
-      const removed = removedSince === undefined ? [] : await blobsOfRemoved(database, removedSince, scopes)
-      for (const { digest, size } of removed) kept.set(digest, size)
+      for (const { digest, size } of [...before, ...(await removed())]) kept.set(digest, size)
       return (digest) => kept.has(digest)
     },
     forBackup: (database) => keptForReviews(database),
