@@ -3,9 +3,12 @@
  * with the default throttles. Retention removes versions, so this part must come after those that need the company as it was planned.
  *
  * The time of a backup includes the tables, which are larger than the company's files, above all after the part `reads` has added its long
- * tail. Beside the jobs, reads still wait for work that is not sliced: a publish, a change of 50 steps with which retention removes
- * versions, and the followers of that change. The raw figures show the share of the publishes. The aim is missed by far in the first
- * window, in which retention runs and the backup reads the tables. What holds reads up for so long there is not known.
+ * tail.
+ *
+ * The p99 misses its aim. A read takes less than a millisecond, and waits for work that is not sliced: a publish, a change of 50 steps with
+ * which retention removes versions, and the followers of that change. The raw figures show the share of the publishes. The longest waits
+ * come from retention, whose rule here is new for an image with thousands of tags. A package is judged as a whole, so all its versions are
+ * sorted in one step, and V8 pauses for up to a tenth of a second while it moves their records.
  */
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'

@@ -5,7 +5,7 @@
  *
  * The first install misses its aim. The node's start and npm itself take about four seconds together, and a new process must still compile
  * its code and ask the primary for every record and file. Before it answers, a node also takes in all users, tokens and repositories, of
- * which the million has ten times as many.
+ * which the million has ten times as many. `cairn run` then lists all repositories, to choose one for each format.
  */
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
