@@ -18,7 +18,7 @@ import { promisify } from 'node:util'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import type { Context, Row } from '../bench.js'
-import { type Cairn, PROGRAM } from '../rig/cairn.js'
+import type { Cairn } from '../rig/cairn.js'
 import { load } from '../rig/load.js'
 import { cpuSeconds } from '../rig/proc.js'
 import { get } from '../rig/rest.js'
@@ -28,6 +28,7 @@ import { percentile } from '../statistics.js'
 import { type Company, type CompanyPart, untilQuiet } from './company.js'
 import { MAKERS } from './formats/makers.js'
 import { type CompanyPlan, FOUNDED_AT, versionName } from './plan.js'
+import { cancelJob, command, ensureRecoveryKey, startJob } from './primary-jobs.js'
 
 const LEAST_FILES_PER_SECOND = 5000
 const GARBAGE_BYTES = 1000
@@ -47,7 +48,6 @@ const MEASURED = [
 const run = promisify(execFile)
 
 interface JobReport {
-  id: string
   state: string
   error: string | null
   progress: { unit?: string } | null
@@ -65,10 +65,7 @@ export const jobs: CompanyPart = {
     await company.restart({ ...env, ...UNTHROTTLED })
     for (const kind of ['backup', 'scrub', 'garbage', 'retention'])
       await company.cairn.rest.send('PATCH', `/api/v1/job-schedules/${kind}`, json({ is_paused: true }), JSON_TYPE)
-    // A key of an earlier run stays in use.
-    await command(company.cairn, ['recovery', 'status']).catch(() =>
-      command(company.cairn, ['recovery', 'create', '--out', join(scratch, 'key')]),
-    )
+    await ensureRecoveryKey(company.cairn, scratch)
     await untilQuiet(company)
     const rates: Row[] = []
     for (const job of MEASURED) {
@@ -150,12 +147,12 @@ async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Pr
 
   await command(cairn, ['retention', 'add', plan.largestImage.repository.key, 'bench', '--newest', '50'])
   const backup = await startJob(cairn, 'backup', { full: true })
-  const others = [await startJob(cairn, 'retention', {}), await startJob(cairn, 'garbage', {})]
+  const others = [await startJob(cairn, 'retention'), await startJob(cairn, 'garbage')]
   const first = await besidePublishes()
   await untilJob(cairn, backup, (job) => job.progress?.unit === 'files' || hasEnded(job))
   const second = await besidePublishes()
   // The rest of the backup would add nothing but time.
-  await cairn.rest.send('POST', `/api/v1/jobs/${backup}/cancel`, json({}), JSON_TYPE)
+  await cancelJob(cairn, backup)
   const { state, error } = await untilJob(cairn, backup, hasEnded)
   if (state !== 'cancelled' && state !== 'done') throw new Error(`the backup went wrong: ${error}`)
   const reports = await Promise.all(others.map((id) => ended(cairn, id)))
@@ -194,13 +191,6 @@ function pathsToRead({ packages, largestImage, largestPackage }: CompanyPlan): s
   })
 }
 
-async function startJob({ primary, rest }: Cairn, kind: string, input: object): Promise<string> {
-  const headers = { authorization: rest.authorization, 'content-type': JSON_TYPE }
-  const reply = await fetch(`${primary}/api/v1/jobs`, { method: 'POST', headers, body: json({ kind, input }) })
-  if (!reply.ok) throw new Error(`the job ${kind} did not start: ${await reply.text()}`)
-  return ((await reply.json()) as JobReport).id
-}
-
 async function untilJob(
   { primary, rest }: Cairn,
   id: string,
@@ -227,11 +217,6 @@ function hasEnded({ state, error }: JobReport): boolean {
 
 function secondsOf({ started_at, ended_at }: JobReport): number {
   return (Date.parse(ended_at) - Date.parse(started_at)) / 1000
-}
-
-async function command({ primary, rest }: Cairn, words: readonly string[]): Promise<void> {
-  const env = { ...process.env, CAIRN_URL: primary, CAIRN_TOKEN: rest.authorization.slice('Bearer '.length) }
-  await run(process.execPath, [PROGRAM, ...words], { env })
 }
 
 function json(value: object): Buffer {

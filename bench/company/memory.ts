@@ -1,7 +1,9 @@
 /**
  * The peak memory of the primary and of the node after a restart, under a working day in fast motion: thousands of users read packages with
- * a long tail, browse and search at both machines, some publish, and the primary runs its regular jobs meanwhile. Postgres is not counted.
+ * a long tail, browse and search at both machines, some publish, and the primary runs its regular jobs meanwhile, a full backup among them.
+ * Postgres is not counted.
  */
+import { join } from 'node:path'
 import type { Row } from '../bench.js'
 import { PackageMaker } from '../load/npm-package.js'
 import { memory } from '../rig/proc.js'
@@ -11,19 +13,30 @@ import { documentPathOf, filePathOf } from './formats/makers.js'
 import { IMAGE_MANIFEST } from './formats/oci.js'
 import { tokenText } from './people.js'
 import { type CompanyPlan, EVERYBODY, type PlannedPackage } from './plan.js'
+import { cancelJob, ensureRecoveryKey, startJob } from './primary-jobs.js'
 
 const MOST_MIB = { primary: 768, node: 384 }
 const CLIENTS_OF_EACH = 16
 const JOBS = ['garbage', 'retention', 'scrub', 'upkeep']
 const DEADLINE_MS = 120_000
+const UNAVAILABLE = 503
+const MOST_UNAVAILABLE = 100
+
+export interface MixedLoadCounts {
+  requests: number
+  /** The requests that were answered with the status 503, or not at all. */
+  unavailable: number
+}
 
 export const peakMemory: CompanyPart = {
   name: 'memory',
-  async run(company, { quick, full }) {
-    await company.restart()
+  async run(company, { rig, quick, full }) {
+    const scratch = await rig.directory()
+    await company.restart({ CAIRN_BACKUP: join(scratch, 'backups') })
     const { cairn, plan } = company
-    for (const kind of JOBS)
-      await cairn.rest.send('POST', '/api/v1/jobs', Buffer.from(JSON.stringify({ kind })), 'application/json')
+    await ensureRecoveryKey(cairn, scratch)
+    const jobs = [await startJob(cairn, 'backup', { full: true })]
+    for (const kind of JOBS) jobs.push(await startJob(cairn, kind))
     const machines = [
       { name: 'primary', url: cairn.primary, pid: await cairn.primaryPid() },
       { name: 'node', url: cairn.edges[0] ?? '', pid: await cairn.nodePid(0) },
@@ -31,7 +44,7 @@ export const peakMemory: CompanyPart = {
     const endMs = performance.now() + (quick ? 10_000 : full ? 300_000 : 90_000)
     const measure = async ({ name, url, pid }: (typeof machines)[number]): Promise<Row> => {
       const before = await memory(pid)
-      const requests = await mixedLoad(url, plan, endMs)
+      const { requests, unavailable } = await mixedLoad(url, plan, endMs)
       const { peak, own } = await memory(pid)
       return {
         what: `peak memory of the ${name}, under mixed load and with jobs`,
@@ -41,28 +54,44 @@ export const peakMemory: CompanyPart = {
         raw: {
           'MiB before the load': [before.rss / 2 ** 20],
           'MiB at the end, without mapped files': [own / 2 ** 20],
-          requests: [requests],
+          'requests, of which were unavailable': [requests, unavailable],
         },
         notes: ['The peak includes the files that LevelDB has mapped, which the system can take back at any time.'],
       }
     }
-    return Promise.all(machines.map(measure))
+    const rows = await Promise.all(machines.map(measure))
+    // The jobs would go on beside the next part.
+    for (const id of jobs) await cancelJob(cairn, id)
+    await company.restart()
+    return rows
   },
 }
 
-/** Sends requests until `endMs`, as `performance.now` counts, and returns their number. */
-export async function mixedLoad(url: string, plan: CompanyPlan, endMs: number): Promise<number> {
+/**
+ * Sends requests until `endMs`, as `performance.now` counts. A machine that stalls can make a few of them unavailable, which are counted
+ * instead of ending hours of measurement. Any other failure is thrown.
+ */
+export async function mixedLoad(url: string, plan: CompanyPlan, endMs: number): Promise<MixedLoadCounts> {
   const maker = new PackageMaker(1000)
-  let requests = 0
+  const counts = { requests: 0, unavailable: 0 }
   const client = async (_: unknown, seed: number) => {
-    for (const random = seeded(seed); performance.now() < endMs; requests++) await act(url, plan, random, maker)
+    for (const random = seeded(seed); performance.now() < endMs; counts.requests++) {
+      const { status, sentence } = await act(url, plan, random, maker)
+      if (status < 300) continue
+      if (status !== UNAVAILABLE || ++counts.unavailable > MOST_UNAVAILABLE) throw new Error(sentence)
+    }
   }
   await Promise.all(Array.from({ length: CLIENTS_OF_EACH }, client))
-  return requests
+  return counts
 }
 
-/** Sends one request for a package, as one of the users who may read it. */
-async function act(url: string, plan: CompanyPlan, random: Random, maker: PackageMaker): Promise<void> {
+/** Sends one request for a package, as one of the users who may read it. A connection that breaks counts as unavailable. */
+async function act(
+  url: string,
+  plan: CompanyPlan,
+  random: Random,
+  maker: PackageMaker,
+): Promise<{ status: number; sentence: string }> {
   const { packages, sizes } = plan
   // A step that is prime spreads the popular packages over all formats.
   const one = packages[(Math.floor(packages.length * random() ** 2) * 7919) % packages.length] ?? plan.largestPackage
@@ -81,9 +110,14 @@ async function act(url: string, plan: CompanyPlan, random: Random, maker: Packag
     method: 'PUT',
     body: maker.publish(name, `${Date.now()}.${Math.floor(random() * 1e9)}.0`),
   }
-  const reply = await fetch(url + path, { headers, ...writing, signal: AbortSignal.timeout(DEADLINE_MS) })
-  const body = Buffer.from(await reply.arrayBuffer())
-  if (!reply.ok) throw new Error(`${url}${path} answered ${reply.status}: ${body.toString('utf8', 0, 300)}`)
+  try {
+    const reply = await fetch(url + path, { headers, ...writing, signal: AbortSignal.timeout(DEADLINE_MS) })
+    const { status } = reply
+    const text = Buffer.from(await reply.arrayBuffer()).toString('utf8', 0, 300)
+    return { status, sentence: `${url}${path} answered ${status}: ${text}` }
+  } catch (error) {
+    return { status: UNAVAILABLE, sentence: `${url}${path} was not answered: ${String(error)}` }
+  }
 }
 
 function readPath({ virtual }: CompanyPlan, one: PlannedPackage, random: Random): string {

@@ -34,14 +34,14 @@ export const soak: CompanyPart = {
         }
         return medians
       }
-      const [requests, medians] = await Promise.all([mixedLoad(url, plan, endMs), sample()])
+      const [{ requests, unavailable }, medians] = await Promise.all([mixedLoad(url, plan, endMs), sample()])
       const minutes = (periods: number) => periods * periodMinutes
       return {
         what: `memory of the ${name} after ${minutes(PERIODS)} minutes of mixed load ÷ after ${minutes(EARLY + 1)}`,
         value: (medians.at(-1) ?? Number.NaN) / (medians[EARLY] ?? Number.NaN),
         unit: 'x',
         must: { be: 'at most', value: 1.05 },
-        raw: { MiB: medians, requests: [requests] },
+        raw: { MiB: medians, 'requests, of which were unavailable': [requests, unavailable] },
         notes: [],
       }
     }
