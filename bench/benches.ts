@@ -12,7 +12,7 @@ import { fanout } from './rows/fanout.js'
 import { guards } from './rows/guards.js'
 import { imports } from './rows/import.js'
 import { indexes } from './rows/index.js'
-import { indexSets } from './rows/index-set.js'
+import { indexSetMemory, indexSets } from './rows/index-set.js'
 import { installs } from './rows/install.js'
 import { largeFile } from './rows/large-file.js'
 import { rss } from './rows/memory.js'
@@ -54,6 +54,7 @@ export const benches: readonly Bench[] = [
   upstreams,
   installs,
   indexSets,
+  indexSetMemory,
   repoSnapshot,
   backups,
   imports,

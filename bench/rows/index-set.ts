@@ -18,9 +18,13 @@ export const indexSets: Bench = {
   run,
 }
 
+export const indexSetMemory: Bench = {
+  name: 'index-set-memory',
+  title: 'memory of the primary while 50,000 packages arrive in a Debian or RPM repository',
+  run: async (context) => [await memoryRow(context, debian), await memoryRow(context, rpm)],
+}
+
 const SIZES = [1000, 5000, 20_000]
-/** With --full: the memory that the primary needs for it. */
-const LARGEST = 50_000
 const ROUNDS = 7
 const [BURST, CLIENTS] = [1000, 8]
 /** Between two generations, so that a publish does not wait for the one before. */
@@ -39,9 +43,8 @@ async function run(context: Context): Promise<Row[]> {
   return [...(await compare(context, debian)), ...(await compare(context, rpm))]
 }
 
-async function compare({ rig, quick, full, say }: Context, kind: SignedIndex): Promise<Row[]> {
+async function compare({ rig, quick, say }: Context, kind: SignedIndex): Promise<Row[]> {
   const cairn = await startCairn(rig, { nodes: 1 })
-  const idle = await memory(await cairn.primaryPid())
   await cairn.rest.createRepository(keyOf(kind), kind.format, true)
   const rival = await kind.rival.open(rig)
   const folder = await rig.directory()
@@ -60,10 +63,6 @@ async function compare({ rig, quick, full, say }: Context, kind: SignedIndex): P
   }
   const rows = rowsOf(costs, kind, rival !== undefined)
   if (kind === debian) rows.push(await burst(cairn))
-  if (full) {
-    await grow(LARGEST)
-    rows.push(await memoryRow(cairn, kind, idle.rss))
-  }
   await cairn.process.stop()
   return rows
 }
@@ -179,10 +178,22 @@ function rowsOf(costs: ReadonlyMap<number, Costs>, { name, rival }: SignedIndex,
 }
 
 /** The peak since the start, which includes that of receiving the packages. */
-async function memoryRow(cairn: Cairn, { name }: SignedIndex, idleBytes: number): Promise<Row> {
+async function memoryRow({ rig, quick, say }: Context, kind: SignedIndex): Promise<Row> {
+  const count = quick ? 2000 : 50_000
+  const cairn = await startCairn(rig, { nodes: 1 })
+  const { rss: idleBytes } = await memory(await cairn.primaryPid())
+  await cairn.rest.createRepository(keyOf(kind), kind.format, true)
+  say(`${kind.name}: ${count} packages`)
+  await publish(
+    cairn,
+    kind,
+    Array.from({ length: count }, (_, i) => `package-${i}`),
+  )
+  await pause(REST_MS)
   const { peak } = await memory(await cairn.primaryPid())
+  await cairn.process.stop()
   return {
-    what: `memory of the primary above idle while ${LARGEST.toLocaleString('en-US')} ${name} packages arrive and are indexed`,
+    what: `memory of the primary above idle while ${count.toLocaleString('en-US')} ${kind.name} packages arrive and are indexed`,
     value: (peak - idleBytes) / MIB,
     unit: 'MiB',
     must: { be: 'at most', value: 300 },
