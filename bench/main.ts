@@ -12,8 +12,8 @@ import { runBenches } from './run.js'
 
 const HELP = `usage: npm run bench -- [name …] [--quick] [--full] [--json FILE] [--save FILE]
 
-${benches.map(({ name, title }) => `  ${name.padEnd(14)}${title}`).join('\n')}
-  all         every one of them (the default)
+${benches.map(({ name, title }) => `  ${name.padEnd(18)}${title}`).join('\n')}
+  all               every one of them (the default)
 `
 
 process.exitCode = await main(process.argv.slice(2))

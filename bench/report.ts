@@ -20,7 +20,8 @@ export function table(results: readonly Reported[]): string {
 
 /**
  * The file of published results, with those of this run in place of older ones. Each bench, or section of one, has a paragraph that names
- * the commit and the machine, because they can be repeated alone.
+ * the commit and the machine, because they can be repeated alone. A run that had to skip a row replaces no paragraph, since that row's
+ * figure would vanish.
  */
 export function published(before: string, circumstances: string, results: readonly Reported[]): string {
   const paragraphs = new Map(
@@ -36,7 +37,8 @@ export function published(before: string, circumstances: string, results: readon
       const own = found.filter((row) => row.section === section)
       const lines = columns(own.map((row) => [`  ${measured(row)}`, required(row), verdict(row), row.what]))
       const name = section === undefined ? bench : `${bench} (${section})`
-      paragraphs.set(name, `${name}: ${circumstances}\n${lines}`)
+      if (found.length === rows.length || !paragraphs.has(name))
+        paragraphs.set(name, `${name}: ${circumstances}\n${lines}`)
     }
   }
   return `${[...paragraphs.values()].join('\n\n')}\n`

@@ -156,13 +156,13 @@ describe('the manual', () => {
     assert.deepEqual(wrong, [])
   })
 
-  it('keeps the published figures of other benches when one is repeated', () => {
+  it('keeps the published figures of other benches when one is repeated, and those of a bench that skips a row', () => {
     const row: Row = { what: 'time ÷ bound', value: 1.5, unit: 'x', raw: {}, notes: [] }
     const skipped = { what: 'time', skipped: 'no nginx' }
     const before = 'first: old machine\n  1  shown  time\n\nsecond: old machine\n  2  shown  time\n'
     const results = [
-      { bench: 'first', seconds: 1, rows: [row, skipped] },
-      { bench: 'second', seconds: 1, rows: [skipped] },
+      { bench: 'first', seconds: 1, rows: [row] },
+      { bench: 'second', seconds: 1, rows: [row, skipped] },
     ]
     assert.equal(
       published(before, 'new machine', results),

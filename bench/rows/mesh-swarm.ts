@@ -1,6 +1,6 @@
 /**
  * Eight cold nodes on slow links request one blob at the same time: copies, duration and waste, also when the busiest node is killed or the
- * primary is disconnected.
+ * primary is disconnected. On two cores the processor is the limit before the links are: the nodes alone keep both nearly busy.
  */
 import { randomBytes } from 'node:crypto'
 import type { Bench, Context, Row } from '../bench.js'
