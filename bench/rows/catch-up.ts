@@ -1,4 +1,9 @@
-/** The cost of catching up with the log: from its beginning, after an absence, and with entries that the disk lost. */
+/**
+ * The cost of catching up with the log: from its beginning, after an absence, and with entries that the disk lost.
+ *
+ * The catch-up entry by entry shares the cores with the primary's followers, to which the records are just as new, and with the node's
+ * catalogue for searches. The new node starts when the followers are done. Its time goes into unpacking, checksumming and storing rows.
+ */
 import { randomInt } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -7,6 +12,7 @@ import { MAX_RANGE } from '../../protocol/wire/range.js'
 import type { Bench, Context, Row } from '../bench.js'
 import { type Cairn, startCairn, up } from '../rig/cairn.js'
 import { fill } from '../rig/fill.js'
+import { untilIdle } from '../rig/fleet-state.js'
 import { memory } from '../rig/proc.js'
 import { metric } from '../rig/rest.js'
 import { Rig } from '../rig/rig.js'
@@ -139,6 +145,7 @@ async function anew(cairn: Cairn, number: number): Promise<{ seconds: number; by
     await up(rig, cairn)
     const isMade = async () => ((await told(cairn.primary, 'cairn_snapshot_number')) ?? 0) >= number
     await until(isMade, { what: 'a baseline', deadlineMs: FOLLOW_MS, everyMs: 1000 })
+    await untilIdle([await cairn.primaryPid()])
     await rig.close()
     await rm(join(cairn.dir, 'node-1', 'replica'), { recursive: true })
     const running = up(rig, cairn)
