@@ -118,6 +118,7 @@ export class Records {
   #tree = this.#newTree()
   #rebuilding: Promise<void> | undefined
   #checking: Promise<void> | undefined
+  #isRefusalReported = false
   readonly #stop = new AbortController()
 
   private constructor(
@@ -289,14 +290,21 @@ export class Records {
     return this.#write([...this.#log.operations(items, []), positionOperation(this.#stand)], true)
   }
 
-  async #write(operations: DatabaseOperation[], sync: boolean): Promise<void> {
-    const before = this.refusal
+  #write(operations: DatabaseOperation[], sync: boolean): Promise<void> {
+    return this.#watched(this.#db.batch(operations, { sync }))
+  }
+
+  /** Starts a rebuild if the write meets damage, and raises an alarm if it is the first in a row that the disk refuses. */
+  async #watched(write: Promise<void>): Promise<void> {
     try {
-      await this.#db.batch(operations, { sync })
+      await write
+      this.#isRefusalReported = false
     } catch (error) {
       if (isDamage(error)) this.rebuild()
-      if (isRefusal(error) && before === undefined)
+      if (isRefusal(error) && !this.#isRefusalReported) {
+        this.#isRefusalReported = true
         this.#options.onAlarm(`${error.message}: nothing new is taken in until it takes writes again`)
+      }
       throw error
     }
   }

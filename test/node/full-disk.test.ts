@@ -69,6 +69,20 @@ describe('a replica on a full disk', () => {
     assert.match(alarms[0] ?? '', /^The disk of this node is full: nothing new/)
   })
 
+  it('reports each time that the disk fills up, also if a write in the background noticed it first', async () => {
+    for (const count of [1, 2]) {
+      flaky.isFull = true
+      await assert.rejects(async () => flaky.newest?.batch([{ type: 'put', key: 'other', value: '' }]), isRefusal)
+      const { items, note } = await publishNext(`missed-${count}`)
+      assert.equal(await replica.receive(items, note), 'behind')
+      assert.equal(alarms.length, count)
+      flaky.isFull = false
+      flaky.nowMs += MINUTE
+      assert.equal(await replica.receive(items, note), 'applied')
+      await replica.checked()
+    }
+  })
+
   it('catches up once there is room, without a restart and without loss', async () => {
     flaky.isFull = true
     const missed = await publishNext('missed')

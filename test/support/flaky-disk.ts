@@ -13,6 +13,8 @@ export class FlakyDisk {
   opened = 0
   /** Called before a database is opened. */
   onOpen: (() => void) | undefined
+  /** The database that was opened last, for writes past the code that uses it. */
+  newest: ResilientDatabase | undefined
 
   get disk(): Disk {
     return {
@@ -23,11 +25,12 @@ export class FlakyDisk {
     }
   }
 
-  database(path: string): Promise<ResilientDatabase> {
-    return ResilientDatabase.open(
+  async database(path: string): Promise<ResilientDatabase> {
+    this.newest = await ResilientDatabase.open(
       () => this.#open(path),
       () => this.nowMs,
     )
+    return this.newest
   }
 
   /** Like LevelDB: after one write that failed all do until it is opened again, and then what failed may be there. */
