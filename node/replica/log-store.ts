@@ -169,6 +169,12 @@ export class LogStore {
     return { items, notes, operations }
   }
 
+  /** Deletes the entries and checkpoints beyond a number, without reading them. This is not atomic. */
+  async truncate(number: number): Promise<void> {
+    await this.#db.clear({ gt: noteKey(number), lt: 'note\u0001' })
+    await this.#db.clear({ gt: logKey(number), lt: 'log\u0001' })
+  }
+
   async #tail(after: number, limit: number, last?: StoredNote): Promise<Tail | undefined> {
     const found = await this.#checkpoint(after, limit)
     const end = last && (!found || found.number > last.number) ? last : found

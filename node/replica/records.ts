@@ -272,6 +272,7 @@ export class Records {
 
   async #commit({ changes, operations, stand, frontier, sync }: Step): Promise<void> {
     await this.#options.belief.learn(changes)
+    if (stand.epoch > this.#stand.epoch) await this.#leaveEpoch()
     failpoint('before-apply')
     await this.#write(operations, sync)
     failpoint('applied')
@@ -327,6 +328,12 @@ export class Records {
     const beyond = await this.#log.beyond(checkpoint.number)
     await keepTakenBack(this.#options.dir, checkpoint, beyond, this.#options.disk)
     await this.replay({ ...checkpoint, note, operations: beyond.operations })
+    this.#tree = this.#newTree()
+  }
+
+  /** A rebuild that stopped at damage leaves entries beyond the position. The next epoch may have others under their numbers. */
+  async #leaveEpoch(): Promise<void> {
+    await this.#watched(this.#log.truncate(this.#stand.number))
     this.#tree = this.#newTree()
   }
 
@@ -423,6 +430,7 @@ export class Records {
     const next = await this.#beginGeneration()
     const fleet = isBorrowing ? new RowsInMemory() : undefined
     await next.store(frontier, fleet?.keep(given) ?? given, (operations) => this.#db.batch(operations))
+    if (epoch > this.#stand.epoch) await this.#leaveEpoch()
     await this.#switchTo(next.rows, { ...next.stand, epoch, ...(isBorrowing && { isBorrowing }) }, [], fleet)
   }
 

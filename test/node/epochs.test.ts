@@ -6,9 +6,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { Level } from 'level'
 import { Replica } from '../../node/replica/replica.js'
-import { leafOf } from '../../protocol/log/entry.js'
 import { signSuccession } from '../../protocol/log/keys.js'
-import { Frontier } from '../../protocol/log/merkle.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { RecoveryRecord } from '../../protocol/records/recovery.js'
 import {
@@ -150,7 +148,7 @@ describe('an epoch', () => {
     const other = await mkdtemp(join(tmpdir(), 'cairn-epochs-'))
     const { fleet, publicKey } = log
     const fresh = await Replica.open({ dir: other, fleet, publicKey, onAlarm: (sentence) => alarms.push(sentence) })
-    await fresh.receive(log.items.slice(0, 1), log.sign(frontierOf(log, 1), '2026-01-01T00:00:00.000Z'))
+    await fresh.receive(log.items.slice(0, 1), log.sign(log.frontier(1), '2026-01-01T00:00:00.000Z'))
     const beginning = await begin(1)
     const { note } = log.batch()
     await assert.rejects(fresh.receive([], note, true, [beginning]), /no recovery key is known here/)
@@ -236,7 +234,7 @@ describe('an epoch', () => {
   })
 
   it('an epoch restores the trust of a node that was shown two logs', async () => {
-    const shorter = log.sign(frontierOf(log, 3), new Date(Date.now() + 60_000).toISOString())
+    const shorter = log.sign(log.frontier(3), new Date(Date.now() + 60_000).toISOString())
     await assert.rejects(replica.receive([], shorter), { code: 'log_contradiction' })
     const beginning = await begin(3)
     await publishAll('after')
@@ -309,12 +307,36 @@ describe('an epoch', () => {
     await publishAll(...many.map((each) => `${each}-${randomBytes(4).toString('hex')}`))
     const next = log.batch()
     await replica.receive(next.items, next.note, true, [beginning])
-    assert.equal(Buffer.compare(await heldLog.tree.root(304), frontierOf(log, 304).root()), 0)
+    assert.equal(Buffer.compare(await heldLog.tree.root(304), log.frontier(304).root()), 0)
+  })
+
+  /** Leaves the node at change 4 of the 304 that it has stored. The new epoch keeps 10 of them, and has 304 too. */
+  async function beginAfterDamage(): Promise<string> {
+    const names = (prefix: string, length: number) => Array.from({ length }, (_, i) => `${prefix}-${i}`)
+    await publishAll(...names('lost', 300))
+    const lost = log.batch()
+    await replica.receive(lost.items, lost.note)
+    await replica.heldLog.tree.root(304)
+    await flaky.newest?.batch([{ type: 'del', key: `note\0${(304).toString(16).padStart(16, '0')}` }])
+    await replica.reinterpret()
+    assert.deepEqual(head(), { epoch: 1, number: 4 })
+    const beginning = await begin(10)
+    await publishAll(...names('after', 294))
+    return beginning
+  }
+
+  it('a node whose rebuild stopped at damage sees no fork in a new epoch that it enters by a baseline', async () => {
+    const beginning = await beginAfterDamage()
+    await replica.receive([], log.batch().note, true, [beginning])
+    assert.equal(await replica.adopt({ epoch: 2, frontier: log.frontier() }, []), true)
+    assert.equal(await replica.receive([], log.sign(log.frontier(300), '2026-01-01T00:00:00.000Z')), 'known')
+    assert.deepEqual(await replica.entries(10, 12), [undefined, undefined])
+  })
+
+  it('a node whose rebuild stopped at damage gives proofs of the new epoch after it has caught up', async () => {
+    const beginning = await beginAfterDamage()
+    const { note } = log.batch()
+    assert.equal(await replica.receive(log.items, note, true, [beginning]), 'applied')
+    assert.equal(Buffer.compare(await replica.heldLog.tree.root(300), log.frontier(300).root()), 0)
   })
 })
-
-function frontierOf(log: SignedLog, length: number): Frontier {
-  const frontier = new Frontier()
-  for (const item of log.items.slice(0, length)) frontier.append(leafOf(item))
-  return frontier
-}
