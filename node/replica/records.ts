@@ -355,9 +355,16 @@ export class Records {
     // If changes were applied meanwhile, the number of rows is unknown, and only damaged rows count as damage.
     const lost = sound !== undefined && stand === this.#stand && sound !== stand.rows
     if (sound === undefined || lost) return this.rebuild()
-    // The node may have stopped while it deleted the rows before these. If that fails again, they only take up room.
-    const earlier = new LevelRows(this.#db, `g${this.#stand.generation - 1}`, () => undefined)
-    await earlier.clear(this.#stop.signal).catch(() => undefined)
+    // If this fails, the rows only take up room.
+    await this.#clearEarlier().catch(() => undefined)
+  }
+
+  /** The node may have stopped while it deleted the rows of earlier generations. */
+  async #clearEarlier(): Promise<void> {
+    // A database that replaces this one counts its generations from the beginning.
+    const db = this.#db
+    for (let generation = this.#stand.generation - 1; generation > 0; generation--)
+      await new LevelRows(db, `g${generation}`, () => undefined).clear(this.#stop.signal)
   }
 
   async #noteMissedMoves(): Promise<void> {

@@ -415,6 +415,7 @@ describe('a replica', () => {
     await publishMany(3)
     const { items, note } = log.batch()
     await replica.receive(items, note)
+    for (let rebuilds = 0; rebuilds < 2; rebuilds++) await replica.reinterpret()
     await replica.close()
     const stored = async (added: readonly string[] = []) => {
       const db = new Level<string, string>(join(dir, 'records'))
@@ -424,8 +425,7 @@ describe('a replica', () => {
       return keys
     }
     const own = await stored()
-    const earlier = `g${Number.parseInt(own[0]?.slice(1) ?? '', 10) - 1}`
-    const all = await stored([...Array.from({ length: 45_000 }, (_, i) => `${earlier}\0${i}`), `${earlier}d\0digest`])
+    const all = await stored([...Array.from({ length: 45_000 }, (_, i) => `g2\0${i}`), 'g2d\0digest', 'g1\0row'])
 
     await reopen()
     replica.start()
