@@ -7,13 +7,15 @@ import { escapeHtml } from '../text/html.js'
 import { API_VERSION, formFor, isJson, META, redirectTo } from './simple-form.js'
 
 const PAGE = 1000
+const JSON_OPENING = `{"meta":{"api-version":"${API_VERSION}"},"projects":[`
+const HTML_OPENING = `<!DOCTYPE html>\n<html>\n<head>${META}<title>Simple index</title></head>\n<body>\n`
 
 export async function readRoot(call: RouteCall<unknown>): Promise<Reply> {
   const form = formFor(call.request)
   return {
     status: 200,
     headers: { 'content-type': form, vary: 'accept', 'cache-control': 'no-cache' },
-    body: encoded(isJson(form) ? jsonParts(call) : htmlParts(call)),
+    body: isJson(form) ? encoded(JSON_OPENING, jsonParts(call)) : encoded(HTML_OPENING, htmlParts(call)),
   }
 }
 
@@ -27,7 +29,6 @@ export async function readTop({ base }: RouteCall<unknown>): Promise<Reply> {
 }
 
 async function* jsonParts(call: RouteCall<unknown>): AsyncGenerator<string, void, undefined> {
-  yield `{"meta":{"api-version":"${API_VERSION}"},"projects":[`
   let isFirst = true
   for await (const names of pages(call)) {
     const part = names.map((name) => JSON.stringify({ name })).join(',')
@@ -38,7 +39,6 @@ async function* jsonParts(call: RouteCall<unknown>): AsyncGenerator<string, void
 }
 
 async function* htmlParts(call: RouteCall<unknown>): AsyncGenerator<string, void, undefined> {
-  yield `<!DOCTYPE html>\n<html>\n<head>${META}<title>Simple index</title></head>\n<body>\n`
   for await (const names of pages(call))
     yield names.map((name) => `<a href="${encodeURIComponent(name)}/">${escapeHtml(name)}</a><br>\n`).join('')
   yield '</body>\n</html>\n'
@@ -53,6 +53,11 @@ async function* pages(call: RouteCall<unknown>): AsyncGenerator<string[], void, 
   }
 }
 
-async function* encoded(parts: AsyncIterable<string>): AsyncGenerator<Uint8Array, void, undefined> {
-  for await (const part of parts) yield Buffer.from(part)
+/** The opening waits for the first page, so that a repository that cannot be read answers with an error instead of half a list. */
+async function* encoded(opening: string, parts: AsyncIterable<string>): AsyncGenerator<Uint8Array, void, undefined> {
+  let unsent = opening
+  for await (const part of parts) {
+    yield Buffer.from(unsent + part)
+    unsent = ''
+  }
 }

@@ -64,6 +64,7 @@ describe('a new node of a large fleet', () => {
     fleet = await testFleet({ primary: { upstreamAllow: ['127.0.0.1'] } })
     for (const repository of [
       { key: 'js', format: 'npm', is_public: true },
+      { key: 'py', format: 'pypi', is_public: true },
       { key: 'secret', format: 'generic', is_public: false },
       { key: 'mirror', format: 'generic', is_public: true, repo_type: 'remote', upstream_url: upstream.url },
     ])
@@ -163,7 +164,8 @@ describe('a new node of a large fleet', () => {
     assert.equal((await first.get(TARBALL)).status, 200)
     await stop(first)
     const again = await start(first.id, first.settings, {})
-    for (const path of [DOCUMENT, '/repository/js/absent', '/ready']) assert.equal((await again.get(path)).status, 503)
+    for (const path of [DOCUMENT, '/repository/js/absent', '/repository/py/simple/', '/ready'])
+      assert.equal((await again.get(path)).status, 503, path)
     await fleet.startPrimary()
     await until(async () => (await recordsAt(again)) === 'complete')
     assert.deepEqual(await versionsAt(again, 'left-pad'), ['1.0.0', '1.1.0'])
