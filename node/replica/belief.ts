@@ -101,10 +101,10 @@ export class LogTrust {
     return [...this.keys.successions, ...this.#epochs.beginnings].map(({ note }) => note)
   }
 
-  /** Checkpoints that the log must contain: the highest one, and the beginnings of epochs. */
+  /** Checkpoints that the log must contain: the highest one, and the beginnings of epochs, unless a later epoch took them back. */
   get landmarks(): Checkpoint[] {
-    const beginningsFor = this.#epochs.beginnings.map(({ checkpoint }) => checkpoint)
-    return this.highest ? [this.highest.checkpoint, ...beginningsFor] : beginningsFor
+    const signed = [...(this.highest ? [this.highest] : []), ...this.#epochs.beginnings]
+    return signed.map(({ checkpoint }) => checkpoint).filter((checkpoint) => !this.#isTakenBack(checkpoint))
   }
 
   /** Throws `corrupt` for a note that the primary did not sign, and for every note after a contradiction. */
@@ -218,15 +218,21 @@ export class LogTrust {
 
   /** Throws if the log that the epoch continues is not the one that is stored here. */
   async #refuseOther({ checkpoint }: EpochBeginning, held: StoredTree): Promise<void> {
+    // A node that has lost its file of epochs hears again of beginnings that its own epoch may have taken back.
+    if (checkpoint.epoch < held.head.epoch) return
     if ((await contradictsStored(checkpoint, held)) === undefined) return
     const sentence = `Epoch ${checkpoint.epoch} goes on from another log than the one that is held here`
     throw this.reported(new RegistryError('corrupt', sentence))
   }
 
-  #refuseEpoch({ epoch, number }: Checkpoint): void {
+  #isTakenBack({ epoch, number }: Position): boolean {
     const { kept } = this.begun(epoch)
+    return kept !== undefined && number > kept.checkpoint.number
+  }
+
+  #refuseEpoch({ epoch, number }: Checkpoint): void {
     // A peer that has not heard of the new epoch yet passes on the old one's checkpoints.
-    if (kept && number > kept.checkpoint.number)
+    if (this.#isTakenBack({ epoch, number }))
       throw new RegistryError('corrupt', `A checkpoint of the ended epoch ${epoch} was offered`, {
         code: 'epoch_ended',
       })

@@ -169,7 +169,7 @@ export class LogStore {
     return { items, notes, operations }
   }
 
-  /** Deletes the entries and checkpoints beyond a number, without reading them. This is not atomic. */
+  /** Deletes the entries and checkpoints beyond a number, without holding them in memory. This is not atomic. */
   async truncate(number: number): Promise<void> {
     await this.#db.clear({ gt: noteKey(number), lt: 'note\u0001' })
     await this.#db.clear({ gt: logKey(number), lt: 'log\u0001' })

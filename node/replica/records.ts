@@ -325,16 +325,22 @@ export class Records {
 
   /** Removes everything beyond the beginning of an epoch in one step, and keeps it in a file. */
   async takeBack({ checkpoint, note }: EpochBeginning): Promise<void> {
-    const beyond = await this.#log.beyond(checkpoint.number)
+    const beyond = await this.#log.beyond(checkpoint.number).catch((error: unknown) => this.#startOverIfDamaged(error))
+    if (!beyond) return
     await keepTakenBack(this.#options.dir, checkpoint, beyond, this.#options.disk)
     await this.replay({ ...checkpoint, note, operations: beyond.operations })
-    this.#tree = this.#newTree()
+    // The replay may have ended early, and the caller must not compare the new epoch with the old entries.
+    this.#stop.signal.throwIfAborted()
   }
 
   /** A rebuild that stopped at damage leaves entries beyond the position. The next epoch may have others under their numbers. */
   async #leaveEpoch(): Promise<void> {
-    await this.#watched(this.#log.truncate(this.#stand.number))
-    this.#tree = this.#newTree()
+    try {
+      await this.#watched(this.#log.truncate(this.#stand.number))
+    } catch (error) {
+      await this.#startOverIfDamaged(error)
+      throw error
+    }
   }
 
   #newTree(): LogTree {
@@ -398,21 +404,19 @@ export class Records {
 
   /** Replays the stored log, or starts from nothing if it cannot be read. */
   async #replayOrStartOver(): Promise<void> {
+    this.#options.onAlarm('A record was damaged or lost; all records are rebuilt from the log')
+    await this.replay().catch((error: unknown) => this.#startOverIfDamaged(error))
+  }
+
+  /** Sets the database aside if the error says that it is damaged, and throws any other error. The caller must hold the turn. */
+  async #startOverIfDamaged(error: unknown): Promise<undefined> {
+    if (!isDamage(error)) throw error
     const { dir, disk, onAlarm } = this.#options
-    onAlarm('A record was damaged or lost; all records are rebuilt from the log')
-    try {
-      await this.replay()
-    } catch (error) {
-      if (!isDamage(error)) throw error
-      await this.#db.close()
-      this.#db = await startOver(recordsIn(dir), onAlarm, disk)
-      this.#log = new LogStore(this.#db)
-      this.#next = undefined
-      this.#rows = new LevelRows(this.#db, `g${EMPTY.generation}`, () => this.rebuild())
-      this.#stand = EMPTY
-      this.#frontier = new Frontier()
-      await this.#showRows(EMPTY)
-    }
+    await this.#db.close()
+    this.#db = await startOver(recordsIn(dir), onAlarm, disk)
+    this.#log = new LogStore(this.#db)
+    this.#next = undefined
+    await this.#showRows(new LevelRows(this.#db, `g${EMPTY.generation}`, () => this.rebuild()), EMPTY)
   }
 
   /**
@@ -489,19 +493,20 @@ export class Records {
   ): Promise<void> {
     await this.#db.batch([...operations, ...switchOperations(stand)], { sync: true })
     const before = this.#rows
-    this.#rows = rows
-    this.#stand = stand
-    this.#frontier = Frontier.fromJSON(stand.frontier)
-    await this.#showRows(stand, fleet)
+    await this.#showRows(rows, stand, fleet)
     await before.clear(this.#stop.signal).catch((error: unknown) => {
       // The next start deletes the rest.
       if (!this.#stop.signal.aborted) throw error
     })
   }
 
-  /** Directs readers to the current rows. */
-  async #showRows(stand: RecordsPosition, fleet?: RowsInMemory): Promise<void> {
-    await this.state.replace(shownRows(this.#rows, stand, this.#options), positionOf(stand), fleet)
+  /** Directs readers to other rows. Their position may be an earlier one, so the tree forgets the roots that it has computed. */
+  async #showRows(rows: LevelRows, stand: RecordsPosition, fleet?: RowsInMemory): Promise<void> {
+    this.#rows = rows
+    this.#stand = stand
+    this.#frontier = Frontier.fromJSON(stand.frontier)
+    this.#tree = this.#newTree()
+    await this.state.replace(shownRows(rows, stand, this.#options), positionOf(stand), fleet)
     await this.#learnRecovery()
   }
 

@@ -2,7 +2,7 @@
  * A node's copy of the log and of the records that result from it. Changes are applied exactly once and in order, and only if the entries
  * lead, leaf by leaf, from the log applied so far to the root of a checkpoint that the primary signed. belief.ts decides which checkpoints
  * are trusted; records.ts stores the data. The replica follows an epoch that the operator's recovery key began: entries after
- * the point where it begins are rolled back, and saved to a file.
+ * the point where it begins are rolled back, and saved to a file if they were applied and can be read.
  */
 
 import { RegistryError } from '../../protocol/errors.js'

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { Level } from 'level'
-import { Replica } from '../../node/replica/replica.js'
+import { type BatchResult, Replica } from '../../node/replica/replica.js'
+import type { LogItem } from '../../protocol/log/entry.js'
 import { signSuccession } from '../../protocol/log/keys.js'
+import type { Rows } from '../../protocol/metadata/rows.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { RecoveryRecord } from '../../protocol/records/recovery.js'
 import {
@@ -33,11 +35,16 @@ describe('an epoch', () => {
   let replica: Replica
   let alarms: string[]
   let flaky: FlakyDisk
+  let onNewRows: (() => void) | undefined
 
   const reopen = async () => {
     const { fleet, publicKey } = log
     const onAlarm = (sentence: string) => alarms.push(sentence)
-    replica = await Replica.open({ dir, fleet, publicKey, onAlarm, disk: flaky.disk })
+    const wrapRows = (rows: Rows) => {
+      onNewRows?.()
+      return rows
+    }
+    replica = await Replica.open({ dir, fleet, publicKey, onAlarm, wrapRows, disk: flaky.disk })
   }
   const recoveryRecord = (of: RecoveryKey, endorsement?: string): RecoveryRecord => ({
     id: 'key',
@@ -76,6 +83,7 @@ describe('an epoch', () => {
     ledger = await MemoryLedger.open()
     log = new SignedLog(ledger)
     alarms = []
+    onNewRows = undefined
     flaky = new FlakyDisk()
     key = newKey()
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'repo', record }], by: 'admin' })
@@ -310,33 +318,118 @@ describe('an epoch', () => {
     assert.equal(Buffer.compare(await heldLog.tree.root(304), log.frontier(304).root()), 0)
   })
 
-  /** Leaves the node at change 4 of the 304 that it has stored. The new epoch keeps 10 of them, and has 304 too. */
-  async function beginAfterDamage(): Promise<string> {
-    const names = (prefix: string, length: number) => Array.from({ length }, (_, i) => `${prefix}-${i}`)
+  it('a second restore that goes back further than the first is not mistaken for a fork', async () => {
+    const beginnings: string[] = []
+    for (const length of [4, 2]) {
+      beginnings.push(await begin(length))
+      await publishAll(...names(`after-${length}`, 3))
+      const { items, note } = log.batch()
+      assert.equal(await replica.receive(items, note, true, beginnings), 'applied')
+    }
+    assert.deepEqual(head(), { epoch: 3, number: 5 })
+    // First the node loses the beginnings, and then everything, which makes it a new node.
+    for (const lost of [['epochs'], await readdir(dir)]) {
+      await replica.close()
+      for (const name of lost) await rm(join(dir, name), { recursive: true })
+      await reopen()
+      await replica.receive(log.items, log.batch().note, true, beginnings)
+      assert.deepEqual([head(), await knows('one'), await knows('after-2-2')], [{ epoch: 3, number: 5 }, false, true])
+    }
+  })
+
+  it('a node that is stopped while it takes changes back follows the epoch after its next start', async () => {
+    const beginning = await begin(2)
+    await publishAll('after')
+    const { items, note } = log.batch()
+    await Promise.allSettled([replica.receive(items, note, true, [beginning]), replica.close()])
+    await reopen()
+    assert.equal(await replica.receive(items, note, true, [beginning]), 'applied')
+  })
+
+  /** Gives the node 304 changes, and lets it compute their roots. */
+  async function receiveLost(): Promise<void> {
     await publishAll(...names('lost', 300))
-    const lost = log.batch()
-    await replica.receive(lost.items, lost.note)
+    const { items, note } = log.batch()
+    await replica.receive(items, note)
     await replica.heldLog.tree.root(304)
-    await flaky.newest?.batch([{ type: 'del', key: `note\0${(304).toString(16).padStart(16, '0')}` }])
-    await replica.reinterpret()
-    assert.deepEqual(head(), { epoch: 1, number: 4 })
-    const beginning = await begin(10)
-    await publishAll(...names('after', 294))
-    return beginning
   }
 
+  /** Begins an epoch that keeps 10 changes and has 304, too. Returns a function that offers it to the node. */
+  async function replaceLost(): Promise<(items?: LogItem[]) => Promise<BatchResult>> {
+    const beginning = await begin(10)
+    await publishAll(...names('after', 294))
+    const { note } = log.batch()
+    return (items = log.items) => replica.receive(items, note, true, [beginning])
+  }
+
+  async function rebuildWithoutLastEntry(): Promise<void> {
+    await flaky.newest?.batch([{ type: 'del', key: `log\0${(304).toString(16).padStart(16, '0')}` }])
+    await replica.reinterpret()
+    assert.ok(replica.head.number < 10)
+  }
+
+  async function assertProvesNewLog(): Promise<void> {
+    assert.deepEqual(head(), { epoch: 2, number: 304 })
+    assert.equal(Buffer.compare(await replica.heldLog.tree.root(300), log.frontier(300).root()), 0)
+  }
+
+  it('a node gives proofs of the new epoch although its disk filled up while it deleted the old rows', async () => {
+    await receiveLost()
+    const offer = await replaceLost()
+    onNewRows = () => {
+      flaky.isFull = true
+    }
+    assert.equal(await offer(), 'behind')
+    flaky.isFull = false
+    await offer()
+    await assertProvesNewLog()
+  })
+
   it('a node whose rebuild stopped at damage sees no fork in a new epoch that it enters by a baseline', async () => {
-    const beginning = await beginAfterDamage()
-    await replica.receive([], log.batch().note, true, [beginning])
+    await receiveLost()
+    await rebuildWithoutLastEntry()
+    const offer = await replaceLost()
+    await offer([])
     assert.equal(await replica.adopt({ epoch: 2, frontier: log.frontier() }, []), true)
     assert.equal(await replica.receive([], log.sign(log.frontier(300), '2026-01-01T00:00:00.000Z')), 'known')
     assert.deepEqual(await replica.entries(10, 12), [undefined, undefined])
+    assert.equal(await replica.ranges.note(10, 304), undefined)
   })
 
   it('a node whose rebuild stopped at damage gives proofs of the new epoch after it has caught up', async () => {
-    const beginning = await beginAfterDamage()
-    const { note } = log.batch()
-    assert.equal(await replica.receive(log.items, note, true, [beginning]), 'applied')
-    assert.equal(Buffer.compare(await replica.heldLog.tree.root(300), log.frontier(300).root()), 0)
+    await receiveLost()
+    await rebuildWithoutLastEntry()
+    const offer = await replaceLost()
+    await offer()
+    await assertProvesNewLog()
   })
+
+  for (const isRebuilt of [false, true])
+    it(`a damaged block in the log does not keep a node ${isRebuilt ? 'that has rebuilt its rows ' : ''}out of a new epoch`, async () => {
+      await receiveLost()
+      // Opening the database moves its newest writes into a table.
+      await replica.close()
+      await reopen()
+      await replica.close()
+      await damageEntry(join(dir, 'records'), log.items.slice(100, 110))
+      await reopen()
+      if (isRebuilt) await replica.reinterpret()
+      const offer = await replaceLost()
+      await offer().catch(() => offer())
+      await assertProvesNewLog()
+      assert.match(alarms.join('\n'), /set aside and fetched again/)
+    })
 })
+
+function names(prefix: string, length: number): string[] {
+  return Array.from({ length }, (_, i) => `${prefix}-${i}`)
+}
+
+/** Flips a bit of one of these entries in LevelDB's table. It is found by its salt, which compression seldom alters. */
+async function damageEntry(folder: string, items: readonly LogItem[]): Promise<void> {
+  const table = (await readdir(folder)).find((name) => name.endsWith('.ldb')) ?? assert.fail('there is no table')
+  const bytes = await readFile(join(folder, table))
+  const at = Math.max(...items.map((item) => ('salt' in item ? bytes.indexOf(item.salt) : -1)))
+  bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at)
+  await writeFile(join(folder, table), bytes)
+}

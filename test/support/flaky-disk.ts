@@ -13,7 +13,7 @@ export class FlakyDisk {
   opened = 0
   /** Called before a database is opened. */
   onOpen: (() => void) | undefined
-  /** The database that was opened last, for writes past the code that uses it. */
+  /** The database that was opened last, for writes that bypass the code that uses it. */
   newest: ResilientDatabase | undefined
 
   get disk(): Disk {
