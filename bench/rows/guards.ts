@@ -7,8 +7,8 @@
  * proxy's headers never is, so those rows measure the full way through the rules. There the guards can even gain, because they remember
  * the record of an allowed file (protocol/kinds/allowed-files.ts), which is otherwise looked up each time.
  *
- * The repeated npm document is close to its aim, and misses it in some runs. The rules of each member confirm that nothing has changed, which
- * takes a few per cent of so short a request, and single pairs of measurements differ by much more than that.
+ * Which rows miss their aim differs between runs and machines. For a repeated reply, the rules of each member confirm that nothing has
+ * changed, which takes a few per cent of so short a request. Single pairs of measurements differ by much more than that.
  *
  * The record of downloaders is no guard, since it refuses nothing. It has the last row. Its cost is mostly that of asking uWebSockets.js
  * for the client's address.
