@@ -84,6 +84,7 @@ async function compare(context: Context, download: Download, [guarded, plain]: [
     raw: {
       'requests/s with': measured.ours,
       'requests/s without': measured.theirs,
+      ratio: measured.ratios,
       'CPU µs/request with': withGuards.microseconds,
       'CPU µs/request without': without.microseconds,
     },
