@@ -121,6 +121,8 @@ export class HeartbeatSender {
 
   async now(): Promise<void> {
     const { removal } = this.#options
+    // The short pause for a backlog of downloads must not last while the primary is away.
+    this.#everyMs = Math.max(this.#everyMs, EVERY_MS)
     const learned = await this.#sendHeartbeat()
       .catch((error: unknown) => this.#rejoinAfter(error))
       .catch(async (error: unknown) => {
@@ -130,7 +132,7 @@ export class HeartbeatSender {
     await removal.note(false)
     this.#everyMs = learned.everyMs ?? EVERY_MS
     await this.#options.learn(learned)
-    const { cosign: _, ...lasting } = learned
+    const { cosign: _, everyMs: _pause, ...lasting } = learned
     await this.#remember(JSON.stringify(lasting))
   }
 

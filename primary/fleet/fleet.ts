@@ -58,7 +58,7 @@ import type { Signer } from '../database/log/signer.js'
 import type { PieceRequests } from '../storage/content/piece-requests.js'
 import { FleetBlobs, type FleetBlobsParts } from './blobs.js'
 import { encodeBatch, feed } from './feed.js'
-import { type FleetMembers, type Heartbeat, heartbeatSchema } from './heartbeat.js'
+import { type FleetMembers, type Heartbeat, heartbeatSchema, MAX_HEARTBEAT_BYTES } from './heartbeat.js'
 import type { HoldingsSurvey } from './holdings-survey.js'
 import type { LeaseReturns } from './lease-returns.js'
 import type { LockSurveys } from './lock-surveys.js'
@@ -280,13 +280,13 @@ export class Fleet {
 
   async #heartbeat(node: NodeRecord, request: HttpRequest): Promise<Reply> {
     const { members, witnesses } = this.#options
-    const status = await readJson(request, heartbeatSchema, MAX_BODY_BYTES)
+    const status = await readJson(request, heartbeatSchema, MAX_HEARTBEAT_BYTES)
     const { cosignature, ...told } = this.#substantiated(status)
     if (cosignature !== undefined) witnesses.receive(node, cosignature)
     await members.heartbeat(node, told, { remote: request.remote })
     return json({
       peers: await members.peers(node.id, status),
-      everyMs: members.everyMs,
+      everyMs: members.pauseMs(status),
       policies: await members.policies(node.id),
       repositories: node.repositories,
       syncRequestedAt: await members.syncRequestedAt(node.id),

@@ -10,12 +10,15 @@ export interface FleetMembers {
   heartbeat(node: NodeRecord, status: Heartbeat, request: { remote: string }): Promise<void>
   /** Addresses of the other members that a node in this place should know, as far as they reported recently. */
   peers(of: string, place: Pick<Heartbeat, 'region' | 'hub'>): Promise<PeerAddress[]>
-  /** Time between two heartbeats of a node. */
-  readonly everyMs: number
+  /** The time that a node should wait after this heartbeat. */
+  pauseMs(status: Pick<Heartbeat, 'hasMoreDownloads'>): number
   policies(id: string): Promise<SyncPolicy[]>
   /** When an administrator last asked the node to apply its sync policies at once. ISO 8601. */
   syncRequestedAt(id: string): Promise<string | undefined>
 }
+
+/** Room for 1,000 downloads with the longest paths. A node repeats a heartbeat that was refused, so it would never be heard again. */
+export const MAX_HEARTBEAT_BYTES = 5 * 1024 * 1024
 
 const downloader = z.object({ user: z.string().max(256), address: z.string().max(64) })
 

@@ -58,6 +58,8 @@ export interface JoinKeyDraft {
 const DAY_MS = 24 * 3_600_000
 const JOIN_MS = DAY_MS
 const SECRET_BYTES = 32
+/** At the usual pace, a node could report the downloads of only 200 files a second. */
+const BACKLOG_PAUSE_MS = 500
 
 const nobody = { peer: '', publicKey: '', revoked: false }
 
@@ -202,8 +204,8 @@ export class Nodes implements FleetMembers {
     })
   }
 
-  get everyMs(): number {
-    return this.#acquaintances.everyMs
+  pauseMs({ hasMoreDownloads }: Pick<Heartbeat, 'hasMoreDownloads'>): number {
+    return hasMoreDownloads && this.#options.downloads.hasRoom ? BACKLOG_PAUSE_MS : this.#acquaintances.everyMs
   }
 
   async policies(id: string): Promise<SyncPolicy[]> {
@@ -296,7 +298,8 @@ export class Nodes implements FleetMembers {
 
   #views(id?: string): Promise<NodeView[]> {
     const { pool, metadata } = this.#options
-    return readNodeViews({ pool, metadata, alarms: this.#alarms, everyMs: this.everyMs, nowMs: this.#nowMs() }, id)
+    const { everyMs } = this.#acquaintances
+    return readNodeViews({ pool, metadata, alarms: this.#alarms, everyMs, nowMs: this.#nowMs() }, id)
   }
 
   async #policyRow(id: string): Promise<{ policies: SyncPolicy[]; syncRequestedAt: string | undefined }> {

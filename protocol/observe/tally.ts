@@ -14,6 +14,9 @@ export interface Downloader {
   address: string
 }
 
+/** Stands for the paths that did not fit: any file of the repository may have been used. Its count is 0, and no file has this path. */
+export const UNCOUNTED_PATHS = ''
+
 export class DownloadTally {
   readonly #maxPaths: number
   readonly #scopes = new Map<string, Map<string, number>>()
@@ -23,25 +26,29 @@ export class DownloadTally {
     this.#maxPaths = maxPaths
   }
 
+  /** The number of paths that are counted. */
+  get size(): number {
+    return this.#paths
+  }
+
   of(scope: string, path: string): number {
     return this.#scopes.get(scope)?.get(path) ?? 0
   }
 
-  /** Paths beyond the maximum are not counted. */
+  /** Paths beyond the maximum leave only `UNCOUNTED_PATHS`, for which each repository always has room. */
   add(scope: string, file: string, count = 1, by?: Downloader): void {
     // No path contains NUL.
     const path = by ? `${file}\0${by.user}\0${by.address}` : file
     let paths = this.#scopes.get(scope)
-    const known = paths?.get(path)
-    if (known === undefined) {
-      if (this.#paths >= this.#maxPaths) return
-      this.#paths++
-    }
     if (!paths) {
       paths = new Map()
       this.#scopes.set(scope, paths)
     }
-    paths.set(path, (known ?? 0) + count)
+    const known = paths.get(path)
+    const before = paths.size
+    if (known === undefined && this.#paths >= this.#maxPaths) paths.set(UNCOUNTED_PATHS, 0)
+    else paths.set(path, (known ?? 0) + count)
+    this.#paths += paths.size - before
   }
 
   *all(): Iterable<DownloadCount> {

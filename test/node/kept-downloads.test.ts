@@ -1,8 +1,11 @@
 /** Download counts of a node that cannot report them. */
 import assert from 'node:assert/strict'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { it } from 'node:test'
 import { KeptDownloads } from '../../node/membership/kept-downloads.js'
 import { DownloadTally } from '../../protocol/observe/tally.js'
+import { testFleet, until } from '../support/fleet.js'
 
 it('a node that restarts while it is cut off still reports what it has served', async () => {
   const files = new Map<string, string>()
@@ -30,4 +33,29 @@ it('a node that restarts while it is cut off still reports what it has served', 
   assert.deepEqual((await open()).tally.take(10), [])
   files.set('/data/downloads.json', '[["half')
   assert.deepEqual((await open()).tally.take(10), [])
+})
+
+it('the primary takes a backlog of downloads with long paths', async (t) => {
+  const fleet = await testFleet({ nodes: 1 })
+  t.after(() => fleet.close())
+  const repository = { key: 'files', name: 'files', format: 'generic', repo_type: 'local', is_public: true }
+  await fleet.api('POST', '/api/v1/repositories', repository)
+  const path = '/repository/files/first'
+  await fetch(fleet.primaryUrl + path, { method: 'PUT', body: 'x', headers: { authorization: fleet.admin } })
+  const download = async () => (await (await fetch(fleet.nodeUrls[0] + path)).text()) === 'x'
+  await until(download)
+  await fleet.stopPrimary()
+  assert.ok(await download())
+  await fleet.stopNode(0)
+
+  const file = join(fleet.dir, 'node-1', 'downloads.json')
+  const [[scope]] = JSON.parse(await readFile(file, 'utf8')) as [[string]]
+  const backlog = Array.from({ length: 2500 }, (_, i) => [scope, `${'folder/'.repeat(40)}${i}`, 1])
+  await writeFile(file, JSON.stringify(backlog))
+  await fleet.startPrimary()
+  await fleet.startNode(0)
+  await until(async () => {
+    const { total } = (await fleet.api('GET', '/api/v1/repositories/files/statistics')) as { total: number }
+    return total >= backlog.length
+  })
 })

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type { Heartbeat } from '../../primary/fleet/heartbeat.js'
 import { type NodeDraft, Nodes } from '../../primary/fleet/nodes.js'
+import { Downloaders } from '../../primary/packages/repositories/downloaders.js'
 import { Downloads } from '../../primary/packages/repositories/downloads.js'
 import { Directory } from '../../primary/people/accounts/directory.js'
 import { TokenLastUses } from '../../primary/people/accounts/token-last-uses.js'
@@ -301,6 +302,39 @@ describe('download counts', () => {
     downloads.count('kept', 'a')
     await downloads.flush()
     assert.equal(await downloads.total('kept', 'a'), 5)
+  })
+
+  it('a flush waits for the counts that an earlier flush is still writing', async () => {
+    const { downloads } = await world()
+    const written: string[] = []
+    downloads.onWritten((counts) => written.push(...counts.map(({ path }) => path)))
+    downloads.count('s', 'a')
+    const earlier = downloads.flush()
+    await downloads.flush()
+    assert.deepEqual(written, ['a'])
+    await earlier
+  })
+
+  it('a node with more downloads to report is asked back sooner, unless many counts wait to be written', async () => {
+    const { nodes, downloads } = await world()
+    const pauses = () => [false, true].map((hasMoreDownloads) => nodes.pauseMs({ hasMoreDownloads }))
+    assert.deepEqual(pauses(), [5000, 500])
+    for (let i = 0; i < 20_000; i++) downloads.count('s', `p${i}`)
+    assert.deepEqual(pauses(), [5000, 5000])
+  })
+
+  it('old records of downloaders are deleted over several flushes', async () => {
+    const { pool } = database
+    await pool.query(
+      `insert into downloader select 's', i, '2020-01-01', 'ann', '', 1, now() from generate_series(1, 50001) as i`,
+    )
+    const metadata = { access: () => ({ downloaderDays: 7 }) as never }
+    const downloaders = new Downloaders({ pool, metadata, nowMs: () => START })
+    downloaders.count('s', 'new', 1, { user: 'ann', address: '' })
+    for (const left of [2, 1]) {
+      await downloaders.flush()
+      assert.equal((await pool.query('select from downloader')).rowCount, left)
+    }
   })
 
   it('the number of counted files in memory is bounded', async () => {

@@ -17,6 +17,7 @@ import { Uses } from '../../primary/packages/retention/uses.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { HostedRepository } from '../../protocol/kinds/hosted.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
+import { DownloadTally } from '../../protocol/observe/tally.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { RepositoryRecord, RetentionRule } from '../../protocol/records/repositories.js'
 import { repositoryRecord } from '../contracts/metadata.js'
@@ -268,6 +269,21 @@ describe('retention', () => {
     assert.deepEqual(await victims(record), [['3.0.0', 'rule 1', 10]])
     nowMs += 31 * DAY_MS
     assert.equal((await victims(record)).length, 3)
+  })
+
+  it('removes nothing as unused from a repository with more downloads than could be counted', async () => {
+    const [busy, calm] = [await create('busy', [{ unusedDays: 30 }]), await create('calm', [{ unusedDays: 30 }])]
+    const path = await publish(busy, 'late', '1.0.0')
+    await publish(calm, 'idle', '1.0.0')
+    nowMs += 40 * DAY_MS
+    const atNode = new DownloadTally(2)
+    for (const user of ['ann', 'bob']) atNode.add(busy.scope, 'other', 1, { user, address: '192.0.2.1' })
+    atNode.add(busy.scope, path)
+    for (const counted of atNode.take(10)) downloads.count(counted.scope, counted.path, counted.count)
+    assert.deepEqual([(await victims(busy)).length, (await victims(calm)).length], [0, 1])
+    assert.deepEqual((await downloads.statistics(busy.scope, { days: 1 })).top, [{ path: 'other', count: 2 }])
+    nowMs += 31 * DAY_MS
+    assert.equal((await victims(busy)).length, 1)
   })
 
   it('removes nothing as unused while a node cannot report its downloads', async () => {

@@ -12,6 +12,8 @@ export interface DownloadersParts {
 }
 
 const MAX_PENDING = 100_000
+/** Requests wait for a flush, and a shorter period can make millions of rows too old at once. */
+const DELETED_AT_ONCE = 50_000
 
 export class Downloaders {
   readonly #parts: DownloadersParts
@@ -31,11 +33,11 @@ export class Downloaders {
     if (count > 0 && this.days > 0) this.#pending.add(scope, path, count, by)
   }
 
-  /** Writes what was counted, and deletes what is too old. */
+  /** Writes what was counted, and deletes some of what is too old. */
   async flush(): Promise<void> {
     const { pool, metadata, nowMs } = this.#parts
     if (!metadata.access('safeguards', 'registry')) return
-    const counts = this.#pending.take(MAX_PENDING)
+    const counts = this.#pending.take(MAX_PENDING).filter(({ by }) => by !== undefined)
     if (counts.length > 0 && this.days > 0)
       await pool.query(
         `insert into downloader as now (scope, path, day, user_name, address, count, last_at)
@@ -53,7 +55,10 @@ export class Downloaders {
       )
     const from = this.days === 0 ? 'infinity' : new Date(nowMs() - this.days * DAY_MS).toISOString().slice(0, 10)
     if (from === this.#keptFrom) return
-    await pool.query('delete from downloader where day < $1', [from])
-    this.#keptFrom = from
+    const { rowCount } = await pool.query(
+      'delete from downloader where ctid = any(array(select ctid from downloader where day < $1 order by day limit $2))',
+      [from, DELETED_AT_ONCE],
+    )
+    if (rowCount !== DELETED_AT_ONCE) this.#keptFrom = from
   }
 }

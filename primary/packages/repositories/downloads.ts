@@ -4,6 +4,7 @@
  */
 import type pg from 'pg'
 import { type DownloadCount, type Downloader, DownloadTally } from '../../../protocol/observe/tally.js'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Downloaders } from './downloaders.js'
 
 export interface Statistics {
@@ -42,6 +43,7 @@ export class Downloads {
   readonly #listeners: ((counts: readonly DownloadCount[]) => void)[] = []
   /** Bounded: beyond the limit, further files are not counted until the next flush. */
   readonly #pending = new DownloadTally(MAX_PENDING)
+  readonly #flushes = new SerialQueue()
 
   constructor(
     pool: Pick<pg.Pool, 'query'>,
@@ -61,14 +63,23 @@ export class Downloads {
     if (by) this.#downloaders?.count(scope, path, count, by)
   }
 
+  /** Whether so few counts wait that nodes may send theirs faster than usual. */
+  get hasRoom(): boolean {
+    return this.#pending.size < MAX_PENDING / 4
+  }
+
   /** Calls the listener with each batch of counts that was written. */
   onWritten(listener: (counts: readonly DownloadCount[]) => void): void {
     this.#listeners.push(listener)
   }
 
-  /** Writes the counts. Those that could not be written are kept for the next flush. */
-  async flush(): Promise<void> {
-    const pending = this.#pending.take(MAX_PENDING)
+  /** Returns when all counts are written, also those of a flush that is under way. Counts that could not be written are kept. */
+  flush(): Promise<void> {
+    return this.#flushes.run(() => this.#flush())
+  }
+
+  async #flush(): Promise<void> {
+    const pending = this.#pending.take(this.#pending.size)
     const at = new Date(this.#nowMs()).toISOString()
     for (let i = 0; i < pending.length; i += BATCH) {
       const batch = pending.slice(i, i + BATCH)

@@ -1,9 +1,10 @@
 /**
  * When files were last downloaded, as far as the primary knows. A download through a virtual repository counts for its members. A node that
  * is cut off cannot report its downloads, so until it does, everything that it may serve counts as used. A rescue or restore
- * loses downloads, so everything counts as used at that moment.
+ * loses downloads, so everything counts as used at that moment. The same holds for a repository with more downloads than could be counted.
  */
 import type pg from 'pg'
+import { UNCOUNTED_PATHS } from '../../../protocol/observe/tally.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
@@ -64,8 +65,15 @@ export class Uses {
   async lastDownloads(record: RepositoryRecord, paths: readonly string[]): Promise<Map<string, number>> {
     await this.#parts.downloads.flush()
     const scopes = this.#ways(record).map(({ scope }) => scope)
-    const lossMs = await lastLossMs(this.#parts.pool)
-    const found = new Map(lossMs === undefined ? [] : paths.map((path) => [path, lossMs]))
+    const found = await this.#lastCounted(scopes, [UNCOUNTED_PATHS, ...paths])
+    const lossMs = Math.max((await lastLossMs(this.#parts.pool)) ?? 0, found.get(UNCOUNTED_PATHS) ?? 0)
+    found.delete(UNCOUNTED_PATHS)
+    if (lossMs > 0) for (const path of paths) found.set(path, Math.max(found.get(path) ?? 0, lossMs))
+    return found
+  }
+
+  async #lastCounted(scopes: readonly string[], paths: readonly string[]): Promise<Map<string, number>> {
+    const found = new Map<string, number>()
     for (let i = 0; i < paths.length; i += BATCH) {
       const { rows } = await this.#parts.pool.query<{ path: string; last: Date }>({
         name: 'last_downloads',
@@ -74,7 +82,7 @@ export class Uses {
                  select last_at from download where scope = s and path = p order by day desc limit 1) as newest group by p`,
         values: [scopes, paths.slice(i, i + BATCH)],
       })
-      for (const { path, last } of rows) found.set(path, Math.max(last.getTime(), lossMs ?? 0))
+      for (const { path, last } of rows) found.set(path, last.getTime())
     }
     return found
   }
