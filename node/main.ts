@@ -345,6 +345,7 @@ async function compose(
     blobs: publishes.blobs,
     passes: (scope, digest) => registry.passes(scope, digest),
     pins: cache,
+    onLastPin: (pinned) => log.warn({ pinned }, 'sync policies pin too many files; further files can be evicted'),
     fits: (size) => cache.fits(size),
     isPostponed: () => replica.isBorrowing,
     now: () => new Date(),

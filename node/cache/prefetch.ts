@@ -27,6 +27,8 @@ export interface PrefetchOptions {
   passes?: (scope: string, digest: Digest) => Promise<boolean>
   /** Pins must be counted, and may precede the blob. */
   pins?: { pin(digest: Digest): void; unpin(digest: Digest): void }
+  /** Called when so many blobs are pinned that further ones will not be. */
+  onLastPin?: (pinned: number) => void
   /** True if the cache has room for a blob of this size. Default: always. */
   fits?: (size: number) => boolean
   /** True while the records cannot be read as a whole at this node. `recheck` is called afterwards. Default: never. */
@@ -59,6 +61,7 @@ export class Prefetch {
   /** The policies, as JSON, for which all existing files were checked last. */
   #swept = '[]'
   #lastWindow = ''
+  #learning: Promise<void> | undefined
   #closed = false
 
   constructor(options: PrefetchOptions) {
@@ -75,8 +78,18 @@ export class Prefetch {
     this.#keepSnapshots()
   }
 
-  /** `requestedAt`: when an administrator last requested a full run. */
+  /**
+   * `requestedAt`: when an administrator last requested a full run. A run may read the records of all files. Calls during a run are ignored,
+   * since the next heartbeat repeats them.
+   */
   async learn(policies: NodeSyncPolicy[], requestedAt: string | undefined): Promise<void> {
+    if (this.#learning) return
+    this.#learning = this.#learn(policies, requestedAt).catch(this.#options.onError)
+    await this.#learning
+    this.#learning = undefined
+  }
+
+  async #learn(policies: NodeSyncPolicy[], requestedAt: string | undefined): Promise<void> {
     const text = JSON.stringify(policies)
     const changed = text !== this.#swept
     this.#policies = policies
@@ -146,7 +159,7 @@ export class Prefetch {
 
   async close(): Promise<void> {
     this.#closed = true
-    await this.#queue.close()
+    await Promise.all([this.#queue.close(), this.#learning])
   }
 
   #follow(scope: string, listing: RecordedFile): void {
@@ -181,6 +194,7 @@ export class Prefetch {
         [])
         await take({ ...value.blob, path: key.name })
       for (let after = ''; ; ) {
+        if (this.#closed) return
         const files = await this.#options.metadata.files(repository.scope, {
           limit: PAGE,
           ...(after === '' ? {} : { after }),
@@ -197,6 +211,7 @@ export class Prefetch {
     if (this.#pinned.has(digest) || this.#pinned.size >= MAX_PINS) return
     this.#pinned.add(digest)
     this.#options.pins?.pin(digest)
+    if (this.#pinned.size === MAX_PINS) this.#options.onLastPin?.(MAX_PINS)
   }
 
   #unpinAll(): void {

@@ -62,7 +62,8 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     // The list is complete: it contains every peer that the primary heard from lately.
     const peers = reply.peers.map(({ peer, addresses }) => ({ peer, addresses }))
     mesh.introduce(peers, true)
-    await prefetch.learn(reply.policies, reply.syncRequestedAt)
+    // In a large registry a run takes so long that the primary would take the node for offline.
+    void prefetch.learn(reply.policies, reply.syncRequestedAt)
     if (!link.reachable) return
     if (!isDeepStrictEqual(reply.repositories, own.current.repositories)) await follow.reloadVisible()
     const onRenewed = () => mesh.renew()

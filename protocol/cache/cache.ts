@@ -234,13 +234,18 @@ export class Cache {
   /** The least recently used blobs that add up to `bytes`, or all that can be evicted. */
   #victims(bytes: number): { digests: Digest[]; isEnough: boolean } {
     const digests: Digest[] = []
+    const pinned: Digest[] = []
     let missing = bytes
     for (const [digest, size] of this.#blobs.inOrder()) {
       if (missing <= 0) break
-      if (this.#pins.has(digest) || this.#readers.has(digest)) continue
-      digests.push(digest)
-      missing -= bytesOnDisk(size)
+      if (this.#pins.has(digest)) pinned.push(digest)
+      else if (!this.#readers.has(digest)) {
+        digests.push(digest)
+        missing -= bytesOnDisk(size)
+      }
     }
+    // Pinned blobs that nobody reads would gather at the front, and every eviction would have to pass them all.
+    if (missing <= 0) for (const digest of pinned) this.#blobs.touch(digest)
     return { digests, isEnough: missing <= 0 }
   }
 

@@ -71,6 +71,19 @@ test('the cache never evicts pinned or open blobs, and does not keep a blob with
     await cache.close()
   }))
 
+test('a pinned blob that an eviction has passed is not the first that the next one meets', () =>
+  withFolder(async (folder) => {
+    const { cache, blobs } = await filled(folder, 3, 3)
+    const { digest } = blobs[0] ?? assert.fail()
+    const [first, second] = [await blob(), await blob()]
+    cache.pin(digest)
+    await cache.keep(first.stored, first.bytes)
+    cache.unpin(digest)
+    await cache.keep(second.stored, second.bytes)
+    assert.deepEqual(held(cache, blobs), [true, false, false])
+    await cache.close()
+  }))
+
 test('reserved room counts as used, and is released only once', () =>
   withFolder(async (folder) => {
     const { cache } = await filled(folder, 2, 0)

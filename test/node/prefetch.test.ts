@@ -94,6 +94,31 @@ describe('pins', () => {
   })
 })
 
+it('heartbeats start no second run over the files, and a node that stops ends the first', async () => {
+  const fleet = await MemoryFleet.open()
+  for (const key of ['first', 'second']) await fleet.repository(key, 'generic')
+  const [isReading, page] = [withResolvers<void>(), withResolvers<never[]>()]
+  let reads = 0
+  const files = () => {
+    reads++
+    isReading.resolve()
+    return page.promise
+  }
+  const prefetch = new Prefetch({
+    metadata: Object.assign(fleet.ledger.state, { files }),
+    blobs: fleet.blobs,
+    now: () => new Date(),
+    onError: (error) => assert.fail(String(error)),
+  })
+  const hear = () => prefetch.learn([{ repository: '*', mode: 'eager', include: [], exclude: [] }], undefined)
+  const runs = [hear(), hear()]
+  await isReading.promise
+  const closed = prefetch.close()
+  page.resolve([])
+  await Promise.all([...runs, closed])
+  assert.equal(reads, 1)
+})
+
 describe('an index over a whole repository', () => {
   it('is fetched in advance without a policy, once a client has read it here', async () => {
     const fleet = await MemoryFleet.open()
