@@ -115,7 +115,7 @@ export class Destination {
 
   /** The files here that have these bytes. */
   async filesWith(digest: Digest): Promise<FileRecord[]> {
-    const holders = (await holdersIn(this.#parts.pool)(digest)).filter(({ scope }) => scope === this.record.scope)
+    const holders = await holdersIn(this.#parts.pool)(digest, this.record.scope)
     const files = await Promise.all(holders.slice(0, 100).map(({ path }) => this.repository.file(path)))
     return files.filter((file) => file !== undefined)
   }

@@ -12,6 +12,7 @@ import type { Digest } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
+import { byBytes } from '../runtime/byte-order.js'
 import { matches } from '../runtime/glob.js'
 import { readVisible } from './artifacts.js'
 import { after, cursorAt, firstPage, limit, placeOf } from './page.js'
@@ -21,8 +22,10 @@ interface FilePlace {
   path: string
 }
 
-/** Finds where a digest is recorded, in visible files only. */
-export type FindHolders = (digest: Digest) => Promise<FilePlace[]>
+export const MAX_HOLDERS = 10_000
+
+/** Finds where a digest is recorded, in visible files only. It may stop at `MAX_HOLDERS`, and may leave out other scopes than a given one. */
+export type FindHolders = (digest: Digest, scope?: string) => Promise<FilePlace[]>
 
 export interface FileQuestion {
   /** Local and remote repositories, in the order of the answer. */
@@ -115,12 +118,6 @@ export async function searchArtifacts(
   // A search over all repositories skips those whose data is too old; a search in one repository reports it.
   if (query.repository !== undefined) for (const record of repositories) refuseStale(over.gate, record)
   const search = { over, principal, signal }
-  const digest = digestOf(query.checksum)
-  if (digest && over.holders) {
-    // A digest is recorded in few places, so one page is enough.
-    const holding = visibleAt(search, repositories, await over.holders(digest))
-    return { found: (await firstMatches(holding, wanted, query.limit)).found, next: null }
-  }
   const [startKey, startPath] = query.after === undefined ? [''] : placeOf(query.after, placeShape)
   const left = repositories.filter(({ key }) => key >= startKey)
   const question = {
@@ -129,7 +126,20 @@ export async function searchArtifacts(
     terms,
     limit: query.limit + 1,
   }
-  return firstMatches(candidates(search, question), wanted, query.limit)
+  const digest = digestOf(query.checksum)
+  const holders = digest && (await over.holders?.(digest))
+  const isListed = holders !== undefined && holders.length !== MAX_HOLDERS
+  const files = isListed ? visibleAt(search, left, inOrder(holders, question)) : candidates(search, question)
+  return firstMatches(files, wanted, query.limit)
+}
+
+/** The places that come after the cursor, by repository and path. */
+function inOrder(places: readonly FilePlace[], { repositories, after = '' }: RecordsQuestion): FilePlace[] {
+  const ranks = new Map(repositories.map(({ scope }, rank) => [scope, rank]))
+  const rankOf = ({ scope }: FilePlace) => ranks.get(scope) ?? -1
+  return places
+    .filter((place) => (rankOf(place) || byBytes(place.path, after)) > 0)
+    .sort((a, b) => rankOf(a) - rankOf(b) || byBytes(a.path, b.path))
 }
 
 /** `some`: files in the order of the search, of which not all need to match. */

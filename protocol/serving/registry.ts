@@ -76,7 +76,7 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   /** Counts what guards refuse. */
   refusals?: RefusalTally
   /** Where a digest is recorded, visible files only. Needed where formats write. */
-  holders?: (digest: Digest) => Promise<{ scope: string; path: string }[]>
+  holders?: (digest: Digest, scope?: string) => Promise<{ scope: string; path: string }[]>
   /** At the primary: asks upstreams what only they can answer. */
   gateway?: UpstreamGateway
   /** At the primary: resolves when no index over a whole repository is being built. */

@@ -70,7 +70,7 @@ export interface ViewOptions {
   /** At a node: does it hold the repository. Default: it holds all. */
   holds?: (record: RepositoryRecord) => boolean
   /** Where a digest is recorded, visible files only. */
-  holders?: (digest: Digest) => Promise<{ scope: string; path: string }[]>
+  holders?: (digest: Digest, scope?: string) => Promise<{ scope: string; path: string }[]>
 }
 
 interface Opened {
@@ -239,7 +239,7 @@ export class RepositoryViews {
     if (record?.type === 'virtual') return this.holdsMembers(record, holds)
     const single = record && this.#screened(record)
     if (!single?.blocks || !holders) return true
-    const paths = (await holders(digest)).filter((holder) => holder.scope === scope).map(({ path }) => path)
+    const paths = (await holders(digest, scope)).filter((holder) => holder.scope === scope).map(({ path }) => path)
     for (const { path } of (await metadata.snapshots.of(scope)?.files(digest)) ?? []) paths.push(path)
     for (const path of paths) {
       const file = await metadata.file(scope, path)

@@ -162,6 +162,21 @@ describe('search', () => {
     assert.deepEqual(found, ['c', 'a b/ü#?', 'a/1', 'a/2', 'b'])
   })
 
+  for (const withIndex of [false, true])
+    it(`a search by checksum goes on beyond its first page${withIndex ? ' with an index of digests' : ''}`, async () => {
+      const { get, put } = await world({ withIndex })
+      // The digests of these tests are made from the first 32 characters, so all of these files have the same.
+      const bytes = 'the same bytes in each of the files'
+      for (const key of ['open', 'closed']) await put(key, publish('same', '1', ['z', 'x', 'y'], [], bytes))
+      const found: string[] = []
+      for (let after: string | null = ''; after !== null && found.length < 20; ) {
+        const page = await get('ann', `/api/v1/search/artifacts?checksum=${digestOf(bytes)}&limit=2${after}`)
+        for (const { repository, path } of page.items) found.push(`${repository}:${path}`)
+        after = page.next && `&after=${page.next}`
+      }
+      assert.deepEqual(found, ['closed:x', 'closed:y', 'closed:z', 'open:x', 'open:y', 'open:z'])
+    })
+
   it('a search with invalid parameters is refused', async () => {
     const { get } = await world()
     for (const query of [
@@ -391,7 +406,7 @@ async function world({ withIndex = false } = {}) {
             for (const { scope } of state.repositories())
               for (const file of await state.files(scope, { limit: 100 }))
                 if (file.digest === digest) found.push({ scope, path: file.path })
-            return found
+            return found.reverse()
           },
         }
       : {}),
@@ -402,6 +417,7 @@ async function world({ withIndex = false } = {}) {
   const api = serveApi(endpoints, { metadata: state, gate })
   return {
     endpoints,
+    put,
     async get(who: string, target: string) {
       const principal = who === 'anonymous' ? gate.anonymous : await gate.authenticate(headers.get(who) ?? '')
       const reply = await api(requestOf('GET', target), principal)
