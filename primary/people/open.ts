@@ -147,7 +147,7 @@ export async function openAccessControl(
     nowMs: Date.now,
   })
   life.onClose(() => providers.close())
-  life.regularly(() => providers.tick(), PROVIDERS_TICK_MS, 'identity providers were not updated')
+  life.regularly(() => providers.tick(life.ending), PROVIDERS_TICK_MS, 'identity providers were not updated')
   const signedIn = (request: HttpRequest) => {
     const credentials = request.headers.get('authorization')
     return credentials === undefined ? gate.anonymous : gate.authenticate(credentials, request.remote)

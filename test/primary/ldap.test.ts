@@ -503,6 +503,18 @@ describe('an LDAP directory', missing(SLAPD), () => {
       }
     })
 
+    it('ends without a change or a warning when the primary stops', async () => {
+      await world.configure({})
+      await world.login('bob')
+      await world.providers.update('corp', {
+        settings: { ...settingsFor(corp), user_filter: '(&(uid={user})(uid=u1))' },
+      })
+      await world.providers.tick(AbortSignal.abort())
+      assert.deepEqual([world.user('bob').disabled, world.faults], [false, []])
+      await world.providers.tick()
+      assert.equal(world.user('bob').disabled, true)
+    })
+
     it('runs periodically', async () => {
       await world.configure({ sync_minutes: 30 })
       await world.login('bob')

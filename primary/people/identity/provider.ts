@@ -38,15 +38,15 @@ export interface IdentityProvider {
   /** Finds a user by name at a provider that checks passwords. Throws the reason if there is none. */
   find?(user: string, signal: AbortSignal): Promise<ExternalIdentity>
   /** Compares all accounts of the provider with its current data. `isForced`: even if many accounts would be deactivated. */
-  sync?(isForced: boolean, signal: AbortSignal): Promise<SyncResult>
+  sync?(isForced: boolean): Promise<SyncResult>
   /**
    * Routes below `/admin/login/{key}/`, by method and name, for example `GET callback`. `GET start` is the key's own path, to
    * which the log-in page links. `GET logout` is opened when a user who logged in through this provider logs out here
    * (provider-logout.ts).
    */
   readonly routes?: Readonly<Record<string, ProviderRoute>>
-  /** Periodic work, for example updating groups. */
-  tick?(signal: AbortSignal): Promise<void>
+  /** Periodic work, for example updating groups. The provider sets the deadline; `ending` is aborted when the primary stops. */
+  tick?(ending?: AbortSignal): Promise<void>
   /** Expiry dates of its secrets and certificates. Throws if they cannot be determined at the moment. */
   expiries?(): Promise<Expiry[]>
   close?(): Promise<void>

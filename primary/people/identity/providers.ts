@@ -54,8 +54,6 @@ interface Open {
 }
 
 const PASSWORD_DEADLINE_MS = 10_000
-const TICK_DEADLINE_MS = 60_000
-const SYNC_DEADLINE_MS = 300_000
 const LOGIN_PATH = '/admin/login/'
 
 export class IdentityProviders {
@@ -177,7 +175,7 @@ export class IdentityProviders {
     const { provider } = this.#existing(key)
     if (!provider) throw new RegistryError('conflict', `${key} is switched off`)
     if (!provider.sync) throw new RegistryError('invalid', 'This provider reports users only when they log in')
-    return provider.sync(isForced, deadline(SYNC_DEADLINE_MS))
+    return provider.sync(isForced)
   }
 
   /**
@@ -210,9 +208,10 @@ export class IdentityProviders {
     return rest.length > 0 ? undefined : this.#route(key, `${request.method} ${name}`)?.(request)
   }
 
-  async tick(): Promise<void> {
+  /** `ending` is aborted when the primary stops. */
+  async tick(ending?: AbortSignal): Promise<void> {
     for (const { record, provider } of this.#open.values())
-      await provider?.tick?.(deadline(TICK_DEADLINE_MS)).catch((error) => this.#onFault(error, record.key))
+      await provider?.tick?.(ending).catch((error) => ending?.aborted || this.#onFault(error, record.key))
   }
 
   /**

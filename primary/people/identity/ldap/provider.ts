@@ -33,6 +33,9 @@ export const ldap: ProviderKind<LdapSettings> = {
 }
 
 const CHECK_DEADLINE_MS = 30_000
+/** The groups of each account take searches of their own, so a sync gets more time with more accounts. */
+const SYNC_DEADLINE_MS = 300_000
+const SYNC_MS_PER_ACCOUNT = 60
 const MINUTE_MS = 60_000
 const CONNECTIONS = 4
 
@@ -42,6 +45,7 @@ class LdapProvider implements IdentityProvider {
   readonly #parts: ProviderParts
   readonly #servers: DirectoryServers
   readonly #turn = new SerialQueue()
+  readonly #closed = new AbortController()
   /** Duration of the last successful search and bind. Refusals for unknown users wait equally long. */
   #bindMs: number | undefined
   #syncedMs = 0
@@ -92,24 +96,31 @@ class LdapProvider implements IdentityProvider {
     return certificateExpiry("Certificate of the directory's authority", certificates ?? [])
   }
 
-  async tick(signal: AbortSignal): Promise<void> {
+  async tick(ending?: AbortSignal): Promise<void> {
     const { sync_minutes } = this.#settings
     if (sync_minutes === 0 || this.#parts.nowMs() - this.#syncedMs < sync_minutes * MINUTE_MS) return
-    await this.sync(false, signal)
+    await this.sync(false, ending)
   }
 
-  sync(isForced: boolean, signal: AbortSignal): Promise<SyncResult> {
+  sync(isForced: boolean, ending?: AbortSignal): Promise<SyncResult> {
     return this.#turn.run(async () => {
       const { federation, nowMs } = this.#parts
       const startedMs = nowMs()
       const linked = await federation.linked(this.#key)
       const subjects = linked.map(({ subject }) => subject)
+      const stops = [this.#closed.signal, ...(ending ? [ending] : [])]
+      const signal = deadline(SYNC_DEADLINE_MS + subjects.length * SYNC_MS_PER_ACCOUNT, ...stops)
       const found = await this.#present(subjects, signal)
       // Counts as done even if the sync is refused for deactivating too many accounts, so that the warning is not repeated
       // every minute.
       this.#syncedMs = startedMs
       return applySync(linked, found, federation, this.#settings, isForced)
     })
+  }
+
+  /** Ends a sync that is still reading, since its settings no longer apply. */
+  async close(): Promise<void> {
+    this.#closed.abort()
   }
 
   /** Uses several connections, because each runs one search at a time. */

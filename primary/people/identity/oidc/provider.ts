@@ -9,6 +9,7 @@ import { readForm } from '../../../../protocol/api/body.js'
 import { RegistryError } from '../../../../protocol/errors.js'
 import { empty, type Reply } from '../../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../../protocol/http/request.js'
+import { deadline } from '../../../../protocol/runtime/deadline.js'
 import { claimAt, textAt } from '../claims.js'
 import { clientSecretExpiry, type Expiry } from '../expiry.js'
 import { forwardingPage } from '../forwarding-page.js'
@@ -36,6 +37,7 @@ export const oidc: ProviderKind<OidcSettings> = {
   open: (key, settings, parts) => new OidcProvider(key, settings, parts),
 }
 
+const RENEWAL_DEADLINE_MS = 60_000
 const LOGOUT_EVENT = 'http://schemas.openid.net/event/backchannel-logout'
 /** Logout tokens are sent as soon as they are created. */
 const LOGOUT_MAX_AGE_SECONDS = 300
@@ -73,8 +75,8 @@ class OidcProvider implements IdentityProvider {
     }
   }
 
-  tick(signal: AbortSignal): Promise<void> {
-    return this.#renewal.run(signal)
+  tick(): Promise<void> {
+    return this.#renewal.run(deadline(RENEWAL_DEADLINE_MS))
   }
 
   async expiries(): Promise<Expiry[]> {
