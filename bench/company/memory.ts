@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { Row } from '../bench.js'
 import { PackageMaker } from '../load/npm-package.js'
 import { memory } from '../rig/proc.js'
+import { pause } from '../rig/until.js'
 import { type Random, seeded } from '../simulation/random.js'
 import type { CompanyPart } from './company.js'
 import { documentPathOf, filePathOf } from './formats/makers.js'
@@ -20,6 +21,7 @@ const CLIENTS_OF_EACH = 16
 const JOBS = ['garbage', 'retention', 'scrub', 'upkeep']
 const DEADLINE_MS = 120_000
 const UNAVAILABLE = 503
+/** The load ends if more requests than this are unavailable, besides one in a hundred. */
 const MOST_UNAVAILABLE = 100
 
 export interface MixedLoadCounts {
@@ -69,16 +71,25 @@ export const peakMemory: CompanyPart = {
 
 /**
  * Sends requests until `endMs`, as `performance.now` counts. A machine that stalls can make a few of them unavailable, which are counted
- * instead of ending hours of measurement. Any other failure is thrown.
+ * instead of ending hours of measurement. Any other failure is thrown. Without `perSecond`, clients send as fast as they are answered.
  */
-export async function mixedLoad(url: string, plan: CompanyPlan, endMs: number): Promise<MixedLoadCounts> {
+export async function mixedLoad(
+  url: string,
+  plan: CompanyPlan,
+  endMs: number,
+  perSecond = Number.POSITIVE_INFINITY,
+): Promise<MixedLoadCounts> {
   const maker = new PackageMaker(1000)
   const counts = { requests: 0, unavailable: 0 }
+  let dueMs = performance.now()
   const client = async (_: unknown, seed: number) => {
     for (const random = seeded(seed); performance.now() < endMs; counts.requests++) {
+      dueMs += 1000 / perSecond
+      if (dueMs > performance.now()) await pause(dueMs - performance.now())
       const { status, sentence } = await act(url, plan, random, maker)
       if (status < 300) continue
-      if (status !== UNAVAILABLE || ++counts.unavailable > MOST_UNAVAILABLE) throw new Error(sentence)
+      if (status !== UNAVAILABLE || ++counts.unavailable > MOST_UNAVAILABLE + counts.requests / 100)
+        throw new Error(sentence)
     }
   }
   await Promise.all(Array.from({ length: CLIENTS_OF_EACH }, client))

@@ -9,6 +9,8 @@ import { median } from '../statistics.js'
 import type { CompanyPart } from './company.js'
 import { mixedLoad } from './memory.js'
 
+/** Requests at each machine. The pace is fixed, because a faster machine would otherwise publish more, and end with a larger registry. */
+const PER_SECOND = 100
 const PERIODS = 12
 const SAMPLES = 60
 /** The period that ends after twenty minutes of the two hours. */
@@ -34,10 +36,14 @@ export const soak: CompanyPart = {
         }
         return medians
       }
-      const [{ requests, unavailable }, medians] = await Promise.all([mixedLoad(url, plan, endMs), sample()])
+      const [{ requests, unavailable }, medians] = await Promise.all([
+        mixedLoad(url, plan, endMs, PER_SECOND),
+        sample(),
+      ])
       const minutes = (periods: number) => periods * periodMinutes
+      const perSecond = Math.round(requests / minutes(PERIODS) / 60)
       return {
-        what: `memory of the ${name} after ${minutes(PERIODS)} minutes of mixed load ÷ after ${minutes(EARLY + 1)}`,
+        what: `memory of the ${name} after ${minutes(PERIODS)} minutes of ${perSecond} mixed requests a second ÷ after ${minutes(EARLY + 1)}`,
         value: (medians.at(-1) ?? Number.NaN) / (medians[EARLY] ?? Number.NaN),
         unit: 'x',
         must: { be: 'at most', value: 1.05 },
