@@ -21,14 +21,16 @@ export const soak: CompanyPart = {
   async run(company, { quick, say }) {
     const { cairn, plan } = company
     const periodMinutes = quick ? 1 : 10
-    const endMs = performance.now() + PERIODS * periodMinutes * 60_000
+    const startMs = performance.now()
+    const endMs = startMs + PERIODS * periodMinutes * 60_000
     const measure = async (name: string, url: string, pid: number): Promise<Row> => {
       const sample = async () => {
         const medians: number[] = []
         for (let period = 1; period <= PERIODS; period++) {
           const samples: number[] = []
           for (let i = 0; i < SAMPLES; i++) {
-            await pause((periodMinutes * 60_000) / SAMPLES)
+            const dueMs = startMs + (period - 1 + i / SAMPLES) * periodMinutes * 60_000
+            await pause(Math.max(0, dueMs - performance.now()))
             samples.push((await memory(pid)).rss / 2 ** 20)
           }
           medians.push(median(samples))
