@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type pg from 'pg'
 import { formats } from '../../formats/index.js'
+import { parseQuestion } from '../../primary/protection/who-uses/affected-packages.js'
 import { missingDependencies } from '../../primary/protection/who-uses/chain-ends.js'
 import {
   addDependencies,
@@ -10,6 +11,8 @@ import {
   type DependencyRow,
   keysEndingWith,
 } from '../../primary/protection/who-uses/dependency-table.js'
+import { SavedLockFiles } from '../../primary/protection/who-uses/lock-files.js'
+import { certainUses } from '../../primary/protection/who-uses/uses.js'
 import type { UseVisibility } from '../../primary/protection/who-uses/visibility.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
@@ -32,6 +35,14 @@ describe('a large table of dependencies', () => {
     database = await testDatabase()
   })
   after(() => database.close())
+
+  async function batchesOf(text: string, visible: UseVisibility, limit: number) {
+    const parts = { pool: database.pool, lockFiles: new SavedLockFiles(database.pool, () => undefined) }
+    const question = parseQuestion(text, formats, () => [], false)
+    const batches = []
+    for await (const batch of certainUses(parts, question, visible, limit)) batches.push(batch)
+    return batches
+  }
 
   it('says after a few queries that there are too many to check, and never that all are stored', async () => {
     let queries = 0
@@ -74,5 +85,26 @@ describe('a large table of dependencies', () => {
       keysEndingWith(database.pool, { prefix: 'maven ', suffix: ':core' }, [record.scope], limit)
     assert.deepEqual(await keys(10), ['maven b:core', 'maven d:core', 'maven e:core'])
     assert.deepEqual(await keys(2), ['maven b:core', 'maven d:core'])
+  })
+
+  it('yields the uses in all repositories in bounded batches, also those that follow from another repository', async () => {
+    const repositories = ['a', 'b', 'c'].map((scope) => ({ record: { ...record, scope }, isWhole: true }))
+    const inherited = (scope: string): DependencyRow => {
+      const own = row('needs', 'npm worm', scope)
+      return { ...own, wanted: '^1.5.0', details: { ...own.details, onlyIfSeen: ['c'] } }
+    }
+    await addDependencies(database.pool, [
+      ...['a', 'b'].map((scope) => row('is', 'npm worm', scope)),
+      // The only version that the requirement admits lies beyond the limit.
+      { ...row('is', 'npm worm', 'c'), wanted: '1.5.1' },
+      ...['a', 'b', 'c'].map((scope) => row('contains', 'npm worm', scope)),
+      ...['a', 'a', 'a', 'b', 'b', 'c'].map(inherited),
+    ])
+    const batches = await batchesOf('worm <2.0.0', { ...visibility, repositories }, 2)
+    const scopes = (list: 'stored' | 'containing' | 'dependents') =>
+      batches.flatMap((batch) => batch[list]?.map(({ scope }) => scope).join('') ?? [])
+    assert.deepEqual(scopes('stored'), ['a', 'bc'])
+    assert.deepEqual(scopes('containing'), ['a', 'bc'])
+    assert.deepEqual(scopes('dependents'), ['aa', 'bb', 'c'])
   })
 })

@@ -7,7 +7,7 @@ import { lastPartOf } from '../inventory/naming.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { type DependencyRelation, type DependencyRow, type Occurrence, occurrencesOf } from './dependency-table.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
-import { readVisibleRows, type UseVisibility } from './visibility.js'
+import { readVisibleRows, type UseVisibility, visibleBatches } from './visibility.js'
 
 export interface FoundUse extends DependencyRow {
   repository: RepositoryRecord
@@ -33,6 +33,8 @@ export interface UseSearchParts {
   lockFiles: Pick<SavedLockFiles, 'naming'>
 }
 
+type SeenVersion = Pick<FoundUse, 'affected' | 'wanted' | 'isCertain'>
+
 /** How many versions each requirement is tried with. */
 const MOST_TRIED = 200
 
@@ -48,18 +50,11 @@ export async function findUses(
   visibility: UseVisibility,
   limit: number,
 ): Promise<FoundUses> {
-  const byKey = new Map(question.packages.map((affected) => [affected.key, affected]))
-  const [stored, inside, locked] = await Promise.all([
+  const [stored, inside, files] = await Promise.all([
     findRows(pool, question, visibility, limit, 'is', isAffected),
     findContaining(pool, question, visibility, limit),
-    lockFiles.naming([...byKey.keys()]),
+    findLockFiles(lockFiles, question, visibility),
   ])
-  const files = locked.flatMap((entry) => {
-    const affected = byKey.get(entry.key)
-    const isCertain =
-      affected && visibility.seesLockFile(entry) ? isAffected(affected, { wanted: entry.version }) : undefined
-    return affected && isCertain !== undefined ? { ...entry, affected, isCertain } : []
-  })
   const seen = [...stored.found, ...inside.containing, ...files.map((file) => ({ ...file, wanted: file.version }))]
   const dependents = await findRows(pool, question, visibility, limit, 'needs', requirementJudge(seen))
   return {
@@ -69,6 +64,49 @@ export async function findUses(
     lockFiles: files.slice(0, limit),
     hasMore: stored.hasMore || inside.hasMore || dependents.hasMore || files.length > limit,
   }
+}
+
+/**
+ * Yields the certain uses in batches of at most `limit` rows, and all lock files in one batch. Uses are left out only if a single
+ * occurrence has more rows than that.
+ */
+export async function* certainUses(
+  { pool, lockFiles }: UseSearchParts,
+  question: UseQuestion,
+  visibility: UseVisibility,
+  limit: number,
+): AsyncGenerator<Partial<FoundUses>> {
+  const seen = new Map<string, SeenVersion>()
+  const remember = ({ affected, wanted, isCertain }: SeenVersion) =>
+    seen.set(`${affected.key}\0${wanted}`, { affected, wanted, isCertain })
+  async function* batches(kind: DependencyRelation, judge: RowJudge) {
+    const { matching, take } = await rowSearch(pool, question, kind, judge)
+    for await (const found of visibleBatches(pool, visibility, matching, limit, take)) {
+      const certain = found.filter(({ isCertain }) => isCertain)
+      if (kind !== 'needs') certain.forEach(remember)
+      if (certain.length > 0) yield certain
+    }
+  }
+  for await (const stored of batches('is', isAffected)) yield { stored }
+  for await (const containing of batches('contains', isAffected)) yield { containing }
+  const files = (await findLockFiles(lockFiles, question, visibility)).filter(({ isCertain }) => isCertain)
+  for (const file of files) remember({ ...file, wanted: file.version })
+  if (files.length > 0) yield { lockFiles: files }
+  for await (const dependents of batches('needs', requirementJudge([...seen.values()]))) yield { dependents }
+}
+
+async function findLockFiles(
+  lockFiles: UseSearchParts['lockFiles'],
+  { packages }: UseQuestion,
+  visibility: UseVisibility,
+): Promise<FoundUses['lockFiles']> {
+  const byKey = new Map(packages.map((affected) => [affected.key, affected]))
+  return (await lockFiles.naming([...byKey.keys()])).flatMap((entry) => {
+    const affected = byKey.get(entry.key)
+    const isCertain =
+      affected && visibility.seesLockFile(entry) ? isAffected(affected, { wanted: entry.version }) : undefined
+    return affected && isCertain !== undefined ? { ...entry, affected, isCertain } : []
+  })
 }
 
 export async function findContaining(
@@ -91,23 +129,35 @@ export async function findContaining(
 
 async function findRows(
   pool: UseSearchParts['pool'],
-  { packages, advisories }: UseQuestion,
+  question: UseQuestion,
   visibility: UseVisibility,
   limit: number,
   kind: DependencyRelation,
   judge: RowJudge,
 ): Promise<{ found: FoundUse[]; hasMore: boolean }> {
+  const { matching, take } = await rowSearch(pool, question, kind, judge)
+  return readVisibleRows(pool, visibility, matching, limit, take)
+}
+
+/** The occurrences that may be affected, and the function that turns their rows into uses. */
+async function rowSearch(
+  pool: UseSearchParts['pool'],
+  { packages, advisories }: UseQuestion,
+  kind: DependencyRelation,
+  judge: RowJudge,
+) {
   const byKey = new Map(packages.map((affected) => [affected.key, affected]))
   const matching = (await occurrencesOf(pool, [...byKey.keys()], kind)).filter((one) => {
     const affected = byKey.get(one.key)
     return affected !== undefined && judge(affected, one) !== undefined
   })
-  return readVisibleRows(pool, visibility, matching, limit, (row, repository) => {
+  const take = (row: DependencyRow, repository: RepositoryRecord): FoundUse | undefined => {
     const affected = byKey.get(row.key)
     if (!affected || (advisories.length > 0 && row.details.isUnadvised)) return undefined
     const isCertain = judge(affected, row)
     return isCertain === undefined ? undefined : { ...row, repository, affected, isCertain }
-  })
+  }
+  return { matching, take }
 }
 
 /** A jar without a POM tells only the last part of its name, so it may be any package that ends like it. */
@@ -139,7 +189,7 @@ function isAffected(
 }
 
 /** A requirement is tried with the versions that the question names, and with those that were found. */
-function requirementJudge(seen: readonly { affected: AffectedPackage; wanted: string; isCertain: boolean }[]) {
+function requirementJudge(seen: readonly SeenVersion[]) {
   const tried = new Map<AffectedPackage, string[]>()
   const answers = new Map<string, boolean | undefined>()
   const judge = (affected: AffectedPackage, requirement: string) => {

@@ -74,3 +74,20 @@ export async function readVisibleRows<T>(
       return { found: found.slice(0, limit), hasMore: found.length > limit || rows.length === most }
   }
 }
+
+/** Reads a list that was cut at the limit again in halves. Only the rows of a single occurrence can remain cut. */
+export async function* visibleBatches<T>(
+  pool: Pick<pg.Pool, 'query'>,
+  visibility: UseVisibility,
+  occurrences: readonly Occurrence[],
+  limit: number,
+  take: (row: DependencyRow, repository: RepositoryRecord) => T | undefined,
+): AsyncGenerator<T[]> {
+  const pending = [occurrences]
+  for (let next = pending.pop(); next; next = pending.pop()) {
+    const { found, hasMore } = await readVisibleRows(pool, visibility, next, limit, take)
+    const half = Math.floor(next.length / 2)
+    if (hasMore && half > 0) pending.push(next.slice(half), next.slice(0, half))
+    else yield found
+  }
+}

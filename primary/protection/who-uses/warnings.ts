@@ -22,7 +22,7 @@ import { type AffectedPackage, packagesAffectedBy } from './affected-packages.js
 import { downloadersOf } from './download-stats.js'
 import { ownsLockFile, projectOfLockFile } from './lock-file-rights.js'
 import { countedScopes, type UseReportParts } from './report.js'
-import { type FoundUse, type FoundUses, findUses } from './uses.js'
+import { certainUses, type FoundUse, type FoundUses } from './uses.js'
 
 export interface WarningParts extends Pick<UseReportParts, 'pool' | 'metadata' | 'gate' | 'registry' | 'lockFiles'> {
   lists: AdvisoryLists
@@ -120,21 +120,26 @@ export class UserWarnings {
     }
     const mails = new Map<UserRecord, { advisory: Advisory; usage: string }[]>()
     for (const advisory of advisories) {
-      const packages = this.#packagesOf(advisory)
-      const found = await findUses(this.#parts, { packages, advisories: [advisory] }, visibility, MOST_USES)
-      const warned = await this.#alreadyWarned(advisory)
-      await this.#recordFindings(advisory, [...found.containing, ...found.dependents], warned)
-      for (const [user, usage] of this.#parts.mail ? await this.#usersToWarn(found) : [])
+      const question = { packages: this.#packagesOf(advisory), advisories: [advisory] }
+      const usages = new Map<UserRecord, string>()
+      for await (const found of certainUses(this.#parts, question, visibility, MOST_USES)) {
+        const versions = found.containing ?? found.dependents
+        if (versions) await this.#recordFindings(advisory, versions)
+        else if (this.#parts.mail) for (const [user, usage] of await this.#usersToWarn(found)) usages.set(user, usage)
+      }
+      const warned = await this.#alreadyWarned(advisory, [...usages.keys()].map(userKey))
+      for (const [user, usage] of usages)
         if (!warned.has(userKey(user))) mails.set(user, [...(mails.get(user) ?? []), { advisory, usage }])
     }
     await this.#mail(mails)
   }
 
-  async #recordFindings(advisory: Advisory, uses: readonly FoundUse[], warned: ReadonlySet<string>): Promise<void> {
+  async #recordFindings(advisory: Advisory, uses: readonly FoundUse[]): Promise<void> {
     const { id, severity, summary } = advisory
     const keyOf = ({ scope, details }: FoundUse) => sha256(`${scope} ${labelOf(details.shown)}`)
-    const isNew = (use: FoundUse) => use.isCertain && use.repository.type === 'local' && !warned.has(keyOf(use))
-    const pending = [...new Map(uses.filter(isNew).map((use) => [keyOf(use), use])).values()]
+    const local = new Map(uses.filter((use) => use.repository.type === 'local').map((use) => [keyOf(use), use]))
+    const warned = await this.#alreadyWarned(advisory, [...local.keys()])
+    const pending = [...local].flatMap(([key, use]) => (warned.has(key) ? [] : use))
     for (const scope of new Set(pending.map((use) => use.scope))) {
       const own = pending.filter((use) => use.scope === scope)
       for (let at = 0; at < own.length; at += NOTES_PER_CHANGE) {
@@ -155,18 +160,17 @@ export class UserWarnings {
   }
 
   /** The users who can be reached by mail, each with a sentence that says how they use the affected version. */
-  async #usersToWarn({ stored, lockFiles }: FoundUses): Promise<Map<UserRecord, string>> {
+  async #usersToWarn({ stored = [], lockFiles = [] }: Partial<FoundUses>): Promise<Map<UserRecord, string>> {
     const { pool, metadata, gate } = this.#parts
     const reachable = metadata.accessAll('user').filter(({ email, disabled }) => email !== '' && !disabled)
     const users = new Map(reachable.map((user) => [user.name, user]))
     const usages = new Map<UserRecord, string>()
-    const certain = stored.filter(({ isCertain }) => isCertain)
     const scopesOf = countedScopes(this.#parts, () => true)
-    for (const { user: name, version, lastAt } of await downloadersOf(pool, certain, scopesOf, MOST_USES)) {
-      const [user, use] = [users.get(name), certain[version]]
+    for (const { user: name, version, lastAt } of await downloadersOf(pool, stored, scopesOf, MOST_USES)) {
+      const [user, use] = [users.get(name), stored[version]]
       if (user && use && existedAt(user, lastAt)) usages.set(user, `You downloaded ${labelOf(use.details.shown)}`)
     }
-    for (const file of lockFiles.filter(({ isCertain }) => isCertain)) {
+    for (const file of lockFiles) {
       const { scope, name, affected, version } = file
       const members = projectOfLockFile(metadata, file)?.members ?? []
       const isMember = (user: UserRecord) =>
@@ -199,10 +203,12 @@ export class UserWarnings {
     if (failure) throw new RegistryError('unavailable', failure.error)
   }
 
-  async #alreadyWarned({ id }: Advisory): Promise<Set<string>> {
+  async #alreadyWarned({ id }: Advisory, keys: string[]): Promise<Set<string>> {
+    if (keys.length === 0) return new Set()
     const { rows } = await this.#parts.pool.query<{ user_key: string }>(
-      'select user_key from warned_user where advisory = $1',
-      [id],
+      `select user_key from unnest($2::text[]) as k cross join lateral (
+         select user_key from warned_user where advisory = $1 and user_key = k offset 0) as found`,
+      [id, keys],
     )
     return new Set(rows.map((row) => row.user_key))
   }
