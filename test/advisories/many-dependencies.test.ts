@@ -11,6 +11,7 @@ import {
   type DependencyRow,
   keysEndingWith,
 } from '../../primary/protection/who-uses/dependency-table.js'
+import { latestDownloadsOf } from '../../primary/protection/who-uses/download-stats.js'
 import { SavedLockFiles } from '../../primary/protection/who-uses/lock-files.js'
 import { certainUses } from '../../primary/protection/who-uses/uses.js'
 import type { UseVisibility } from '../../primary/protection/who-uses/visibility.js'
@@ -106,5 +107,28 @@ describe('a large table of dependencies', () => {
     assert.deepEqual(scopes('stored'), ['a', 'bc'])
     assert.deepEqual(scopes('containing'), ['a', 'bc'])
     assert.deepEqual(scopes('dependents'), ['aa', 'bb', 'c'])
+  })
+
+  it('reads only the latest download of each user, so that the addresses of CI displace nobody', async () => {
+    const { pool } = database
+    await addDependencies(
+      pool,
+      ['1', '2'].map((version) => ({ ...row('is', 'npm app'), version })),
+    )
+    await pool.query(
+      `insert into record (scope, kind, name, sub, since, value)
+       select $1, 'file', v, '', 1, json_build_object('package', 'app', 'version', v) from unnest(array['1', '2']) as v`,
+      [record.scope],
+    )
+    await pool.query(
+      `insert into downloader select $1, path, to_timestamp(at), name, at, 1, to_timestamp(at) from (
+         values ('1', 'dora', 1), ('2', 'dora', 2) union all select '1', 'ci', generate_series(3, 20003)) as t(path, name, at)`,
+      [record.scope],
+    )
+    const [batch] = await batchesOf('app', visibility, 2)
+    assert.deepEqual(await latestDownloadsOf(pool, batch?.stored ?? [], ({ scope }) => [scope]), [
+      { user: 'ci', version: 0, lastAt: new Date(20_003_000) },
+      { user: 'dora', version: 1, lastAt: new Date(2_000) },
+    ])
   })
 })

@@ -77,6 +77,22 @@ export async function downloadersOf(
   return rows
 }
 
+/** The latest download of each user, whatever the number of addresses and versions. */
+export async function latestDownloadsOf(
+  pool: Pick<pg.Pool, 'query'>,
+  stored: readonly FoundUse[],
+  scopesOf: CountedScopes,
+): Promise<Omit<VersionDownloader, 'address' | 'count'>[]> {
+  const { rows } = await pool.query<Omit<VersionDownloader, 'address' | 'count'>>(
+    `select distinct on (user_name) user_name as user, (i - 1)::int as version, last_at as "lastAt"
+     from ${FILES} cross join lateral (
+       select user_name, max(last_at) as last_at from downloader where ${COUNTED} group by 1) as used
+     order by user_name, last_at desc, i`,
+    parametersOf(stored, scopesOf),
+  )
+  return rows
+}
+
 /** `nodes`: for each version, the names of the nodes that have one of its files; null: they were not asked about it. */
 export async function nodesWith(
   holdings: Pick<HoldingsSurvey, 'ask'>,

@@ -19,7 +19,7 @@ import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import type { MessageFailure, OutgoingMessage } from '../../integrations/messages/message.js'
 import { type AffectedPackage, packagesAffectedBy } from './affected-packages.js'
-import { downloadersOf } from './download-stats.js'
+import { latestDownloadsOf } from './download-stats.js'
 import { ownsLockFile, projectOfLockFile } from './lock-file-rights.js'
 import { countedScopes, type UseReportParts } from './report.js'
 import { certainUses, type FoundUse, type FoundUses } from './uses.js'
@@ -166,7 +166,7 @@ export class UserWarnings {
     const users = new Map(reachable.map((user) => [user.name, user]))
     const usages = new Map<UserRecord, string>()
     const scopesOf = countedScopes(this.#parts, () => true)
-    for (const { user: name, version, lastAt } of await downloadersOf(pool, stored, scopesOf, MOST_USES)) {
+    for (const { user: name, version, lastAt } of await latestDownloadsOf(pool, stored, scopesOf)) {
       const [user, use] = [users.get(name), stored[version]]
       if (user && use && existedAt(user, lastAt)) usages.set(user, `You downloaded ${labelOf(use.details.shown)}`)
     }
