@@ -56,6 +56,7 @@ describe('rescuing a primary', () => {
       await ledger.commit({ scope: record.scope, steps: [publish(each, '1', [each])], by: 'somebody' })
   }
   let count = 0
+  let nodesNowMs = Date.now()
   /** The replica of a node that has received a part of the log. */
   const replicaOf = async (items: LogItem[], note: string, beginnings: string[] = []) => {
     const own = {
@@ -84,7 +85,7 @@ describe('rescuing a primary', () => {
           return tail && { ...tail, items: lie(tail.items) }
         },
       },
-      nowMs: Date.now,
+      nowMs: () => nodesNowMs,
     })
     const server = createServer((incoming, outgoing) => {
       const headers = Object.fromEntries(Object.entries(incoming.headers).map(([name, value]) => [name, String(value)]))
@@ -205,6 +206,32 @@ describe('rescuing a primary', () => {
     assert.ok(((await uses.lastDownloads(record, ['one'])).get('one') ?? 0) >= beforeMs)
   })
 
+  it('goes on copying when the challenge of a node has expired', async () => {
+    const { items, note } = log.batch()
+    const slow = await serve(await replicaOf(items, note), (page) => {
+      nodesNowMs += 2 * 3_600_000
+      return page
+    })
+    assert.equal((await run([slow])).changes, 6)
+  })
+
+  it('begins no epoch on a shortened log when the node with the longest one stops answering', async () => {
+    const first = log.batch()
+    const short = await serve(await replicaOf(first.items, first.note))
+    await publishAll('three')
+    const second = log.batch()
+    const long = await replicaOf([...first.items, ...second.items], second.note)
+    let pages = 0
+    const failing = await serve(long, (page) => {
+      if (++pages > 1) throw new RegistryError('unavailable', 'The node is stopping')
+      return page
+    })
+    await assert.rejects(run([short, failing]), { code: 'rescue_incomplete', message: /6 of the 7 changes/ })
+    await refuseIfInUse(join(dir, 'keys'), database.pool, false)
+    const again = await run([short, await serve(long)])
+    assert.deepEqual([again.epoch, again.changes], [2, 7])
+  })
+
   it('continues after an interruption', async () => {
     const first = log.batch()
     const node = await replicaOf(first.items, first.note)
@@ -251,6 +278,15 @@ describe('rescuing a primary', () => {
       assert.equal(await node.receive([], note, true, [note]), 'known')
       assert.deepEqual([node.head.epoch, node.head.number], [3, 8])
       assert.ok(await node.state.file(record.scope, 'three'))
+    })
+
+    it('has the accounts of the part that was copied before a node stopped answering', async () => {
+      let pages = 0
+      const stop = (page: LogItem[]) => (++pages > 1 ? assert.fail('The node is stopping') : page)
+      const nodes = [await serve(node, stop, { number: 9 }), await serve(node)]
+      await assert.rejects(run(nodes, recovery, true), { code: 'rescue_incomplete' })
+      assert.deepEqual(await restored(), [3, 8])
+      assert.deepEqual((await database.pool.query('select hash from password')).rows, [{ hash: 'newer' }])
     })
 
     it('loses the password of an account that was removed after the backup', async () => {

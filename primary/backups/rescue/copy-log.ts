@@ -2,9 +2,12 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import { leafOf } from '../../../protocol/log/entry.js'
 import type { RescuedLog } from '../../database/log/rescued-log.js'
-import type { RescueLogPage, RescueSource } from './source.js'
+import { isUnanswered, type RescueLogPage, type RescueSource } from './source.js'
 
-/** Copies the log as far as any node has it. A node that fails or sends wrong entries is not asked again. */
+/**
+ * Copies the log as far as any node has it. A node that fails or sends wrong entries is not asked again. Throws `unavailable` if a node that
+ * failed has more than the others gave, since a new epoch would make it undo the rest.
+ */
 export async function copyLog(
   log: RescuedLog,
   sources: readonly RescueSource[],
@@ -12,6 +15,7 @@ export async function copyLog(
 ) {
   const trusted = new Set([...sources].sort((a, b) => b.epoch - a.epoch || b.number - a.number))
   const most = Math.max(...sources.map(({ number }) => number))
+  const failures = new Map<RescueSource, string>()
   const step = async () => {
     for (const source of trusted) {
       try {
@@ -24,11 +28,19 @@ export async function copyLog(
         if (!(error instanceof RegistryError)) throw error
         onProgress(`${source.url} is asked no more: ${error.message}`)
         trusted.delete(source)
+        if (isUnanswered(error)) failures.set(source, error.message)
       }
     }
     return false
   }
   while (await step());
+  for (const [{ url, number }, reason] of failures)
+    if (number > log.number)
+      throw new RegistryError(
+        'unavailable',
+        `Only ${log.number} of the ${number} changes at ${url} were copied (${reason}). Run the rescue again to go on, or leave this node out to do without the rest`,
+        { code: 'rescue_incomplete' },
+      )
 }
 
 /**

@@ -102,7 +102,13 @@ export async function rescue(options: RescueOptions): Promise<Rescued> {
   for (const { beginnings } of sources) log.know(beginnings)
   const before = log.number
   const shared = options.restored ? await commonLength(sources, log) : before
-  await copyLog(log, sources, onProgress)
+  try {
+    await copyLog(log, sources, onProgress)
+  } catch (error) {
+    // The next run may find nothing more to copy, and would then leave the accounts as they are.
+    if (options.restored && log.number > before) await updateAccounts(options, log)
+    throw error
+  }
   // If the log here has diverged from the nodes', the old tail does not fit it.
   const lost = shared === before ? await recoverTail(log, await LogTail.open(options.kept, known.fleet), pool) : []
   // If the nodes' log continues this one, both are the same up to the new end.
@@ -138,6 +144,12 @@ export async function rescue(options: RescueOptions): Promise<Rescued> {
     unknown,
     nodes,
   }
+}
+
+async function updateAccounts({ pool, declared, recovery, now }: RescueOptions, log: RescuedLog): Promise<void> {
+  const { parcels, unopened } = await openParcels(pool, log, recovery)
+  const accounts = accountsIn(await withRemoved(pool, parcels, unopened))
+  await inTransaction(pool, (client) => writeParcels(client, declared, accounts, Date.parse(now())))
 }
 
 /**

@@ -38,7 +38,7 @@ export class RescueSource {
   readonly fleet: string
   readonly epoch: number
   readonly number: number
-  readonly #header: string
+  #header: string
   #beginnings: readonly string[] = []
   readonly #key: RecoveryKey
 
@@ -73,6 +73,18 @@ export class RescueSource {
 
   /** The entries after a position. undefined: the node has none. Throws `corrupt` for an answer that is not sealed to the recovery key. */
   async page(after: number): Promise<RescueLogPage | undefined> {
+    try {
+      return await this.#page(after)
+    } catch (error) {
+      if (!isUnanswered(error)) throw error
+      // A challenge ends after an hour, and when its node restarts.
+      const renewed = await RescueSource.at(this.url, this.#key)
+      this.#header = renewed.#header
+      return this.#page(after)
+    }
+  }
+
+  async #page(after: number): Promise<RescueLogPage | undefined> {
     const headers = { [RESCUE_HEADER]: this.#header }
     try {
       const sealed = await ask(`${this.url}${RESCUE}log?after=${after}`, { headers }, MAX_PAGE_BYTES)
@@ -82,6 +94,11 @@ export class RescueSource {
       throw error
     }
   }
+}
+
+/** Whether a node failed to send a page, as opposed to sending a wrong one. */
+export function isUnanswered(error: unknown): boolean {
+  return error instanceof RegistryError && (error.kind === 'forbidden' || error.kind === 'unavailable')
 }
 
 async function pageOf(bytes: Uint8Array): Promise<RescueLogPage> {
