@@ -18,7 +18,7 @@ import type { DeclaredState } from '../database/declared-state.js'
 import { fleetIn } from '../database/log/keys.js'
 import { newestCheckpoint } from '../database/postgres/contents.js'
 import { migrate } from '../database/postgres/migrate.js'
-import { LONG_QUERY, withPool } from '../database/postgres/pool.js'
+import { withPool } from '../database/postgres/pool.js'
 import { PostgresRows } from '../database/postgres/rows.js'
 import { inTransaction } from '../database/postgres/transaction.js'
 import { openContent } from '../storage/content/open.js'
@@ -183,7 +183,7 @@ async function replace(
         await switchTables(client, declared)
       })
       failpoint('restored')
-      await pool.query({ text: 'analyze', ...LONG_QUERY })
+      await pool.query('analyze')
       return { fleet, backup: id, ...moment, epoch: next?.epoch ?? null, copied, blobs: missing }
     } finally {
       await places.close()

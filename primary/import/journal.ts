@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Metadata } from '../../protocol/ports.js'
+import { LONG_QUERY } from '../database/postgres/pool.js'
 import type { ImportParts } from './parts.js'
 import type { PlacedItem } from './placed-item.js'
 import type { SourceItem } from './source.js'
@@ -135,9 +136,11 @@ export class Journal {
   /** A restored log may lack files that the journal counts as copied. */
   async distrustBefore(epoch: number): Promise<void> {
     if (Number(this.head.epoch) === epoch) return
-    await this.#query(
-      `update import_item set state = 'pending', copied = null where repository = $1 and state = 'done'`,
-    )
+    await this.#db.query({
+      text: `update import_item set state = 'pending', copied = null where repository = $1 and state = 'done'`,
+      values: [this.head.id],
+      ...LONG_QUERY,
+    })
     await this.#query('update import_repository set epoch = $2 where id = $1', epoch)
   }
 

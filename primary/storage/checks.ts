@@ -10,7 +10,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { currentBinaries } from '../database/postgres/binaries.js'
 import { refuseNewer } from '../database/postgres/migrate.js'
-import { withPool } from '../database/postgres/pool.js'
+import { ANSWER_MS, withPool } from '../database/postgres/pool.js'
 import type { PrimaryStorage } from './open.js'
 import { diskForecast } from './usage/disk-forecast.js'
 
@@ -50,7 +50,7 @@ export function checkUnopenedDatabase(settings: PrimarySettings, root: string): 
   const { databaseUrl } = settings
   return databaseUrl === undefined
     ? checkEmbedded().catch(failedWith('Install Postgres 18, or set CAIRN_DATABASE_URL'))
-    : withPool(databaseUrl, (pool) => tryDatabase(pool, settings, root)).catch(unusable)
+    : withPool(databaseUrl, (pool) => tryDatabase(pool, settings, root), ANSWER_MS).catch(unusable)
 }
 
 async function checkEmbedded(): Promise<Diagnosis[]> {

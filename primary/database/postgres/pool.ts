@@ -11,6 +11,8 @@ import { withLibpqSslMode } from './tls.js'
 export interface PoolOptions {
   url: string
   connections: number
+  /** The deadline of each query. Default: one that suits a primary that serves requests. */
+  answerMs?: number
   onLost: (error: Error) => void
   /** Closes all connections at once, and refuses new ones. */
   signal?: AbortSignal
@@ -33,7 +35,7 @@ const RETRY_S = 2
 /** Time after which an idle connection is probed. The system gives it up ten seconds later. */
 const KEEP_ALIVE_MS = 10_000
 /** Deadline for a query; those of requests take less. */
-const ANSWER_MS = 30_000
+export const ANSWER_MS = 30_000
 /** Options for a query that reads or changes a whole table. */
 export const LONG_QUERY = { query_timeout: 3_600_000 }
 const FULL_RETRY_S = 30
@@ -55,14 +57,14 @@ export function withoutLimits(isLocal: boolean): string {
     'transaction_timeout', 'idle_in_transaction_session_timeout', 'idle_session_timeout')`
 }
 
-export function openPool({ url, connections, onLost, signal, whyAway, admission }: PoolOptions): pg.Pool {
+export function openPool({ url, connections, onLost, signal, whyAway, admission, answerMs }: PoolOptions): pg.Pool {
   const sockets = new Set<Socket>()
   const pool = new pg.Pool({
     connectionString: withLibpqSslMode(url),
     max: connections,
     connectionTimeoutMillis: CONNECT_MS,
     idleTimeoutMillis: IDLE_MS,
-    query_timeout: ANSWER_MS,
+    query_timeout: answerMs ?? ANSWER_MS,
     keepAlive: true,
     keepAliveInitialDelayMillis: KEEP_ALIVE_MS,
     stream: () => {
@@ -158,8 +160,13 @@ function isReadOnly(error: unknown): boolean {
   return error instanceof pg.DatabaseError && error.code === '25006'
 }
 
-export async function withPool<T>(url: string, use: (pool: pg.Pool) => Promise<T>): Promise<T> {
-  const pool = openPool({ url, connections: 4, onLost: () => undefined })
+/** A pool for a command such as a restore, whose queries may copy whole tables. */
+export async function withPool<T>(
+  url: string,
+  use: (pool: pg.Pool) => Promise<T>,
+  answerMs = LONG_QUERY.query_timeout,
+): Promise<T> {
+  const pool = openPool({ url, connections: 4, answerMs, onLost: () => undefined })
   try {
     return await use(pool)
   } finally {
