@@ -147,7 +147,9 @@ export async function openAccessControl(
     nowMs: Date.now,
   })
   life.onClose(() => providers.close())
-  life.regularly(() => providers.tick(life.ending), PROVIDERS_TICK_MS, 'identity providers were not updated')
+  // The sync of a large directory takes minutes, and must not hold up the renewal of sessions.
+  for (const { kind } of providerKinds)
+    life.regularly(() => providers.tick(life.ending, kind), PROVIDERS_TICK_MS, 'identity providers were not updated')
   const signedIn = (request: HttpRequest) => {
     const credentials = request.headers.get('authorization')
     return credentials === undefined ? gate.anonymous : gate.authenticate(credentials, request.remote)

@@ -223,7 +223,7 @@ describe('a faulty directory server', () => {
       await served(
         (asked) => (asked.operation === SEARCH ? said(asked) : result(asked)),
         async (_, __, provider) => {
-          const outcome = await reasonOf(provider.sync?.(true, AbortSignal.timeout(60_000)))
+          const outcome = await reasonOf(provider.sync?.(true))
           assert.equal(outcome, reason)
           assert.deepEqual(changed, [])
         },

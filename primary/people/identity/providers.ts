@@ -208,10 +208,11 @@ export class IdentityProviders {
     return rest.length > 0 ? undefined : this.#route(key, `${request.method} ${name}`)?.(request)
   }
 
-  /** `ending` is aborted when the primary stops. */
-  async tick(ending?: AbortSignal): Promise<void> {
+  /** `ending` is aborted when the primary stops. With `kind`, only the providers of that kind do their work. */
+  async tick(ending?: AbortSignal, kind?: string): Promise<void> {
     for (const { record, provider } of this.#open.values())
-      await provider?.tick?.(ending).catch((error) => ending?.aborted || this.#onFault(error, record.key))
+      if (kind === undefined || record.kind === kind)
+        await provider?.tick?.(ending).catch((error) => ending?.aborted || this.#onFault(error, record.key))
   }
 
   /**
