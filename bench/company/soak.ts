@@ -10,7 +10,7 @@ import type { CompanyPart } from './company.js'
 import { mixedLoad } from './memory.js'
 
 /** Requests at each machine. The pace is fixed, because a faster machine would otherwise publish more, and end with a larger registry. */
-const PER_SECOND = 100
+const PER_SECOND = 50
 const PERIODS = 12
 const SAMPLES = 60
 /** The period that ends after twenty minutes of the two hours. */
