@@ -286,6 +286,21 @@ describe('retention', () => {
     assert.equal((await victims(busy)).length, 1)
   })
 
+  it('removes nothing more as unused once a node is cut off during a run', async (t) => {
+    const record = await create('midway', [{ unusedDays: 30 }])
+    await publish(record, 'quiet', '1.0.0')
+    nowMs += 40 * DAY_MS
+    const versions = state.versions.bind(state)
+    t.mock.method(state, 'versions', (...asked: Parameters<typeof versions>) => {
+      nodes = [{ name: 'ship', state: 'offline', repositories: ['*'] }]
+      nowMs += 60_000
+      return versions(...asked)
+    })
+    await run('retention', { repository: 'midway' })
+    assert.deepEqual(await versionsOf(record, 'quiet'), ['1.0.0'])
+    nodes = []
+  })
+
   it('removes nothing as unused while a node cannot report its downloads', async () => {
     const record = await create('third', [{ unusedDays: 30 }])
     await publish(record, 'quiet', '1.0.0')

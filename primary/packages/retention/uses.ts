@@ -40,11 +40,13 @@ export interface SilentNode {
 }
 
 const BATCH = 5000
+const NODES_KEPT_MS = 1000
 /** The migration that came with the counts. */
 const FIRST_WITH_MANIFESTS = '0020_retention.sql'
 
 export class Uses {
   readonly #parts: UsesParts
+  #lastLook: { scope: string; atMs: number; isSilent: boolean } | undefined
 
   constructor(parts: UsesParts) {
     this.#parts = parts
@@ -53,16 +55,26 @@ export class Uses {
   /** Nodes whose downloads from a repository are not known. Removed and replaced nodes do not count. */
   async silentNodes(record: RepositoryRecord): Promise<SilentNode[]> {
     const keys = this.#ways(record).map(({ key }) => key)
-    return (await this.#parts.nodes())
+    const silent = (await this.#parts.nodes())
       .filter(({ state, replacedBy, heartbeat }) =>
         state === 'offline' ? replacedBy === undefined : state === 'online' && heartbeat?.hasMoreDownloads === true,
       )
       .filter(({ repositories }) => keys.some((key) => matchesAny(repositories, key)))
       .map(({ name, heardAt }) => ({ name, since: heardAt }))
+    this.#lastLook = { scope: record.scope, atMs: this.#parts.nowMs(), isSilent: silent.length > 0 }
+    return silent
+  }
+
+  /** A run over a large repository takes long enough for a node to be cut off meanwhile. */
+  async #hasSilentNode(record: RepositoryRecord): Promise<boolean> {
+    const last = this.#lastLook
+    if (last?.scope === record.scope && this.#parts.nowMs() - last.atMs < NODES_KEPT_MS) return last.isSilent
+    return (await this.silentNodes(record)).length > 0
   }
 
   /** The last downloads, in milliseconds since 1970, by path. Paths that nobody has downloaded are left out. */
   async lastDownloads(record: RepositoryRecord, paths: readonly string[]): Promise<Map<string, number>> {
+    if (await this.#hasSilentNode(record)) return new Map(paths.map((path) => [path, this.#parts.nowMs()]))
     await this.#parts.downloads.flush()
     const scopes = this.#ways(record).map(({ scope }) => scope)
     const found = await this.#lastCounted(scopes, [UNCOUNTED_PATHS, ...paths])
