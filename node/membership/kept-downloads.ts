@@ -30,7 +30,7 @@ export class KeptDownloads {
   }
 
   async keep(): Promise<void> {
-    const counts = [...this.#tally.all()].map(({ scope, path, count }) => [scope, path, count])
+    const counts = [...this.#tally.entries()]
     const text = counts.length === 0 && this.#kept === '' ? '' : JSON.stringify(counts)
     if (text === this.#kept) return
     if (await this.#disk.replace(this.#path, text).then(() => true, ifRefused)) this.#kept = text

@@ -51,8 +51,9 @@ export class DownloadTally {
     this.#paths += paths.size - before
   }
 
-  *all(): Iterable<DownloadCount> {
-    for (const [scope, paths] of this.#scopes) for (const [path, count] of paths) yield countOf(scope, path, count)
+  /** The arguments with which `add` makes the same counts again. A key is a path, together with the downloader if there is one. */
+  *entries(): Iterable<[scope: string, key: string, count: number]> {
+    for (const [scope, paths] of this.#scopes) for (const [key, count] of paths) yield [scope, key, count]
   }
 
   /** Removes and returns at most `most` of the counts. */
