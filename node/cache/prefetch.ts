@@ -26,7 +26,7 @@ export interface PrefetchOptions {
   /** True if the rules of the scope allow the blob. Default: all are allowed. */
   passes?: (scope: string, digest: Digest) => Promise<boolean>
   /** Pins must be counted, and may precede the blob. */
-  pins?: { pin(digest: Digest): void; unpin(digest: Digest): void }
+  pins?: { pin(digest: Digest): void; unpin(digest: Digest): void; awaitsPins?: boolean }
   /** Called when so many blobs are pinned that further ones will not be. */
   onLastPin?: (pinned: number) => void
   /** True if the cache has room for a blob of this size. Default: always. */
@@ -76,6 +76,7 @@ export class Prefetch {
     })
     this.#snapshots = new SnapshotPins(options.metadata, options.pins)
     this.#keepSnapshots()
+    this.#awaitPins(true)
   }
 
   /**
@@ -87,6 +88,11 @@ export class Prefetch {
     this.#learning = this.#learn(policies, requestedAt).catch(this.#options.onError)
     await this.#learning
     this.#learning = undefined
+    this.#awaitPins(false)
+  }
+
+  #awaitPins(isWaiting: boolean): void {
+    if (this.#options.pins) this.#options.pins.awaitsPins = isWaiting
   }
 
   async #learn(policies: NodeSyncPolicy[], requestedAt: string | undefined): Promise<void> {
@@ -95,6 +101,7 @@ export class Prefetch {
     this.#policies = policies
     if (this.#options.isPostponed?.()) return
     const asked = requestedAt !== undefined && requestedAt !== this.#requested
+    this.#awaitPins(changed && policies.some(({ pin }) => pin))
     if (changed) this.#unpinAll()
     const window = this.#window()
     if (asked) await this.#sweep('all')

@@ -43,6 +43,8 @@ const FREE_OVERHEAD_BYTES = 1024 * 1024
 export class Cache {
   readonly disk: DiskBlobs
   readonly limit: number
+  /** While not all pins are known, no blob is evicted for another one. */
+  awaitsPins = false
   readonly #spare: () => number
   readonly #lastUses: BlobUseOrder
   readonly #onFault: (error: unknown) => void
@@ -150,7 +152,8 @@ export class Cache {
 
   /** True if there could be room for a blob of this size. */
   fits(size: number): boolean {
-    return this.#victims(this.#missing(bytesOnDisk(size))).isEnough
+    const missing = this.#missing(bytesOnDisk(size))
+    return this.awaitsPins ? missing <= 0 : this.#victims(missing).isEnough
   }
 
   /**
@@ -159,6 +162,7 @@ export class Cache {
    */
   reserve(size: number): Reservation | undefined {
     const bytes = bytesOnDisk(size)
+    if (this.awaitsPins && this.#missing(bytes) > 0) return undefined
     if (!this.#makeRoom(bytes)) return undefined
     this.#used += bytes
     this.#arriving += bytes

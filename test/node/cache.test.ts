@@ -84,6 +84,16 @@ test('a pinned blob that an eviction has passed is not the first that the next o
     await cache.close()
   }))
 
+test('a cache that awaits its pins fills its free room, and evicts nothing', () =>
+  withFolder(async (folder) => {
+    const { cache, blobs } = await filled(folder, 2, 1)
+    const more = [await blob(), await blob()]
+    cache.awaitsPins = true
+    for (const { stored, bytes } of more) await cache.keep(stored, bytes)
+    assert.deepEqual(held(cache, [...blobs, ...more.map(({ stored }) => stored)]), [true, true, false])
+    await cache.close()
+  }))
+
 test('reserved room counts as used, and is released only once', () =>
   withFolder(async (folder) => {
     const { cache } = await filled(folder, 2, 0)

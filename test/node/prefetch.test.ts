@@ -73,15 +73,20 @@ describe('pins', () => {
     const fleet = await MemoryFleet.open()
     const record = await fleet.repository('mirror', 'generic')
     const pinned = new Set<string>()
+    const pins = { pin: pinned.add.bind(pinned), unpin: pinned.delete.bind(pinned), awaitsPins: false }
     const prefetch = new Prefetch({
       metadata: fleet.ledger.state,
       blobs: fleet.blobs,
-      pins: { pin: (digest) => pinned.add(digest), unpin: (digest) => pinned.delete(digest) },
+      pins,
       now: () => new Date(),
       onError: (error) => assert.fail(String(error)),
     })
     const policy = { repository: '*', mode: 'on_demand' as const, include: ['kept/*'], exclude: [] }
-    await prefetch.learn([{ ...policy, pin: true }], undefined)
+    const atStart = pins.awaitsPins
+    const learned = prefetch.learn([{ ...policy, pin: true }], undefined)
+    const meanwhile = pins.awaitsPins
+    await learned
+    assert.deepEqual([atStart, meanwhile, pins.awaitsPins], [true, true, false])
     for (const [at, path] of ['kept/a', 'other/b'].entries()) {
       const file = { path, digest: String(at).repeat(64), root: '0'.repeat(64), size: 1, hashes: {} } as never
       prefetch.apply({ kind: 'hold', scope: record.scope, at: '', by: '', file } as never)
