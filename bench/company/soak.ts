@@ -1,6 +1,9 @@
 /**
  * Whether memory keeps growing under the mixed load of memory.ts. It takes two hours, or twelve minutes with `--quick`, so it runs only if it
  * is named. Each figure is the median over a twelfth of that time, because garbage comes and goes.
+ *
+ * The likely reason why it misses its aim is that a long tail has not filled the caches after twenty minutes. Heap snapshots of a shorter
+ * run show growth in the bounded caches of indexes, replies, access rules and large packages. They do not rule out a slow leak.
  */
 import type { Row } from '../bench.js'
 import { memory } from '../rig/proc.js'
