@@ -280,7 +280,7 @@ describe('rescuing a primary', () => {
       assert.ok(await node.state.file(record.scope, 'three'))
     })
 
-    it('has the accounts of the part that was copied before a node stopped answering', async () => {
+    it('a rescue that fails midway still updates the passwords from the changes that it copied', async () => {
       let pages = 0
       const stop = (page: LogItem[]) => (++pages > 1 ? assert.fail('The node is stopping') : page)
       const nodes = [await serve(node, stop, { number: 9 }), await serve(node)]
