@@ -18,7 +18,7 @@ import { ChangeBatch } from '../../protocol/metadata/batch.js'
 import { Overlay } from '../../protocol/metadata/overlay.js'
 import { type Rows, type RowWrite, rowKey } from '../../protocol/metadata/rows.js'
 import type { Change } from '../../protocol/records/changes.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest, ScopedPath } from '../../protocol/records/files.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'
 import type { LeaseEntry } from '../../protocol/wire/lease.js'
 import type { Database, DatabaseOperation, Disk, OwnBlobs } from '../disk/disk.js'
@@ -131,7 +131,7 @@ export class Pending {
   }
 
   /** Where pending entries refer to a digest. */
-  holders(digest: Digest): { scope: string; path: string }[] {
+  holders(digest: Digest): ScopedPath[] {
     return this.#entries.flatMap(({ scope, files }) =>
       files.flatMap((file) => (file.digest === digest ? [{ scope, path: file.path }] : [])),
     )

@@ -14,7 +14,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { decodeRows } from '../../protocol/log/baseline.js'
 import { Frontier } from '../../protocol/log/merkle.js'
 import { type RowKey, type RowScan, rowKey, type Table, type Tables } from '../../protocol/metadata/rows.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, ScopedPath, StoredBlob } from '../../protocol/records/files.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
@@ -115,9 +115,9 @@ export class BorrowedRows implements RepositoryRows {
     return (await this.#about<StoredBlob | null>({ kind: 'blob', scope, digest })) ?? undefined
   }
 
-  async holders(digest: Digest): Promise<{ scope: string; path: string }[]> {
+  async holders(digest: Digest): Promise<ScopedPath[]> {
     const question: RowQuestion = { kind: 'holders', digest }
-    return JSON.parse(await this.#ask(JSON.stringify(question))) as { scope: string; path: string }[]
+    return JSON.parse(await this.#ask(JSON.stringify(question))) as ScopedPath[]
   }
 
   /** Asks the primary's indexes, also after this node has loaded its rows. undefined: the primary is away, slow or too old for that. */
@@ -128,7 +128,7 @@ export class BorrowedRows implements RepositoryRows {
     const reply = await this.#request('POST', 'rows', rowsStatementShape, options).catch(() => undefined)
     // The caller looks each file up in its own rows, so it does not matter how far the primary is ahead.
     const [answer] = reply?.statement.questions === sha256(Buffer.from(body)) ? linesOf(reply.rest) : []
-    return answer ? (JSON.parse(answer) as { scope: string; path: string }[]) : undefined
+    return answer ? (JSON.parse(answer) as ScopedPath[]) : undefined
   }
 
   /** Each reader gets objects of its own. */

@@ -22,7 +22,7 @@ import {
   type Tables,
 } from '../../protocol/metadata/rows.js'
 import { pace } from '../../protocol/reading/pace.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, ScopedPath, StoredBlob } from '../../protocol/records/files.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
@@ -124,8 +124,8 @@ export class LevelRows implements Rows {
     return undefined
   }
 
-  async holders(digest: Digest): Promise<{ scope: string; path: string }[]> {
-    const found: { scope: string; path: string }[] = []
+  async holders(digest: Digest): Promise<ScopedPath[]> {
+    const found: ScopedPath[] = []
     for await (const holder of this.#holding(digest)) found.push(holder)
     return found
   }

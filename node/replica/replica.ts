@@ -18,7 +18,7 @@ import type { RangeLog } from '../../protocol/log/ranges.js'
 import type { Rows } from '../../protocol/metadata/rows.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import type { Position } from '../../protocol/records/changes.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, ScopedPath, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { PublicHalves } from '../../protocol/recovery/key.js'
@@ -311,7 +311,7 @@ export class Replica {
   }
 
   /** The files that have this digest. */
-  holders(digest: Digest): Promise<{ scope: string; path: string }[]> {
+  holders(digest: Digest): Promise<ScopedPath[]> {
     return this.#records.rows.holders(digest)
   }
 

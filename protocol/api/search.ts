@@ -8,7 +8,7 @@ import { refuseStale } from '../access/refusal.js'
 import { RegistryError } from '../errors.js'
 import type { Format } from '../format.js'
 import type { Metadata, Principal } from '../ports.js'
-import type { Digest } from '../records/files.js'
+import type { Digest, ScopedPath } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
@@ -17,15 +17,10 @@ import { matches } from '../runtime/glob.js'
 import { readVisible } from './artifacts.js'
 import { after, cursorAt, firstPage, limit, placeOf } from './page.js'
 
-interface FilePlace {
-  scope: string
-  path: string
-}
-
 export const MAX_HOLDERS = 10_000
 
 /** Finds where a digest is recorded, in visible files only. It may stop at `MAX_HOLDERS`, and may leave out other scopes than a given one. */
-export type FindHolders = (digest: Digest, scope?: string) => Promise<FilePlace[]>
+export type FindHolders = (digest: Digest, scope?: string) => Promise<ScopedPath[]>
 
 export interface FileQuestion {
   /** Local and remote repositories, in the order of the answer. */
@@ -41,7 +36,7 @@ export interface FileQuestion {
  * Finds the first files that match, by repository and path, whoever asks. Files that do not match may be among them.
  * undefined: no index can be asked at the moment.
  */
-export type FindFiles = (question: FileQuestion) => Promise<FilePlace[] | undefined>
+export type FindFiles = (question: FileQuestion) => Promise<ScopedPath[] | undefined>
 
 interface RecordsQuestion extends FileQuestion {
   repositories: readonly RepositoryRecord[]
@@ -134,9 +129,9 @@ export async function searchArtifacts(
 }
 
 /** The places that come after the cursor, by repository and path. */
-function inOrder(places: readonly FilePlace[], { repositories, after = '' }: RecordsQuestion): FilePlace[] {
+function inOrder(places: readonly ScopedPath[], { repositories, after = '' }: RecordsQuestion): ScopedPath[] {
   const ranks = new Map(repositories.map(({ scope }, rank) => [scope, rank]))
-  const rankOf = ({ scope }: FilePlace) => ranks.get(scope) ?? -1
+  const rankOf = ({ scope }: ScopedPath) => ranks.get(scope) ?? -1
   return places
     .filter((place) => (rankOf(place) || byBytes(place.path, after)) > 0)
     .sort((a, b) => rankOf(a) - rankOf(b) || byBytes(a.path, b.path))
@@ -214,10 +209,10 @@ async function* indexed(
 async function* visibleAt(
   { over: { gate, open }, principal, signal }: RunningSearch,
   repositories: readonly RepositoryRecord[],
-  places: readonly FilePlace[],
+  places: readonly ScopedPath[],
 ): AsyncGenerator<SearchHit[]> {
   const records = new Map(repositories.map((record) => [record.scope, record]))
-  const lookUp = async ({ scope, path }: FilePlace): Promise<SearchHit[]> => {
+  const lookUp = async ({ scope, path }: ScopedPath): Promise<SearchHit[]> => {
     const record = records.get(scope)
     if (!record || !gate.maySeeMetadata(principal, record, path)) return []
     const [file] = await open(record, principal).files({ prefix: path, limit: 1 })

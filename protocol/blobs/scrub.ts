@@ -5,7 +5,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { RegistryError } from '../errors.js'
 import type { Metadata } from '../ports.js'
-import type { Digest, StoredBlob } from '../records/files.js'
+import type { Digest, ScopedPath, StoredBlob } from '../records/files.js'
 import { GivingWay } from '../runtime/giving-way.js'
 import { Periodic } from '../runtime/periodic.js'
 import { PACKED_BYTES } from './layout.js'
@@ -89,7 +89,7 @@ export interface RecordedBlobsOptions {
   store: Pick<ContentStore, 'list'>
   metadata: Pick<Metadata, 'file'>
   /** Finds where a digest is recorded. */
-  holders: (digest: Digest) => Promise<{ scope: string; path: string }[]>
+  holders: (digest: Digest) => Promise<ScopedPath[]>
 }
 
 /** The blobs of a store with their records. Blobs without a record are skipped, because their correct hash tree is unknown. */

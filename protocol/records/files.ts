@@ -33,6 +33,12 @@ export interface RecordedFile extends StoredBlob {
   declaredAt?: string
 }
 
+/** A path, with the scope of the repository that records it. */
+export interface ScopedPath {
+  scope: string
+  path: string
+}
+
 /** Hashes that the upstream announces for a file, in lowercase hexadecimal. */
 export type PromisedHashes = Hashes & { sha256?: string }
 

@@ -18,7 +18,7 @@ import { lastingStamp } from '../kinds/allowed-files.js'
 import type { Arrival } from '../kinds/arrival.js'
 import { isOutage } from '../kinds/checks.js'
 import type { Metadata, Principal } from '../ports.js'
-import type { Digest, RecordedFile } from '../records/files.js'
+import type { Digest, RecordedFile, ScopedPath } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Action } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -47,7 +47,7 @@ interface CallParts {
   /** The right that the route needs. */
   action: Action
   address: RepositoryAddress
-  holders: ((digest: Digest) => Promise<{ scope: string; path: string }[]>) | undefined
+  holders: ((digest: Digest) => Promise<ScopedPath[]>) | undefined
   consult: RouteCall['consult']
   audit: RouteCall['audit']
   search: FindForClient | undefined

@@ -26,7 +26,7 @@ import { type HttpRequest, isRead } from '../http/request.js'
 import { compositeParts } from '../kinds/screen.js'
 import type { RefusalTally } from '../observe/refusal-tally.js'
 import type { Metadata, Principal } from '../ports.js'
-import type { Digest } from '../records/files.js'
+import type { Digest, ScopedPath } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
@@ -76,7 +76,7 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   /** Counts what guards refuse. */
   refusals?: RefusalTally
   /** Where a digest is recorded, visible files only. Needed where formats write. */
-  holders?: (digest: Digest, scope?: string) => Promise<{ scope: string; path: string }[]>
+  holders?: (digest: Digest, scope?: string) => Promise<ScopedPath[]>
   /** At the primary: asks upstreams what only they can answer. */
   gateway?: UpstreamGateway
   /** At the primary: resolves when no index over a whole repository is being built. */

@@ -14,7 +14,7 @@ import { OutdatedRepository } from '../kinds/outdated.js'
 import { type ScreenParts, screen } from '../kinds/screen.js'
 import { type VirtualParts, VirtualRepository } from '../kinds/virtual.js'
 import type { Metadata, Principal } from '../ports.js'
-import type { Digest } from '../records/files.js'
+import type { Digest, ScopedPath } from '../records/files.js'
 import type { RepositoryRecord, RepositoryRules } from '../records/repositories.js'
 import type { SafeguardsRecord } from '../records/safeguards.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
@@ -70,7 +70,7 @@ export interface ViewOptions {
   /** At a node: does it hold the repository. Default: it holds all. */
   holds?: (record: RepositoryRecord) => boolean
   /** Where a digest is recorded, visible files only. */
-  holders?: (digest: Digest, scope?: string) => Promise<{ scope: string; path: string }[]>
+  holders?: (digest: Digest, scope?: string) => Promise<ScopedPath[]>
 }
 
 interface Opened {

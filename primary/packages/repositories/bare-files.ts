@@ -10,7 +10,7 @@ import type { Reply } from '../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
 import { kindOf } from '../../../protocol/http/status.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
+import type { Digest, ScopedPath, StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { QUARANTINE_HEADER } from '../../../protocol/serving/quarantine-notice.js'
@@ -24,7 +24,7 @@ export interface BareFilesOptions {
   /** Answers a request inside a repository on behalf of the principal (`Registry.handleFor`). */
   handleFor: (principal: Principal, request: HttpRequest) => Promise<Reply>
   /** Where a digest is recorded. */
-  holders: (digest: Digest) => Promise<{ scope: string; path: string }[]>
+  holders: (digest: Digest) => Promise<ScopedPath[]>
 }
 
 export interface ReceivedFile {
