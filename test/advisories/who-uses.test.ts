@@ -410,6 +410,13 @@ describe('who uses a version', () => {
     assert.equal(mails.received.length, 1)
   })
 
+  it('still counts the downloads through a virtual repository that has lost the member', async (t) => {
+    const count = async () => (await uses('worm-food@1.1.0')).downloaders?.find(({ user }) => user === 'dora')?.count
+    await command('repo', 'members', 'all', '--remove', 'cache')
+    t.after(() => api('POST', 'repositories/all/members', { member_key: 'cache' }))
+    assert.equal(await count(), 2)
+  })
+
   it('deletes who downloaded when the record is switched off', async () => {
     await command('safeguards', 'set', '--record-downloaders', '0')
     assert.equal((await uses('worm-food')).downloaders, null)

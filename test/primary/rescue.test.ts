@@ -16,6 +16,7 @@ import { LogTail } from '../../primary/database/log/tail.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { DECLARED } from '../../primary/features.js'
+import { DownloadWays } from '../../primary/packages/repositories/download-ways.js'
 import { Uses } from '../../primary/packages/retention/uses.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Reply } from '../../protocol/http/reply.js'
@@ -194,10 +195,13 @@ describe('rescuing a primary', () => {
     const { items, note } = log.batch()
     const uses = new Uses({
       pool: database.pool,
-      metadata: { repositories: () => [] },
+      downloadWays: new DownloadWays(database.pool, {
+        repositories: () => [],
+        configured: 0,
+        head: { epoch: 1, number: 0 },
+      }),
       downloads: { flush: async () => undefined },
       nodes: async () => [],
-      members: () => [],
       nowMs: Date.now,
     })
     assert.equal((await uses.lastDownloads(record, ['one'])).size, 0)

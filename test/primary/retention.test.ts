@@ -11,6 +11,7 @@ import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { DECLARED } from '../../primary/features.js'
 import type { NodeView } from '../../primary/fleet/node-views.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
+import { DownloadWays } from '../../primary/packages/repositories/download-ways.js'
 import { Downloads } from '../../primary/packages/repositories/downloads.js'
 import { Retentions } from '../../primary/packages/retention/retentions.js'
 import { Uses } from '../../primary/packages/retention/uses.js'
@@ -116,10 +117,9 @@ describe('retention', () => {
     const parts = { blobs, ledger, now, maxUploadBytes: 1e9, restoreMs: 30 * DAY_MS }
     const uses = new Uses({
       pool,
-      metadata: state,
       downloads,
+      downloadWays: new DownloadWays(pool, state),
       nodes: async () => nodes as NodeView[],
-      members: (record) => record.members.flatMap((key) => state.repository(key) ?? []),
       nowMs: () => nowMs,
     })
     retentions = new Retentions({
@@ -270,6 +270,28 @@ describe('retention', () => {
     nowMs += 31 * DAY_MS
     assert.equal((await victims(record)).length, 3)
   })
+
+  for (const change of ['emptied', 'deleted'])
+    it(`keeps what was downloaded through nested virtual repositories that were ${change} since`, async () => {
+      const record = await create(change, [{ unusedDays: 30 }])
+      const inner = await create(`${change}-inner`, [], { type: 'virtual', members: [record.key] })
+      const outer = await create(`${change}-outer`, [], {
+        type: 'virtual',
+        members: [inner.key],
+        description: '\0 \ud800 \\u',
+      })
+      const path = await publish(record, 'used', '1.0.0')
+      nowMs += 40 * DAY_MS
+      downloads.count(outer.scope, path)
+      for (const one of [outer, inner]) {
+        const next = change === 'deleted' ? null : { ...one, members: [] }
+        await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: one.key, record: next }], by: 'admin' })
+        assert.deepEqual(await victims(record), [])
+      }
+      nowMs += 31 * DAY_MS
+      downloads.count(outer.scope, path)
+      assert.equal((await victims(record)).length, 1, 'a later download came from another member')
+    })
 
   it('removes nothing as unused from a repository with more downloads than could be counted', async () => {
     const [busy, calm] = [await create('busy', [{ unusedDays: 30 }]), await create('calm', [{ unusedDays: 30 }])]

@@ -31,6 +31,7 @@ import type { Indexer } from '../index-sets/indexer.js'
 import { openIndexer } from '../index-sets/open.js'
 import { PostgresSigningKeys } from '../index-sets/signing-keys.js'
 import type { PrimaryUpstreams } from '../upstream/open.js'
+import { DownloadWays } from './download-ways.js'
 import { Downloaders } from './downloaders.js'
 import { type DownloadSums, Downloads } from './downloads.js'
 import { Refusals } from './refusals.js'
@@ -47,6 +48,7 @@ export interface OpenRepositories {
   /** Serves them. */
   registry: Registry
   downloads: Downloads
+  downloadWays: DownloadWays
   /** What the guards stopped lately. */
   refusals: Refusals
   traffic: FleetTraffic
@@ -155,7 +157,8 @@ export function openRepositories(
       await indexer.signAgain(repositoryAfter(state, scope)?.scope ?? scope)
   }
   life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
-  return { repositories, registry, downloads, refusals, traffic, indexer, signingKeys, openSingle: open }
+  const downloadWays = new DownloadWays(pool, state)
+  return { repositories, registry, downloads, downloadWays, refusals, traffic, indexer, signingKeys, openSingle: open }
 }
 
 /** Opens local and remote repositories. */

@@ -11,7 +11,8 @@ import { Retentions } from './retentions.js'
 import { type CountingNode, Uses } from './uses.js'
 import type { VictimsParts } from './victims.js'
 
-export interface OpenRetentionsParts extends Pick<OpenRepositories, 'openSingle' | 'downloads' | 'registry'> {
+export interface OpenRetentionsParts
+  extends Pick<OpenRepositories, 'openSingle' | 'downloads' | 'downloadWays' | 'registry'> {
   declared: DeclaredState
   storage: Pick<PrimaryStorage, 'pool' | 'state' | 'blobs'>
   nodes: { list(): Promise<CountingNode[]> }
@@ -26,6 +27,7 @@ export function openRetentions(
     declared,
     openSingle,
     downloads,
+    downloadWays,
     registry,
     nodes,
     jobs,
@@ -33,14 +35,7 @@ export function openRetentions(
   }: OpenRetentionsParts,
 ): Retentions {
   const nowMs = Date.now
-  const uses = new Uses({
-    pool,
-    metadata: state,
-    downloads,
-    nodes: () => nodes.list(),
-    members: (record) => registry.members(record).map((member) => member.record),
-    nowMs,
-  })
+  const uses = new Uses({ pool, downloads, downloadWays, nodes: () => nodes.list(), nowMs })
   const restoreMs = restorableMs(restoreDays)
   const retentions = new Retentions({
     pool,

@@ -1,14 +1,15 @@
 /**
- * When files were last downloaded, as far as the primary knows. A download through a virtual repository counts for its members. A node that
- * is cut off cannot report its downloads, so until it does, everything that it may serve counts as used. A rescue or restore
- * loses downloads, so everything counts as used at that moment. The same holds for a repository with more downloads than could be counted.
+ * When files were last downloaded, as far as the primary knows. A download through a virtual repository counts for its members, and for a
+ * former member up to the time when it left. A node that is cut off cannot report its downloads, so until it does, everything that it may
+ * serve counts as used. A rescue or restore loses downloads, so everything counts as used at that moment. The same holds for a repository
+ * with more downloads than could be counted.
  */
 import type pg from 'pg'
 import { UNCOUNTED_PATHS } from '../../../protocol/observe/tally.js'
-import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import { lastLossMs } from '../../database/log/last-loss.js'
+import { type DownloadWay, type DownloadWays, STILL_OPEN } from '../repositories/download-ways.js'
 import type { Downloads } from '../repositories/downloads.js'
 
 /** A node whose downloads count as uses. */
@@ -25,11 +26,9 @@ export interface CountingNode {
 
 export interface UsesParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'repositories'>
+  downloadWays: DownloadWays
   downloads: Pick<Downloads, 'flush'>
   nodes: () => Promise<CountingNode[]>
-  /** The repositories behind a virtual one. */
-  members: (record: RepositoryRecord) => readonly RepositoryRecord[]
   nowMs: () => number
 }
 
@@ -54,7 +53,7 @@ export class Uses {
 
   /** Nodes whose downloads from a repository are not known. Removed and replaced nodes do not count. */
   async silentNodes(record: RepositoryRecord): Promise<SilentNode[]> {
-    const keys = this.#ways(record).map(({ key }) => key)
+    const keys = (await this.#ways(record)).filter(({ untilMs }) => untilMs === STILL_OPEN).map(({ key }) => key)
     const silent = (await this.#parts.nodes())
       .filter(({ state, replacedBy, heartbeat }) =>
         state === 'offline' ? replacedBy === undefined : state === 'online' && heartbeat?.hasMoreDownloads === true,
@@ -76,23 +75,23 @@ export class Uses {
   async lastDownloads(record: RepositoryRecord, paths: readonly string[]): Promise<Map<string, number>> {
     if (await this.#hasSilentNode(record)) return new Map(paths.map((path) => [path, this.#parts.nowMs()]))
     await this.#parts.downloads.flush()
-    const scopes = this.#ways(record).map(({ scope }) => scope)
-    const found = await this.#lastCounted(scopes, [UNCOUNTED_PATHS, ...paths])
+    const found = await this.#lastCounted(await this.#ways(record), [UNCOUNTED_PATHS, ...paths])
     const lossMs = Math.max((await lastLossMs(this.#parts.pool)) ?? 0, found.get(UNCOUNTED_PATHS) ?? 0)
     found.delete(UNCOUNTED_PATHS)
     if (lossMs > 0) for (const path of paths) found.set(path, Math.max(found.get(path) ?? 0, lossMs))
     return found
   }
 
-  async #lastCounted(scopes: readonly string[], paths: readonly string[]): Promise<Map<string, number>> {
+  async #lastCounted(ways: readonly DownloadWay[], paths: readonly string[]): Promise<Map<string, number>> {
     const found = new Map<string, number>()
     for (let i = 0; i < paths.length; i += BATCH) {
       const { rows } = await this.#parts.pool.query<{ path: string; last: Date }>({
         name: 'last_downloads',
-        text: `select p as path, max(last_at) as last from unnest($1::text[]) as scopes(s) cross join unnest($2::text[]) as paths(p)
+        text: `select p as path, max(least(last_at, to_timestamp(until_ms / 1000))) as last
+               from unnest($1::text[], $2::float[]) as ways(s, until_ms) cross join unnest($3::text[]) as paths(p)
                cross join lateral (
                  select last_at from download where scope = s and path = p order by day desc limit 1) as newest group by p`,
-        values: [scopes, paths.slice(i, i + BATCH)],
+        values: [ways.map(({ scope }) => scope), ways.map(({ untilMs }) => untilMs), paths.slice(i, i + BATCH)],
       })
       for (const { path, last } of rows) found.set(path, last.getTime())
     }
@@ -110,10 +109,8 @@ export class Uses {
     return rows[0]?.at.getTime() ?? 0
   }
 
-  /** The repository, and the virtual ones through which its files can be downloaded. */
-  #ways(record: RepositoryRecord): RepositoryRecord[] {
-    const { metadata, members } = this.#parts
-    const virtual = metadata.repositories().filter(({ type }) => type === 'virtual')
-    return [record, ...virtual.filter((one) => members(one).some(({ scope }) => scope === record.scope))]
+  async #ways(record: RepositoryRecord): Promise<DownloadWay[]> {
+    const waysTo = await this.#parts.downloadWays.read()
+    return waysTo(record)
   }
 }

@@ -28,7 +28,7 @@ export type WhoUses = UseReportParts &
   }
 
 export interface WhoUsesParts
-  extends Pick<OpenRepositories, 'registry' | 'downloads'>,
+  extends Pick<OpenRepositories, 'registry' | 'downloads' | 'downloadWays'>,
     Pick<BlockParts, 'ruleBook'>,
     Pick<OpenFleet, 'holdings' | 'nodes'> {
   storage: PrimaryStorage
@@ -43,7 +43,7 @@ export interface WhoUsesParts
 const FOLLOW_MS = 5_000
 
 export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): WhoUses {
-  const { storage, gate, registry, ruleBook, downloads, holdings, nodes, inventory, life } = parts
+  const { storage, gate, registry, ruleBook, downloads, downloadWays, holdings, nodes, inventory, life } = parts
   const { pool, state: metadata, ledger, logReader } = storage
   const { ending } = life
   const onAdded = (keys: string[]) => warnings.markAdded(keys)
@@ -52,7 +52,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const mail: WarningParts['mail'] =
     server && ((to, message) => sendMail(server, { to, message, site: siteOf(settings) }, ending))
   const { lists } = parts.advisories.known
-  const warnings = new UserWarnings({ pool, metadata, gate, registry, lockFiles, lists, formats, ledger, mail })
+  const warnings = new UserWarnings({ pool, metadata, gate, downloadWays, lockFiles, lists, formats, ledger, mail })
 
   const recorded = registry.recorded.bind(registry)
   const dependencies = new DependencyIndex({
@@ -78,6 +78,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     dependencies,
     lockFiles,
     downloads,
+    downloadWays,
     holdings,
     nodes,
     findUsingBuilds: parts.findUsingBuilds,

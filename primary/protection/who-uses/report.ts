@@ -19,6 +19,7 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import type { Registry } from '../../../protocol/serving/registry.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import type { Nodes } from '../../fleet/nodes.js'
+import type { DownloadWays } from '../../packages/repositories/download-ways.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'
 import type { Inventory } from '../inventory/inventory.js'
 import type { UseQuestion } from './affected-packages.js'
@@ -51,6 +52,7 @@ export interface UseReportParts extends UseGapParts {
   inventory: Inventory
   lockFiles: SavedLockFiles
   downloads: Pick<Downloads, 'flush'>
+  downloadWays: DownloadWays
   holdings: Pick<HoldingsSurvey, 'ask'>
   nodes: Pick<Nodes, 'list'>
   findUsingBuilds: FindUsingBuilds
@@ -80,7 +82,7 @@ export async function reportUses(
   ])
   const visibility = visibleTo(parts, principal)
   const found = await findUses(parts, question, visibility, limit)
-  const scopesOf = countedScopes(parts, (record) => gate.maySeeMetadataBelow(principal, record, '') === true)
+  const scopesOf = await countedScopes(parts, principal)
   const stats = await downloadStatsOf(pool, found.stored, scopesOf)
   const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
   const meant = meantFormats(question, found)
@@ -187,14 +189,18 @@ export function visibleTo(
   }
 }
 
-/** `isSeen`: whether the downloads through a virtual repository are included. */
-export function countedScopes(
-  { metadata, registry }: Pick<UseReportParts, 'metadata' | 'registry'>,
-  isSeen: (record: RepositoryRecord) => boolean,
-): CountedScopes {
-  const virtual = metadata.repositories().filter((record) => record.type === 'virtual' && isSeen(record))
-  const members = virtual.map((record) => new Set(registry.members(record).map((member) => member.record.scope)))
-  return ({ scope }) => [scope, ...virtual.filter((_, i) => members[i]?.has(scope)).map((record) => record.scope)]
+/** Leaves out the virtual repositories that the principal may not see as a whole. Only auditors see deleted ones. undefined: all count. */
+export async function countedScopes(
+  { metadata, gate, downloadWays }: Pick<UseReportParts, 'metadata' | 'gate' | 'downloadWays'>,
+  principal: Principal | undefined,
+): Promise<CountedScopes> {
+  const waysTo = await downloadWays.read()
+  const isSeen = (scope: string): boolean => {
+    if (!principal) return true
+    const record = metadata.scope(scope)
+    return record ? gate.maySeeMetadataBelow(principal, record, '') === true : gate.mayAudit(principal)
+  }
+  return (use) => waysTo(use.repository).flatMap(({ scope }) => (scope === use.scope || isSeen(scope) ? scope : []))
 }
 
 export function lockFileJson(

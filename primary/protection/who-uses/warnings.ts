@@ -24,7 +24,8 @@ import { ownsLockFile, projectOfLockFile } from './lock-file-rights.js'
 import { countedScopes, type UseReportParts } from './report.js'
 import { certainUses, type FoundUse, type FoundUses } from './uses.js'
 
-export interface WarningParts extends Pick<UseReportParts, 'pool' | 'metadata' | 'gate' | 'registry' | 'lockFiles'> {
+export interface WarningParts
+  extends Pick<UseReportParts, 'pool' | 'metadata' | 'gate' | 'downloadWays' | 'lockFiles'> {
   lists: AdvisoryLists
   formats: readonly Format[]
   ledger: Pick<Ledger, 'commit'>
@@ -165,7 +166,7 @@ export class UserWarnings {
     const reachable = metadata.accessAll('user').filter(({ email, disabled }) => email !== '' && !disabled)
     const users = new Map(reachable.map((user) => [user.name, user]))
     const usages = new Map<UserRecord, string>()
-    const scopesOf = countedScopes(this.#parts, () => true)
+    const scopesOf = await countedScopes(this.#parts, undefined)
     for (const { user: name, version, lastAt } of await latestDownloadsOf(pool, stored, scopesOf)) {
       const [user, use] = [users.get(name), stored[version]]
       if (user && use && existedAt(user, lastAt)) usages.set(user, `You downloaded ${labelOf(use.details.shown)}`)

@@ -1,0 +1,93 @@
+/**
+ * A download is counted under the repository that the client asked. So the downloads of a member's files are also found under the virtual
+ * repositories that contain it, and under those that once did, which the past records of repositories tell.
+ */
+import type pg from 'pg'
+import type { Metadata } from '../../../protocol/ports.js'
+import { FLEET } from '../../../protocol/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { LONG_QUERY } from '../../database/postgres/pool.js'
+
+type NamedRepository = Pick<RepositoryRecord, 'scope' | 'key' | 'createdAt'>
+
+/** A repository through which clients could download the files of another one, or that one itself. */
+export interface DownloadWay extends NamedRepository {
+  /** When that ended, in milliseconds since 1970; `STILL_OPEN` if it has not. */
+  untilMs: number
+}
+
+/** The first way is the repository itself. */
+export type WaysTo = (record: NamedRepository) => DownloadWay[]
+
+export const STILL_OPEN = Number.POSITIVE_INFINITY
+
+interface Membership extends DownloadWay {
+  /** The member's key. */
+  member: string
+}
+
+export class DownloadWays {
+  readonly #pool: Pick<pg.Pool, 'query'>
+  readonly #metadata: Pick<Metadata, 'repositories' | 'configured' | 'head'>
+  #known: { configured: number; number: number; past: Map<string, Membership>; waysTo: WaysTo } | undefined
+
+  constructor(pool: Pick<pg.Pool, 'query'>, metadata: Pick<Metadata, 'repositories' | 'configured' | 'head'>) {
+    this.#pool = pool
+    this.#metadata = metadata
+  }
+
+  /** Sends a query only after the configuration has changed. */
+  async read(): Promise<WaysTo> {
+    const { configured, head } = this.#metadata
+    const known = this.#known
+    if (known?.configured === configured) return known.waysTo
+    const present = this.#metadata
+      .repositories()
+      .flatMap(({ scope, key, createdAt, members }) =>
+        members.map((member) => ({ scope, key, createdAt, member, untilMs: STILL_OPEN })),
+      )
+    const past = new Map(known?.past)
+    for (const one of await this.#replacedAfter(known?.number ?? 0)) past.set(`${one.scope} ${one.member}`, one)
+    const waysTo = waysAmong([...present, ...past.values()])
+    this.#known = { configured, number: head.number, past, waysTo }
+    return waysTo
+  }
+
+  /** The memberships in the records that were replaced or removed after a change of the log. */
+  async #replacedAfter(number: number): Promise<Membership[]> {
+    const { rows } = await this.#pool.query<Omit<Membership, 'untilMs'> & { at: Date }>({
+      // Postgres refuses some Unicode escapes that a description may have, and the fields that are read here have none.
+      text: `select scope, key, "createdAt", member, coalesce((select at from log where number = last), now()) as at from (
+               select was.scope, was.key, was."createdAt", member, max(until) as last
+               from record, json_to_record(replace(value, '\\u', '\\n')::json) as was(scope text, key text, "createdAt" text, members text[]),
+                 unnest(members) as member
+               where kind = 'repository' and record.scope = $1 and until > $2 and value like '%"members":["%'
+               group by 1, 2, 3, 4) as membership`,
+      values: [FLEET, number],
+      ...LONG_QUERY,
+    })
+    return rows.map(({ at, ...membership }) => ({ ...membership, untilMs: at.getTime() }))
+  }
+}
+
+function waysAmong(memberships: readonly Membership[]): WaysTo {
+  const byMember = new Map<string, DownloadWay[]>()
+  for (const { member, ...way } of memberships) {
+    const list = byMember.get(member) ?? []
+    list.push(way)
+    byMember.set(member, list)
+  }
+  return ({ scope, key, createdAt }) => {
+    const ways = new Map<string, DownloadWay>()
+    const visit = (way: DownloadWay): void => {
+      if (way.untilMs <= (ways.get(way.scope)?.untilMs ?? 0)) return
+      ways.set(way.scope, way)
+      for (const above of byMember.get(way.key) ?? []) {
+        const meantEarlierHolderOfKey = above.untilMs < Date.parse(way.createdAt)
+        if (!meantEarlierHolderOfKey) visit({ ...above, untilMs: Math.min(above.untilMs, way.untilMs) })
+      }
+    }
+    visit({ scope, key, createdAt, untilMs: STILL_OPEN })
+    return [...ways.values()]
+  }
+}
