@@ -315,7 +315,7 @@ async function compose(
     refusals,
     count: (record, path, times, by) => {
       const { scope, format } = record
-      downloads.add(scope, path, times, by)
+      downloads.add(scope, path, times, by && { user: by.user, address: by.address, atMs: Math.ceil(replica.nowMs) })
       buildStep?.note(state, record, path, registry.members(record))
       if (indexed.has(format)) prefetch.noteIndexRead(scope, path)
     },

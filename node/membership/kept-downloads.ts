@@ -26,7 +26,7 @@ export class KeptDownloads {
   async load(): Promise<void> {
     this.#kept = (await this.#disk.read(this.#path)) ?? ''
     const known = keptSchema.safeParse(jsonIn(this.#kept))
-    if (known.success) for (const [scope, path, count] of known.data) this.#tally.add(scope, path, count)
+    if (known.success) for (const [scope, key, count] of known.data) this.#tally.restore(scope, key, count)
   }
 
   async keep(): Promise<void> {

@@ -20,7 +20,7 @@ export interface FleetMembers {
 /** Room for 1,000 downloads with the longest paths. A node repeats a heartbeat that was refused, so it would never be heard again. */
 export const MAX_HEARTBEAT_BYTES = 5 * 1024 * 1024
 
-const downloader = z.object({ user: z.string().max(256), address: z.string().max(64) })
+const downloader = z.object({ user: z.string().max(256), address: z.string().max(64), atMs: z.number().optional() })
 
 export const heartbeatSchema = z.object({
   position: z.object({ epoch: z.number().int().nonnegative(), number: z.number().int().nonnegative() }),

@@ -12,14 +12,22 @@ export interface Downloader {
   /** '' without a log-in. */
   user: string
   address: string
+  /** The time of the last download, in milliseconds since 1970. Older nodes report none. */
+  atMs?: number | undefined
 }
 
 /** Stands for the paths that did not fit: any file of the repository may have been used. Its count is 0, and no file has this path. */
 export const UNCOUNTED_PATHS = ''
 
+interface PathCount {
+  count: number
+  /** 0: not known. */
+  atMs: number
+}
+
 export class DownloadTally {
   readonly #maxPaths: number
-  readonly #scopes = new Map<string, Map<string, number>>()
+  readonly #scopes = new Map<string, Map<string, PathCount>>()
   #paths = 0
 
   constructor(maxPaths: number) {
@@ -32,7 +40,7 @@ export class DownloadTally {
   }
 
   of(scope: string, path: string): number {
-    return this.#scopes.get(scope)?.get(path) ?? 0
+    return this.#scopes.get(scope)?.get(path)?.count ?? 0
   }
 
   /** Paths beyond the maximum leave only `UNCOUNTED_PATHS`, for which each repository always has room. */
@@ -45,15 +53,28 @@ export class DownloadTally {
       this.#scopes.set(scope, paths)
     }
     const known = paths.get(path)
+    const atMs = by?.atMs ?? 0
+    if (known) {
+      known.count += count
+      known.atMs = Math.max(known.atMs, atMs)
+      return
+    }
     const before = paths.size
-    if (known === undefined && this.#paths >= this.#maxPaths) paths.set(UNCOUNTED_PATHS, 0)
-    else paths.set(path, (known ?? 0) + count)
+    if (this.#paths >= this.#maxPaths) paths.set(UNCOUNTED_PATHS, { count: 0, atMs: 0 })
+    else paths.set(path, { count, atMs })
     this.#paths += paths.size - before
   }
 
-  /** The arguments with which `add` makes the same counts again. A key is a path, together with the downloader if there is one. */
+  /** The arguments with which `restore` makes the same counts again. A key is a path, with the downloader and the time if they are known. */
   *entries(): Iterable<[scope: string, key: string, count: number]> {
-    for (const [scope, paths] of this.#scopes) for (const [key, count] of paths) yield [scope, key, count]
+    for (const [scope, paths] of this.#scopes)
+      for (const [key, { count, atMs }] of paths) yield [scope, atMs === 0 ? key : `${key}\0${atMs}`, count]
+  }
+
+  restore(scope: string, key: string, count: number): void {
+    const [, , , time] = key.split('\0')
+    const { path, by } = countOf(scope, key, { count, atMs: Number(time) || 0 })
+    this.add(scope, path, count, by)
   }
 
   /** Removes and returns at most `most` of the counts. */
@@ -72,7 +93,9 @@ export class DownloadTally {
   }
 }
 
-function countOf(scope: string, key: string, count: number): DownloadCount {
+function countOf(scope: string, key: string, { count, atMs }: PathCount): DownloadCount {
   const [path = '', user, address = ''] = key.split('\0')
-  return user === undefined ? { scope, path, count } : { scope, path, count, by: { user, address } }
+  return user === undefined
+    ? { scope, path, count }
+    : { scope, path, count, by: { user, address, ...(atMs > 0 && { atMs }) } }
 }

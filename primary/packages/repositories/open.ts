@@ -48,6 +48,7 @@ export interface OpenRepositories {
   /** Serves them. */
   registry: Registry
   downloads: Downloads
+  downloaders: Downloaders
   downloadWays: DownloadWays
   /** What the guards stopped lately. */
   refusals: Refusals
@@ -88,7 +89,8 @@ export function openRepositories(
     noteUses: (files) =>
       storage.usage.noteUses(files.flatMap((file) => holdersOf(file.scope).map((scope) => ({ ...file, scope })))),
   }
-  const downloads = new Downloads(pool, Date.now, sums, new Downloaders({ pool, metadata: state, nowMs: Date.now }))
+  const downloaders = new Downloaders({ pool, metadata: state, nowMs: Date.now })
+  const downloads = new Downloads(pool, Date.now, sums, downloaders)
   life.regularly(() => downloads.flush(), DOWNLOADS_FLUSH_MS, 'download counts were not written')
   const refusals = new Refusals(pool, state, Date.now)
   life.regularly(() => refusals.flush(), DOWNLOADS_FLUSH_MS, 'refusals were not counted')
@@ -158,7 +160,18 @@ export function openRepositories(
   }
   life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
   const downloadWays = new DownloadWays(pool, state)
-  return { repositories, registry, downloads, downloadWays, refusals, traffic, indexer, signingKeys, openSingle: open }
+  return {
+    repositories,
+    registry,
+    downloads,
+    downloaders,
+    downloadWays,
+    refusals,
+    traffic,
+    indexer,
+    signingKeys,
+    openSingle: open,
+  }
 }
 
 /** Opens local and remote repositories. */

@@ -93,6 +93,20 @@ export async function latestDownloadsOf(
   return rows
 }
 
+/** The paths of the versions' files. `version`: as in `VersionDownloader`. */
+export async function pathsOf(
+  pool: Pick<pg.Pool, 'query'>,
+  stored: readonly FoundUse[],
+): Promise<{ path: string; version: number }[]> {
+  if (stored.length === 0) return []
+  const text = `select path, (i - 1)::int as version from ${FILES}`
+  const { rows } = await pool.query<{ path: string; version: number }>(
+    text,
+    parametersOf(stored, () => []),
+  )
+  return rows
+}
+
 /** `nodes`: for each version, the names of the nodes that have one of its files; null: they were not asked about it. */
 export async function nodesWith(
   holdings: Pick<HoldingsSurvey, 'ask'>,

@@ -28,7 +28,7 @@ export type WhoUses = UseReportParts &
   }
 
 export interface WhoUsesParts
-  extends Pick<OpenRepositories, 'registry' | 'downloads' | 'downloadWays'>,
+  extends Pick<OpenRepositories, 'registry' | 'downloads' | 'downloaders' | 'downloadWays'>,
     Pick<BlockParts, 'ruleBook'>,
     Pick<OpenFleet, 'holdings' | 'nodes'> {
   storage: PrimaryStorage
@@ -67,6 +67,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   })
   life.onClose(() => dependencies.follower.close())
   inventory.onAdded(onAdded)
+  parts.downloaders.onWritten((counts) => warnings.markDownloaded(counts))
   life.regularly(() => warnings.notifyUsers(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
   const reporting: UseReportParts = {
     pool,

@@ -11,6 +11,7 @@ import { type AffectedNote, DEFAULT_POLICY } from '../../../protocol/advisories/
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
+import type { DownloadCount } from '../../../protocol/observe/tally.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
 import { namesPackage } from '../../../protocol/rules/minimum-age.js'
@@ -19,7 +20,8 @@ import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import type { MessageFailure, OutgoingMessage } from '../../integrations/messages/message.js'
 import { type AffectedPackage, packagesAffectedBy } from './affected-packages.js'
-import { latestDownloadsOf } from './download-stats.js'
+import { BlockedPaths } from './blocked-paths.js'
+import { latestDownloadsOf, pathsOf } from './download-stats.js'
 import { ownsLockFile, projectOfLockFile } from './lock-file-rights.js'
 import { countedScopes, type UseReportParts } from './report.js'
 import { certainUses, type FoundUse, type FoundUses } from './uses.js'
@@ -41,11 +43,12 @@ const RETRY_MS = 600_000
 
 export class UserWarnings {
   readonly #parts: WarningParts
-  /** The keys of the packages that were added since the last run. */
+  /** The keys of the packages that were added, or got new downloaders, since the last run. */
   readonly #added = new Set<string>()
   /** Identifies the advisories and the policy of the last full check. undefined: a full check is due. */
   #checkedWith: string | undefined
   #retryAtMs: number | undefined
+  #blocked = new BlockedPaths()
   /** The malware advisories that name a package in the tables, by their ids, and the advisories that they were looked up in. */
   #malware = { advisories: new Map<string, Advisory>(), checkedWith: '' }
 
@@ -70,6 +73,10 @@ export class UserWarnings {
     if (this.#added.size > MOST_KEYS) this.#checkedWith = undefined
   }
 
+  markDownloaded(counts: readonly DownloadCount[]): void {
+    this.markAdded(this.#blocked.newlyDownloaded(counts))
+  }
+
   /** Sends no query without advisories, or if nothing is new. */
   async notifyUsers(nowMs: number): Promise<void> {
     const { metadata, lists, pool } = this.#parts
@@ -80,7 +87,10 @@ export class UserWarnings {
     const [added, checkedWith] = [[...this.#added], lists.digests().join()]
     this.#added.clear()
     this.#checkedWith = fingerprint
-    if (isFullCheck) this.#retryAtMs = undefined
+    if (isFullCheck) {
+      this.#retryAtMs = undefined
+      this.#blocked = new BlockedPaths()
+    }
     try {
       const all = { text: 'select key from ingredient union select key from lock_entry', ...LONG_QUERY }
       const keys = isFullCheck ? (await pool.query<{ key: string }>(all)).rows.map(({ key }) => key) : added
@@ -166,6 +176,11 @@ export class UserWarnings {
     const reachable = metadata.accessAll('user').filter(({ email, disabled }) => email !== '' && !disabled)
     const users = new Map(reachable.map((user) => [user.name, user]))
     const usages = new Map<UserRecord, string>()
+    // The paths are noted first, so that each download is either found below or marked later.
+    for (const { path, version } of await pathsOf(pool, stored)) {
+      const use = stored[version]
+      if (use) this.#blocked.add(path, use.key)
+    }
     const scopesOf = await countedScopes(this.#parts, undefined)
     for (const { user: name, version, lastAt } of await latestDownloadsOf(pool, stored, scopesOf)) {
       const [user, use] = [users.get(name), stored[version]]

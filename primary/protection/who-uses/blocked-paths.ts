@@ -1,0 +1,28 @@
+/**
+ * Remembers the files of versions that advisories block. A download can be recorded long after the advisory has arrived, as when a node was
+ * cut off, and its user must still be warned.
+ */
+import type { DownloadCount } from '../../../protocol/observe/tally.js'
+
+export class BlockedPaths {
+  /** The keys of the affected packages (`packageKey`), by path. */
+  readonly #keys = new Map<string, string[]>()
+  /** A version that has an exception is downloaded again and again, and one check for each path and user is enough. */
+  readonly #seen = new Set<string>()
+
+  add(path: string, key: string): void {
+    const keys = this.#keys.get(path) ?? []
+    if (!keys.includes(key)) this.#keys.set(path, [...keys, key])
+  }
+
+  /** The keys of the packages that have new downloaders. */
+  newlyDownloaded(counts: readonly DownloadCount[]): string[] {
+    return counts.flatMap(({ scope, path, by }) => {
+      const keys = this.#keys.get(path)
+      const download = `${scope}\0${path}\0${by?.user}`
+      if (!keys || !by?.user || this.#seen.has(download)) return []
+      this.#seen.add(download)
+      return keys
+    })
+  }
+}

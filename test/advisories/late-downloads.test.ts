@@ -1,0 +1,63 @@
+/** Downloads that a node reports only after an advisory has arrived. */
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { testFleet, until } from '../support/fleet.js'
+import { openMailServer } from '../support/mail-server.js'
+import { affected, imported, osv, publishNpm } from './osv.js'
+
+const PASSWORD = 'a password of the developer, 2026'
+
+it('a download that is reported late keeps its time, and warns its user but no later holder of the name', async (t) => {
+  const mails = await openMailServer()
+  t.after(() => mails.close())
+  const fleet = await testFleet({
+    nodes: 1,
+    primary: { upstreamAllow: ['127.0.0.1'], smtpUrl: `smtp://127.0.0.1:${mails.port}` },
+  })
+  t.after(() => fleet.close())
+  const api = (method: string, path: string, body?: object) => fleet.api(method, `/api/v1/${path}`, body)
+  const create = (username: string) =>
+    api('POST', 'users', { username, password: PASSWORD, email: `${username}@acme.example` })
+  const logIn = async (username: string) => {
+    await create(username)
+    const headers = { authorization: `Basic ${btoa(`${username}:${PASSWORD}`)}`, 'content-type': 'application/json' }
+    const reply = await fetch(`${fleet.primaryUrl}/api/v1/auth/tokens`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify({ name: 'laptop', scopes: ['read'] }),
+    })
+    assert.equal(reply.status, 201)
+    return `Bearer ${((await reply.json()) as { value: string }).value}`
+  }
+  const download = async (url: string | undefined, authorization: string) => {
+    const reply = await fetch(`${url}/repository/own/worm/-/worm-1.0.0.tgz`, { headers: { authorization } })
+    await reply.arrayBuffer()
+    return reply.ok
+  }
+  const warned = () => mails.received.flatMap(({ to }) => to)
+
+  await api('PATCH', 'safeguards', { downloader_days: 30 })
+  const [ann, bob, cleo] = [await logIn('ann'), await logIn('bob'), await logIn('cleo')]
+  await api('POST', 'repositories', { key: 'own', format: 'npm', is_public: true })
+  await publishNpm(fleet, 'own', 'worm', '1.0.0')
+  await until(() => download(fleet.nodeUrls[0], ann))
+  await fleet.stopPrimary()
+  for (const user of [bob, cleo]) assert.ok(await download(fleet.nodeUrls[0], user))
+  await fleet.stopNode(0)
+
+  await fleet.startPrimary()
+  const returnedAt = new Date().toISOString()
+  await api('DELETE', 'users/bob')
+  await create('bob')
+  assert.ok(await download(fleet.primaryUrl, ann))
+  await imported(fleet, 'files', osv('MAL-0000-1', affected('npm', 'worm', '', { versions: ['1.0.0'] })))
+  await until(async () => warned().includes('ann@acme.example'))
+
+  await fleet.startNode(0)
+  await until(async () => warned().includes('cleo@acme.example'))
+  // Users are mailed in the order of their names, so a mail to the new bob would be here by now.
+  assert.deepEqual(warned(), ['ann@acme.example', 'cleo@acme.example'])
+  const { downloaders } = whoUsesShape.parse(await api('GET', 'who-uses?q=worm'))
+  assert.ok(downloaders?.some(({ user, downloaded_at }) => user === 'cleo' && downloaded_at < returnedAt))
+})
