@@ -75,7 +75,7 @@ import { openRepositories } from './serving/repositories.js'
 
 /** Time for running requests when the node stops. */
 const GRACE_MS = 5_000
-const KEEP_DOWNLOADS_MS = 300_000
+const KEEP_DOWNLOADS_MS = 5_000
 const MAX_COUNTED_PATHS = 100_000
 
 export interface NodeProgram {
@@ -252,7 +252,7 @@ async function compose(
   const keptDownloads = new KeptDownloads(settings.data, downloads, machineDisk)
   await keptDownloads.load()
   life.onClose(() => keptDownloads.keep())
-  life.regularly(() => keptDownloads.keep(), KEEP_DOWNLOADS_MS, 'download counts were not kept')
+  life.regularly(() => keptDownloads.keepIfDue(performance.now()), KEEP_DOWNLOADS_MS, 'download counts were not kept')
   const metrics = new Metrics('node')
   const forwarding = (request: HttpRequest) =>
     forward(buildStep?.mark(request) ?? request, {

@@ -37,6 +37,22 @@ it('a node that restarts while it is cut off still reports what it has served', 
   assert.deepEqual((await open()).tally.take(10), [])
 })
 
+it('a node writes a few unreported downloads at each turn, and very many less often', async () => {
+  const tally = new DownloadTally(100_000)
+  const writtenAtMs: number[] = []
+  let nowMs = 0
+  const kept = new KeptDownloads('/data', tally, {
+    read: async () => undefined,
+    replace: async () => void writtenAtMs.push(nowMs),
+  })
+  for (const downloads of [1, 1, 12_000, 1, 1, 1]) {
+    for (let i = 0; i < downloads; i++) tally.add('scope', `file-${i}`)
+    await kept.keepIfDue(nowMs)
+    nowMs += 5000
+  }
+  assert.deepEqual(writtenAtMs, [0, 5000, 10_000, 25_000])
+})
+
 it('the primary takes a backlog of downloads with long paths', async (t) => {
   const fleet = await testFleet({ nodes: 1 })
   t.after(() => fleet.close())
@@ -48,9 +64,10 @@ it('the primary takes a backlog of downloads with long paths', async (t) => {
   await until(download)
   await fleet.stopPrimary()
   assert.ok(await download())
+  const file = join(fleet.dir, 'node-1', 'downloads.json')
+  await until(async () => (await readFile(file, 'utf8')).includes('first'))
   await fleet.stopNode(0)
 
-  const file = join(fleet.dir, 'node-1', 'downloads.json')
   const [[scope]] = JSON.parse(await readFile(file, 'utf8')) as [[string]]
   const backlog = Array.from({ length: 2500 }, (_, i) => [scope, `${'folder/'.repeat(40)}${i}`, 1])
   await writeFile(file, JSON.stringify(backlog))
