@@ -10,6 +10,7 @@ import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { DECLARED } from '../../primary/features.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
 import { maintainStore } from '../../primary/packages/repositories/store-maintenance.js'
+import { diskError } from '../../protocol/blobs/descriptor.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET, type Step } from '../../protocol/records/changes.js'
@@ -20,7 +21,7 @@ import { until } from '../support/fleet.js'
 import { testDatabase } from '../support/postgres.js'
 import { damageBlob } from '../support/stored-blobs.js'
 
-it('the check of all files goes on where it was interrupted, and fails if files are damaged or missing', async (t) => {
+it('the check of all files goes on where it was interrupted, and fails if files are unreadable, damaged or missing', async (t) => {
   const database = await testDatabase()
   const dir = await mkdtemp(join(tmpdir(), 'cairn-check-'))
   const blobs = new DiskBlobs(join(dir, 'store'), { reverifyMs: 0 })
@@ -86,6 +87,13 @@ it('the check of all files goes on where it was interrupted, and fails if files 
   assert.ok(checked.length <= digests.length + 8, 'at most the interrupted group of files is read twice')
   const { blobs: files } = (await second.get(id)).result as { blobs: number }
   assert.equal(files, digests.length, 'the files that were checked before the interruption count')
+
+  onCheck = () => {
+    if (checked.at(-1) === digests[2]) throw diskError(Object.assign(new Error('read'), { code: 'EIO' }))
+  }
+  const failing = await second.add('scrub', {}, 'admin')
+  await until(async () => ['done', 'failed'].includes((await second.get(failing.id)).state))
+  assert.equal((await second.get(failing.id)).error, '1 of 30 files could not be read')
 
   await damageBlob(join(dir, 'store'), digests[0] as Digest)
   await blobs.delete(digests[1] as Digest)

@@ -99,6 +99,8 @@ function garbageJob(
 interface CheckedFiles extends ScrubResult {
   /** Number of files that neither the store nor a node has. */
   missing: number
+  /** Number of files that the disk or the bucket failed to deliver. */
+  unreadable: number
 }
 
 function scrubJob(
@@ -113,17 +115,22 @@ function scrubJob(
     schedule: { everySeconds: DAY_S, firstSeconds: FIRST_SCRUB_S },
     run: async (_, job) => {
       const { after = '', ...before } = (job.position ?? {}) as Partial<CheckedFiles> & { after?: string }
-      const done: CheckedFiles = { blobs: 0, bytes: 0, damaged: 0, missing: 0, ...before }
+      const done: CheckedFiles = { blobs: 0, bytes: 0, damaged: 0, missing: 0, unreadable: 0, ...before }
       const check: ContentStore['check'] = async function* (stored, scope, signal) {
         try {
           yield* blobs.check(stored, scope, signal)
         } catch (error) {
           const repository = state.scope(scope)
           const name = `${repository?.key ?? scope}: ${'path' in stored ? stored.path : 'the file'} with the SHA-256 ${stored.digest}`
-          if (error instanceof RegistryError && error.kind === 'corrupt')
-            job.log(`${name} is damaged, and no node has it`)
-          // Files of an upstream may have been evicted, and are fetched again when somebody wants them.
-          if (isAway(error) && repository?.type === 'local' && !(await blobs.has(stored.digest))) {
+          if (!(error instanceof RegistryError) || job.signal.aborted) throw error
+          if (error.kind === 'corrupt') job.log(`${name} is damaged, and no node has it`)
+          if (error.kind !== 'unavailable') throw error
+          const mayBeHeld = () => blobs.has(stored.digest).catch(() => true)
+          if (error.code !== 'blob_missing' && (await mayBeHeld())) {
+            done.unreadable++
+            job.log(`${name} cannot be read: ${error.message}`)
+          } else if (repository?.type === 'local' && !(await mayBeHeld())) {
+            // Only local files count: those of an upstream may have been evicted, and are fetched again when somebody wants them.
             done.missing++
             job.log(`${name} is missing, and no node has it`)
           }
@@ -153,17 +160,14 @@ function scrubJob(
         onChecked,
         signal: job.signal,
       })
-      const { missing, ...result } = done
+      const { missing, unreadable, ...result } = done
       if (result.damaged + missing > 0)
         throw new RegistryError(
           'corrupt',
           `${result.damaged} damaged and ${missing} missing files could not be repaired`,
         )
+      if (unreadable > 0) throw new RegistryError('corrupt', `${unreadable} of ${result.blobs} files could not be read`)
       return result
     },
   })
-}
-
-function isAway(error: unknown): boolean {
-  return error instanceof RegistryError && error.kind === 'unavailable'
 }

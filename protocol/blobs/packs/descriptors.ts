@@ -1,6 +1,6 @@
 /** Keeps a limited number of packs open for reading. A descriptor is closed only after the reads that use it have ended. */
-import { constants, openSync } from 'node:fs'
-import { closeFile, diskError, readFully, readNow } from '../descriptor.js'
+import { constants, openSync, statSync } from 'node:fs'
+import { closeFile, diskError, readFully, readNow, statOf } from '../descriptor.js'
 
 const MOST_OPEN = 512
 
@@ -34,6 +34,16 @@ export class PackDescriptors {
       return readNow(file.descriptor, position, length, undefined)
     } finally {
       leave(file)
+    }
+  }
+
+  /** Whether reads still go to a file that was removed, moved or replaced. */
+  isDetached(path: string): boolean {
+    const file = this.#open.get(path)
+    try {
+      return file !== undefined && statSync(path, { throwIfNoEntry: false })?.ino !== statOf(file.descriptor).ino
+    } catch (error) {
+      throw diskError(error)
     }
   }
 

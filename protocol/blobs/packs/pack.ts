@@ -7,7 +7,7 @@ import { closeSync, constants, openSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import type { Digest } from '../../records/files.js'
-import { diskError, removeFile, truncateFile, writeFully } from '../descriptor.js'
+import { closeFile, createFile, diskError, removeFile, truncateFile, writeFully } from '../descriptor.js'
 import type { ListedBlob } from '../store.js'
 import type { PackDescriptors } from './descriptors.js'
 import {
@@ -89,6 +89,11 @@ export class Pack {
   /** Whether `seal` has nothing to write. */
   get isSealed(): boolean {
     return this.#table === undefined && !this.#hasNewMarks
+  }
+
+  /** Whether somebody has removed or replaced the file, which this process still reads. */
+  get isDetached(): boolean {
+    return this.#descriptors.isDetached(this.path)
   }
 
   /** Bytes that erased and torn records take. */
@@ -238,6 +243,22 @@ export class Pack {
     this.count = count
     this.end = end
     await this.#writing((descriptor) => truncateFile(descriptor, end))
+  }
+
+  /** Writes a detached pack again, unless another file has its name. Later reads see what is on the disk, also after an error. */
+  async reattach(sync: SyncBytes): Promise<void> {
+    try {
+      const bytes = await this.#readAll()
+      const created = await createFile(this.path)
+      if (created === undefined) return
+      await closeFile(created)
+      await this.#writing(async (descriptor) => {
+        await writeFully(descriptor, bytes, 0)
+        await sync(descriptor)
+      })
+    } finally {
+      this.#descriptors.forget(this.path)
+    }
   }
 
   async remove(): Promise<void> {

@@ -130,8 +130,11 @@ export class Packs {
     return (await this.#look(digest, async (record) => (await holds(record, digest)) || undefined)) === true
   }
 
-  /** The verified bytes of a blob. `isThorough`: they are hashed even if they were recently. */
+  /** The verified bytes of a blob. `isThorough`: they are hashed even if they were recently, and their pack must be in the folder. */
   async read(stored: StoredBlob, isThorough = false): Promise<Uint8Array | 'damaged' | undefined> {
+    if (isThorough)
+      for (const { pack } of this.#folder.index.find(stored.digest))
+        if (pack.isDetached) await this.#queue.run(() => this.#reattach(pack)).catch(this.#onFault)
     const bytes = await this.#look(stored.digest, async (record) => {
       const read = await record.pack.bytesOf(record.ordinal)
       return this.#verifier.matches(record, stored, read, isThorough) ? read : undefined
@@ -242,6 +245,14 @@ export class Packs {
     )
     await eraseAll(doomed.flat())
     return doomed.map((records) => records.length > 0)
+  }
+
+  /** The open descriptor may be the last copy of the pack, and would be lost with the process. */
+  async #reattach(pack: Pack): Promise<void> {
+    if (!pack.isDetached) return
+    this.#onFault(new Error(`The pack ${pack.path} was removed or replaced while it was in use`))
+    await pack.reattach(this.#durability.syncBytes)
+    await this.#durability.syncNames()
   }
 
   /** Returns the first result for a record that may hold the blob. */

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import type { BlobDamage } from '../../../protocol/blobs/healing.js'
+import { isPackName } from '../../../protocol/blobs/packs/pack.js'
 import { scrub, withRecords } from '../../../protocol/blobs/scrub.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
@@ -61,3 +62,37 @@ test('scrubbing finds damaged blobs, and repairs them if somebody has the correc
   assert.equal((await run()).damaged, 1)
   await disk.close()
 })
+
+test('scrubbing writes a pack again that was deleted while it was open', async (t) => {
+  const { folder, pack, body, stored, faults, run } = await storeWithOpenPack(t)
+  await rm(pack)
+  assert.equal((await run()).bytes, body.length)
+  assert.deepEqual(await storedBytes(folder, stored.digest), body)
+  assert.match(faults.join(), /was removed or replaced/)
+})
+
+test('scrubbing reads the file that has replaced an open pack', async (t) => {
+  const { pack, run } = await storeWithOpenPack(t)
+  const { size } = await stat(pack)
+  await rm(pack)
+  await writeFile(pack, Buffer.alloc(size, 1))
+  assert.equal((await run()).damaged, 1)
+})
+
+async function storeWithOpenPack(t: TestContext) {
+  const folder = await mkdtemp(join(tmpdir(), 'cairn-scrub-'))
+  const faults: unknown[] = []
+  const disk = new DiskBlobs(folder, { onFault: (error) => faults.push(error) })
+  await disk.start()
+  t.after(async () => {
+    await disk.close()
+    await rm(folder, { recursive: true, force: true })
+  })
+  const body = randomBytes(4000)
+  const stored = await disk.write(singleChunk(body), { limit: body.length })
+  const run = () =>
+    scrub({ store: disk, blobs: Readable.from([{ stored, scope: 's' }]), bytesPerSecond: 1e9, signal: t.signal })
+  await run()
+  const [name = ''] = (await readdir(join(folder, 'packs'))).filter(isPackName)
+  return { folder, pack: join(folder, 'packs', name), body, stored, faults, run }
+}
