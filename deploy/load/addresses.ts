@@ -3,6 +3,7 @@
  * that the test never reaches an upstream.
  */
 import { formats } from '../../formats/index.js'
+import { isIndexSet } from '../../protocol/format/index-set.js'
 import type { Format } from '../../protocol/format.js'
 import type { Client } from '../client.js'
 import { usageError } from '../exit-code.js'
@@ -48,7 +49,8 @@ async function addressesIn(
 ): Promise<LoadAddress[]> {
   const base = new URL(`${client.url}/repository/${encodeURIComponent(key)}/`)
   const list = `/api/v1/repositories/${encodeURIComponent(key)}/artifacts?limit=${Math.min(limit, 1000)}`
-  const files = await client.all(list, limit)
+  // Even an empty repository has indexes, and reading only those would measure nothing.
+  const files = (await client.all(list, limit)).filter((file) => !isIndexSet(String(file.package)))
   const addresses = files.flatMap(({ path, size }): LoadAddress[] => {
     const encoded = String(path).split('/').map(encodeURIComponent).join('/')
     return Number(size) <= LARGEST_BYTES ? [{ path: base.pathname + encoded, headers: {}, kind: 'file' }] : []

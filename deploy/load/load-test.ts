@@ -1,7 +1,7 @@
 /** `cairn bench --url`: puts a bounded load of reads on a running registry, and says how much it holds. */
 import { RegistryError } from '../../protocol/errors.js'
 import { Client } from '../client.js'
-import { type ClientFlags, print, registryFor, size, type Terminal, table } from '../terminal.js'
+import { type ClientFlags, counted, print, registryFor, size, type Terminal, table } from '../terminal.js'
 import { findAddresses, type LoadAddress } from './addresses.js'
 import type { LoadResult } from './load.js'
 import { hasFailed, isHeld, type RampLimits, rampUp, SLOW_P99_MS } from './ramp.js'
@@ -15,17 +15,26 @@ const OWN_LIMIT = 0.9
 
 export async function loadTest(terminal: Terminal, flags: LoadTestFlags): Promise<void> {
   const target = await registryFor(flags, terminal)
+  if (target.token === undefined)
+    terminal.err.write(
+      `You are not logged in, so only public repositories are read. To log in: cairn login --url ${target.url}\n`,
+    )
   const { repositories, addresses } = await findAddresses(new Client(target), flags.repository)
   if (addresses.length === 0)
-    throw new RegistryError('missing', 'There is nothing to read: no hosted repository that you may read has files')
-  terminal.err.write(`Reading ${amountOf(addresses)} of ${repositories} repositories. This counts as downloads.\n`)
-  const { first, steps } = await rampUp(target, addresses, flags)
+    throw new RegistryError(
+      'missing',
+      'There is nothing to read: found no hosted file of at most 1 MiB that you may download',
+    )
+  const sources = repositories === 1 ? 'one repository' : `${repositories} repositories`
+  terminal.err.write(`Reading ${amountOf(addresses)} of ${sources}. This counts as downloads.\n`)
+  const { first, unread, steps } = await rampUp(target, addresses, flags)
   const [best] = steps.filter(isHeld).sort((a, b) => b.requestsPerSecond - a.requestsPerSecond)
   const value = {
     url: target.url,
     repositories,
     addresses: addresses.length,
     answered: first.answered.size,
+    unread,
     first_reads: fieldsOf(first),
     steps: steps.map(fieldsOf),
     holds_requests_per_second: best ? Math.round(best.requestsPerSecond) : null,
@@ -36,6 +45,9 @@ export async function loadTest(terminal: Terminal, flags: LoadTestFlags): Promis
     [
       table(['READS', 'CONNECTIONS', 'PER SECOND', 'DATA', 'MEDIAN', 'P99', 'FAILED'], rows),
       ...(steps.length > 0 ? ['', `The repeated reads used ${amountOf([...first.answered])}.`] : []),
+      ...(best && unread > 0
+        ? [`Time ran out before ${unread} more were read, so caches helped more than they should. Raise --seconds.`]
+        : []),
       ...(best ? conclusion(best, steps.at(-1) ?? best) : []),
     ].join('\n'),
   )
@@ -61,7 +73,7 @@ function conclusion(best: LoadResult, last: LoadResult): string[] {
 
 function amountOf(addresses: readonly LoadAddress[]): string {
   const files = addresses.filter(({ kind }) => kind === 'file').length
-  return `${files} files and ${addresses.length - files} documents`
+  return `${counted(files, 'file')} and ${counted(addresses.length - files, 'document')}`
 }
 
 function cellsOf({ connections, requestsPerSecond, bytesPerSecond, medianMs, p99Ms, failures }: LoadResult): unknown[] {

@@ -12,6 +12,8 @@ export interface RampLimits {
 export interface RampResult {
   /** Each address once, so caches do not help. */
   first: LoadResult
+  /** The number of addresses for which the first reads had no time. */
+  unread: number
   /** Only over the addresses that have answered. The last step may be one that the registry did not hold. Empty if the first reads failed. */
   steps: LoadResult[]
 }
@@ -27,10 +29,11 @@ export async function rampUp(
   addresses: readonly LoadAddress[],
   { seconds, connections: most }: RampLimits,
 ): Promise<RampResult> {
-  const unread = shuffled(addresses).values()
+  const waiting = shuffled(addresses)
   const firstLimits = { connections: Math.min(most, FIRST_CONNECTIONS), seconds: FIRST_STEPS * seconds }
-  const first = await sendLoad(target, () => unread.next().value, firstLimits)
-  if (hasFailed(first)) return { first, steps: [] }
+  const first = await sendLoad(target, () => waiting.pop(), firstLimits)
+  const unread = waiting.length
+  if (hasFailed(first)) return { first, unread, steps: [] }
   const known = [...first.answered]
   // A tenth of the addresses gets nearly half of the requests.
   const draw = () => known[Math.floor(known.length * Math.random() ** 3)]
@@ -40,7 +43,7 @@ export async function rampUp(
     steps.push(step)
     if (connections === most || !isHeld(step)) break
   }
-  return { first, steps }
+  return { first, unread, steps }
 }
 
 export function isHeld(result: LoadResult): boolean {

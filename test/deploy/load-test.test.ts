@@ -31,6 +31,7 @@ describe('cairn bench --url', () => {
     const create = (draft: object) => fleet.api('POST', '/api/v1/repositories', { format: 'npm', ...draft })
     await create({ key: 'own', repo_type: 'local', is_public: false })
     await create({ key: 'mirror', repo_type: 'remote', is_public: true, upstream_url: upstreamUrl() })
+    await create({ key: 'empty', format: 'debian', repo_type: 'local', is_public: true })
     const maker = new PackageMaker(500)
     for (const name of ['stone', '@quarry/slate'])
       await publishDocument(fleet.primaryUrl, `/repository/own/${name}`, fleet.admin, maker.publish(name, '1.0.0'))
@@ -58,7 +59,7 @@ describe('cairn bench --url', () => {
   it('says that there is nothing to read, instead of measuring refusals', async () => {
     const { code, err } = await bench({})
     assert.equal(code, 3)
-    assert.match(err, /There is nothing to read/)
+    assert.match(err, /You are not logged in.*There is nothing to read/s)
   })
 
   it('refuses to put a load on a mirror', async () => {
@@ -75,6 +76,16 @@ describe('cairn bench --url', () => {
     const addresses = ['/a', '/b'].map((path) => ({ path, headers: {}, kind: 'file' as const }))
     const { first, steps } = await rampUp(target, addresses, { seconds: 1, connections: 1 })
     assert.deepEqual([first.failures, steps], [{ 503: 1 }, []])
+  })
+
+  it('counts the addresses for which the first reads had no time', async (t) => {
+    const slow = createServer((_, response) => setTimeout(() => response.end(), 10))
+    await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve))
+    t.after(() => slow.close())
+    const target = { url: `http://127.0.0.1:${(slow.address() as AddressInfo).port}`, token: undefined }
+    const addresses = Array.from({ length: 1000 }, (_, i) => ({ path: `/${i}`, headers: {}, kind: 'file' as const }))
+    const { first, unread } = await rampUp(target, addresses, { seconds: 0.02, connections: 1 })
+    assert.ok(unread > 0 && unread <= addresses.length - first.answered.size)
   })
 
   it('stops at the first step in which requests fail, and counts no failure as a read', async (t) => {
