@@ -71,7 +71,7 @@ export function plan(input: PlanInput): UpPlan {
 
 function primaryOf(input: PlanInput, dir: string): PlannedPart {
   const fleetPort = input.values.fleetPort ?? fleetPortOf(input.values.port)
-  const typed = input.options.fleetPort === undefined ? [] : [optionOf('fleetPort'), String(fleetPort)]
+  const typed = input.values.fleetPort === undefined ? [] : [optionOf('fleetPort'), String(fleetPort)]
   return planned(input, { part: 'primary', name: 'primary', dir, port: input.values.port, ports: [fleetPort], typed })
 }
 
