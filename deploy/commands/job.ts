@@ -128,14 +128,14 @@ function progressOf(progress: unknown): string | undefined {
   return typeof total === 'number' ? `${done} of ${total} ${unit}` : `${done} ${unit}`
 }
 
-/** Names such as `freedBytes` become `freed`, with a readable size. */
+/** Names such as `freedBytes` become `freed`, with a readable size, unless another field has that name. */
 function fieldsOf(data: unknown): [string, string][] {
   if (typeof data !== 'object' || data === null) return []
-  return Object.entries(data).map(([name, value]) =>
-    /Bytes$|^bytes$/.test(name)
-      ? [words(name.replace(/Bytes$/, '')), size(value)]
-      : [words(name), typeof value === 'object' ? JSON.stringify(value) : String(value)],
-  )
+  return Object.entries(data).map(([name, value]) => {
+    const short = name.replace(/Bytes$/, '')
+    if (/Bytes$|^bytes$/.test(name)) return [words(short in data ? name : short), size(value)]
+    return [words(name), typeof value === 'object' ? JSON.stringify(value) : String(value)]
+  })
 }
 
 function words(name: string): string {

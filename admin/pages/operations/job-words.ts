@@ -157,10 +157,11 @@ export function outcomeOf(job: Job): Content {
     : `${said.join(', ').replace(/^./, (first) => first.toUpperCase())}.`
 }
 
-/** Results have names such as `freedBytes`, which become `freed`. */
+/** Results have names such as `freedBytes`, which become `freed` unless another field has that name. */
 export function resultOf({ result }: Job): [name: string, value: string][] {
   return Object.entries(result ?? {}).map(([name, value]) => {
-    const words = name.replace(/Bytes$/, '').replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
+    const short = name.replace(/Bytes$/, '')
+    const words = (result && short in result ? name : short).replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
     const isSize = typeof value === 'number' && /bytes$/i.test(name)
     return [words, isSize ? bytes(value) : typeof value === 'number' ? grouped(value) : String(value)]
   })
