@@ -14,6 +14,7 @@ const rows: [kind: string, result: Job['result'], sentence: string][] = [
   ['retention', { removed: 1, willFreeBytes: 5, failed: 2 }, 'Removed 1 version with 5 B, failed in 2 repositories.'],
   ['repository-restore', { repository: 'web', restored: 12 }, 'Restored 12 versions to web.'],
   ['of-a-later-release', { movedBytes: 1024, files: 1200 }, 'Moved 1.0 KiB, files 1,200.'],
+  ['of-a-later-release', { moved: 2, movedBytes: 1024 }, 'Moved 2, moved bytes 1.0 KiB.'],
 ]
 
 for (const [kind, result, sentence] of rows)

@@ -24,6 +24,10 @@ it('each part gets its own data, port and command line', () => {
   )
 })
 
+it("the primary's command line has a fleet port that the environment sets", () => {
+  assert.deepEqual(planned({}, 1, { CAIRN_FLEET_PORT: '9900' }).primary.args.slice(5), ['--fleet-port', '9900'])
+})
+
 it('no two parts get the same port', () => {
   for (const port of ['8080', '65000', '64000', '63500']) {
     const { primary, nodes } = planned({ port }, 64)
