@@ -13,7 +13,7 @@ export async function checkConsistency(storage: PrimaryStorage, jobs: Jobs): Pro
   const scrub = (await jobs.lastRuns()).find(({ kind }) => kind === 'scrub')
   if (scrub?.state === 'failed') {
     const remedy =
-      'The log of the job names the files. Restore the repositories of lost ones, then run `cairn job run scrub`'
+      'The log of the job names the files. Repair the disk or the bucket, or restore their repositories, then run `cairn job run scrub`'
     return [failure(`The check of stored files failed: ${scrub.error}`, remedy, `/admin/jobs/${scrub.id}`)]
   }
   const files = scrub ? 'the last check found all files intact' : 'the files have not been read again yet'

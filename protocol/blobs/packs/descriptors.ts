@@ -68,11 +68,20 @@ export class PackDescriptors {
     const descriptor = openNow(path)
     if (descriptor === undefined) return undefined
     if (this.#isClosed) return { descriptor, users: 1 }
-    const [oldest] = this.#open.keys()
-    if (oldest !== undefined && this.#open.size >= MOST_OPEN) this.forget(oldest)
+    if (this.#open.size >= MOST_OPEN) this.#forgetOldest()
     const file = { descriptor, users: 2 }
     this.#open.set(path, file)
     return file
+  }
+
+  /** Deleted packs are closed last, since that loses their bytes. */
+  #forgetOldest(): void {
+    let chosen = ''
+    for (const [path, { descriptor }] of this.#open) {
+      chosen = path
+      if (statOf(descriptor).nlink > 0) break
+    }
+    this.forget(chosen)
   }
 }
 

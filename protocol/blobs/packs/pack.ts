@@ -245,20 +245,21 @@ export class Pack {
     await this.#writing((descriptor) => truncateFile(descriptor, end))
   }
 
-  /** Writes a detached pack again, unless another file has its name. Later reads see what is on the disk, also after an error. */
+  /** Writes a detached pack again, unless another file has its name. After an error it stays detached, and can still be read. */
   async reattach(sync: SyncBytes): Promise<void> {
-    try {
-      const bytes = await this.#readAll()
-      const created = await createFile(this.path)
-      if (created === undefined) return
-      await closeFile(created)
-      await this.#writing(async (descriptor) => {
-        await writeFully(descriptor, bytes, 0)
-        await sync(descriptor)
-      })
-    } finally {
-      this.#descriptors.forget(this.path)
-    }
+    const bytes = await this.#readAll()
+    const created = await createFile(this.path)
+    if (created !== undefined)
+      try {
+        await writeFully(created, bytes, 0)
+        await sync(created)
+      } catch (error) {
+        await removeFile(this.path)
+        throw diskError(error)
+      } finally {
+        await closeFile(created)
+      }
+    this.#descriptors.forget(this.path)
   }
 
   async remove(): Promise<void> {

@@ -44,6 +44,8 @@ const BATCH_BYTES = 4 * 1024 * 1024
 const BATCH_DELETIONS = 256
 /** How long after a change the packs are compacted and sealed. */
 const UPKEEP_MS = 5_000
+/** The least time between two attempts to write a deleted pack again. A scrub asks for each of its blobs. */
+const REATTACH_MS = 10_000
 
 export class Packs {
   readonly #folder: PackFolder
@@ -55,6 +57,7 @@ export class Packs {
   readonly #now: () => number
   readonly #queue = new SerialQueue()
   readonly #blocking = new BlockingReads()
+  readonly #reattaching = new WeakMap<Pack, { atMs: number; done: Promise<void> }>()
   #writes: Batch<[Digest, Uint8Array], void> | undefined
   #deletions: Batch<Deletion, boolean[]> | undefined
   #compacting: Promise<void> | undefined
@@ -133,8 +136,7 @@ export class Packs {
   /** The verified bytes of a blob. `isThorough`: they are hashed even if they were recently, and their pack must be in the folder. */
   async read(stored: StoredBlob, isThorough = false): Promise<Uint8Array | 'damaged' | undefined> {
     if (isThorough)
-      for (const { pack } of this.#folder.index.find(stored.digest))
-        if (pack.isDetached) await this.#queue.run(() => this.#reattach(pack)).catch(this.#onFault)
+      for (const { pack } of this.#folder.index.find(stored.digest)) if (pack.isDetached) await this.#reattach(pack)
     const bytes = await this.#look(stored.digest, async (record) => {
       const read = await record.pack.bytesOf(record.ordinal)
       return this.#verifier.matches(record, stored, read, isThorough) ? read : undefined
@@ -248,11 +250,19 @@ export class Packs {
   }
 
   /** The open descriptor may be the last copy of the pack, and would be lost with the process. */
-  async #reattach(pack: Pack): Promise<void> {
-    if (!pack.isDetached) return
-    this.#onFault(new Error(`The pack ${pack.path} was removed or replaced while it was in use`))
-    await pack.reattach(this.#durability.syncBytes)
-    await this.#durability.syncNames()
+  #reattach(pack: Pack): Promise<void> {
+    const last = this.#reattaching.get(pack)
+    if (last && this.#now() - last.atMs < REATTACH_MS) return last.done
+    const done = this.#queue.run(async () => {
+      if (pack.isDetached) {
+        this.#onFault(new Error(`The pack ${pack.path} was removed or replaced while it was in use`))
+        await pack.reattach(this.#durability.syncBytes)
+        await this.#durability.syncNames()
+      }
+      this.#reattaching.delete(pack)
+    })
+    this.#reattaching.set(pack, { atMs: this.#now(), done })
+    return done
   }
 
   /** Returns the first result for a record that may hold the blob. */

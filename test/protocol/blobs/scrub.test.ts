@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -71,6 +71,17 @@ test('scrubbing writes a pack again that was deleted while it was open', async (
   assert.match(faults.join(), /was removed or replaced/)
 })
 
+test('a deleted pack that cannot be written again is kept for the next scrub', async (t) => {
+  let nowMs = Date.now()
+  const { folder, body, stored, run } = await storeWithOpenPack(t, () => nowMs)
+  await rm(join(folder, 'packs'), { recursive: true })
+  assert.equal((await run()).bytes, 0)
+  await mkdir(join(folder, 'packs'))
+  nowMs += 60_000
+  await run()
+  assert.deepEqual(await storedBytes(folder, stored.digest), body)
+})
+
 test('scrubbing reads the file that has replaced an open pack', async (t) => {
   const { pack, run } = await storeWithOpenPack(t)
   const { size } = await stat(pack)
@@ -79,10 +90,10 @@ test('scrubbing reads the file that has replaced an open pack', async (t) => {
   assert.equal((await run()).damaged, 1)
 })
 
-async function storeWithOpenPack(t: TestContext) {
+async function storeWithOpenPack(t: TestContext, now = Date.now) {
   const folder = await mkdtemp(join(tmpdir(), 'cairn-scrub-'))
   const faults: unknown[] = []
-  const disk = new DiskBlobs(folder, { onFault: (error) => faults.push(error) })
+  const disk = new DiskBlobs(folder, { now, onFault: (error) => faults.push(error) })
   await disk.start()
   t.after(async () => {
     await disk.close()
