@@ -315,7 +315,8 @@ async function compose(
     refusals,
     count: (record, path, times, by) => {
       const { scope, format } = record
-      downloads.add(scope, path, times, by && { user: by.user, address: by.address, atMs: Math.ceil(replica.nowMs) })
+      const atMs = by && replica.isTimeKnown ? Math.ceil(replica.nowMs) : undefined
+      downloads.add(scope, path, times, by && { user: by.user, address: by.address, atMs })
       buildStep?.note(state, record, path, registry.members(record))
       if (indexed.has(format)) prefetch.noteIndexRead(scope, path)
     },

@@ -12,7 +12,7 @@ import type { TokenUses } from '../../protocol/access/uses.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
 import type { RefusalTally } from '../../protocol/observe/refusal-tally.js'
-import type { DownloadTally } from '../../protocol/observe/tally.js'
+import type { DownloadCount, DownloadTally } from '../../protocol/observe/tally.js'
 import type { TrafficTally } from '../../protocol/observe/traffic.js'
 import type { Position } from '../../protocol/records/changes.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
@@ -143,9 +143,12 @@ export class HeartbeatSender {
     return await this.#sendHeartbeat()
   }
 
-  async #sendHeartbeat(): Promise<HeartbeatReply> {
-    const { link, status, downloads, refusals, served, uses } = this.#options
-    const counts = downloads.take(MOST_COUNTS)
+  #sendHeartbeat(): Promise<HeartbeatReply> {
+    return this.#options.downloads.report(MOST_COUNTS, (counts) => this.#sendWith(counts))
+  }
+
+  async #sendWith(counts: readonly DownloadCount[]): Promise<HeartbeatReply> {
+    const { link, status, refusals, served, uses } = this.#options
     const refused = refusals.take(MOST_REFUSALS)
     const tokenUses = uses.take()
     const sent = served.take()
@@ -162,7 +165,6 @@ export class HeartbeatSender {
       }
       return replySchema.parse(await link.json('POST', '/fleet/v1/heartbeat', message, deadline(DEADLINE_MS)))
     } catch (error) {
-      for (const { scope, path, count, by } of counts) downloads.add(scope, path, count, by)
       for (const one of refused) refusals.add(one)
       uses.restore(tokenUses)
       for (const one of sent) served.add(one)

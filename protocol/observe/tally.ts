@@ -12,7 +12,7 @@ export interface Downloader {
   /** '' without a log-in. */
   user: string
   address: string
-  /** The time of the last download, in milliseconds since 1970. Older nodes report none. */
+  /** The time of the last download, in milliseconds since 1970. Older nodes, and those that do not know the time, report none. */
   atMs?: number | undefined
 }
 
@@ -28,6 +28,8 @@ interface PathCount {
 export class DownloadTally {
   readonly #maxPaths: number
   readonly #scopes = new Map<string, Map<string, PathCount>>()
+  /** Counts that `report` has taken, and whose receiver has not answered yet. */
+  readonly #reporting = new Set<DownloadTally>()
   #paths = 0
 
   constructor(maxPaths: number) {
@@ -69,12 +71,29 @@ export class DownloadTally {
   *entries(): Iterable<[scope: string, key: string, count: number]> {
     for (const [scope, paths] of this.#scopes)
       for (const [key, { count, atMs }] of paths) yield [scope, atMs === 0 ? key : `${key}\0${atMs}`, count]
+    for (const taken of this.#reporting) yield* taken.entries()
   }
 
   restore(scope: string, key: string, count: number): void {
     const [, , , time] = key.split('\0')
     const { path, by } = countOf(scope, key, { count, atMs: Number(time) || 0 })
     this.add(scope, path, count, by)
+  }
+
+  /** Hands at most `most` of the counts to `send`. They stay in `entries` meanwhile, and come back if it fails. */
+  async report<T>(most: number, send: (counts: readonly DownloadCount[]) => Promise<T>): Promise<T> {
+    const counts = this.take(most)
+    const taken = new DownloadTally(most)
+    for (const { scope, path, count, by } of counts) taken.add(scope, path, count, by)
+    this.#reporting.add(taken)
+    try {
+      return await send(counts)
+    } catch (error) {
+      for (const { scope, path, count, by } of counts) this.add(scope, path, count, by)
+      throw error
+    } finally {
+      this.#reporting.delete(taken)
+    }
   }
 
   /** Removes and returns at most `most` of the counts. */

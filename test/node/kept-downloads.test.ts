@@ -23,13 +23,14 @@ it('a node that restarts while it is cut off still reports what it has served', 
   first.tally.add('scope', 'a', 3)
   first.tally.add('scope', 'checked', 0)
   first.tally.add('scope', 'b', 1, { user: 'ann', address: '192.0.2.1' })
-  await first.kept.keep()
+  // The node dies while a heartbeat with two of the counts waits for its answer.
+  await first.tally.report(2, () => first.kept.keep())
   const second = await open()
   second.tally.add('scope', 'a')
   assert.deepEqual(second.tally.take(10), [
+    { scope: 'scope', path: 'b', count: 1, by: { user: 'ann', address: '192.0.2.1' } },
     { scope: 'scope', path: 'a', count: 4 },
     { scope: 'scope', path: 'checked', count: 0 },
-    { scope: 'scope', path: 'b', count: 1, by: { user: 'ann', address: '192.0.2.1' } },
   ])
   await second.kept.keep()
   assert.deepEqual((await open()).tally.take(10), [])
