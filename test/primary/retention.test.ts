@@ -289,9 +289,22 @@ describe('retention', () => {
         assert.deepEqual(await victims(record), [])
       }
       nowMs += 31 * DAY_MS
-      downloads.count(outer.scope, path)
-      assert.equal((await victims(record)).length, 1, 'a later download came from another member')
+      assert.equal((await victims(record)).length, 1)
     })
+
+  it('finds downloads under a former virtual repository after a restore, and gives none to a new holder of a key', async () => {
+    const member = await create('left', [], { createdAt: now() })
+    const virtual = await create('front', [], { type: 'virtual', members: ['left'] })
+    for (const key of ['front', 'left'])
+      await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key, record: null }], by: 'admin' })
+    nowMs += DAY_MS
+    await create('front', [], { type: 'virtual', scope: 'front-again', formerScopes: [virtual.scope] })
+    const restored = await create('left', [], { scope: 'left-again', formerScopes: [member.scope], createdAt: now() })
+    const waysTo = await new DownloadWays(database.pool, state).read()
+    const scopes = (record: RepositoryRecord) => waysTo(record).map(({ scope }) => scope)
+    assert.deepEqual(scopes(restored), ['left-again', 'front-again'])
+    assert.deepEqual(scopes({ ...member, scope: 'stranger', createdAt: now() }), ['stranger'])
+  })
 
   it('removes nothing as unused from a repository with more downloads than could be counted', async () => {
     const [busy, calm] = [await create('busy', [{ unusedDays: 30 }]), await create('calm', [{ unusedDays: 30 }])]

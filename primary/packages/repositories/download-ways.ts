@@ -1,6 +1,6 @@
 /**
  * A download is counted under the repository that the client asked. So the downloads of a member's files are also found under the virtual
- * repositories that contain it, and under those that once did, which the past records of repositories tell.
+ * repositories that contain it, and under those that once did. Former memberships are read from the replaced records of repositories.
  */
 import type pg from 'pg'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -41,14 +41,10 @@ export class DownloadWays {
     const { configured, head } = this.#metadata
     const known = this.#known
     if (known?.configured === configured) return known.waysTo
-    const present = this.#metadata
-      .repositories()
-      .flatMap(({ scope, key, createdAt, members }) =>
-        members.map((member) => ({ scope, key, createdAt, member, untilMs: STILL_OPEN })),
-      )
+    const records = this.#metadata.repositories()
     const past = new Map(known?.past)
     for (const one of await this.#replacedAfter(known?.number ?? 0)) past.set(`${one.scope} ${one.member}`, one)
-    const waysTo = waysAmong([...present, ...past.values()])
+    const waysTo = waysAmong(records, [...past.values()])
     this.#known = { configured, number: head.number, past, waysTo }
     return waysTo
   }
@@ -70,11 +66,19 @@ export class DownloadWays {
   }
 }
 
-function waysAmong(memberships: readonly Membership[]): WaysTo {
+function waysAmong(records: readonly RepositoryRecord[], past: readonly Membership[]): WaysTo {
+  const present = records.flatMap(({ scope, key, createdAt, members }) =>
+    members.map((member) => ({ scope, key, createdAt, member, untilMs: STILL_OPEN })),
+  )
+  // A restored repository has a new scope and a new date, and has taken over the downloads of its former scopes.
+  const heirs = new Map(
+    records.flatMap(({ scope, formerScopes = [] }) => formerScopes.map((former) => [former, scope] as const)),
+  )
+  const restored = new Set(heirs.values())
   const byMember = new Map<string, DownloadWay[]>()
-  for (const { member, ...way } of memberships) {
+  for (const { member, ...way } of [...present, ...past]) {
     const list = byMember.get(member) ?? []
-    list.push(way)
+    list.push({ ...way, scope: heirs.get(way.scope) ?? way.scope })
     byMember.set(member, list)
   }
   return ({ scope, key, createdAt }) => {
@@ -82,10 +86,10 @@ function waysAmong(memberships: readonly Membership[]): WaysTo {
     const visit = (way: DownloadWay): void => {
       if (way.untilMs <= (ways.get(way.scope)?.untilMs ?? 0)) return
       ways.set(way.scope, way)
-      for (const above of byMember.get(way.key) ?? []) {
-        const meantEarlierHolderOfKey = above.untilMs < Date.parse(way.createdAt)
-        if (!meantEarlierHolderOfKey) visit({ ...above, untilMs: Math.min(above.untilMs, way.untilMs) })
-      }
+      // A membership that ended before this time named an earlier repository with the same key.
+      const sinceMs = restored.has(way.scope) ? 0 : Date.parse(way.createdAt) || 0
+      for (const above of byMember.get(way.key) ?? [])
+        if (above.untilMs >= sinceMs) visit({ ...above, untilMs: Math.min(above.untilMs, way.untilMs) })
     }
     visit({ scope, key, createdAt, untilMs: STILL_OPEN })
     return [...ways.values()]

@@ -1,8 +1,8 @@
 /**
- * When files were last downloaded, as far as the primary knows. A download through a virtual repository counts for its members, and for a
- * former member up to the time when it left. A node that is cut off cannot report its downloads, so until it does, everything that it may
- * serve counts as used. A rescue or restore loses downloads, so everything counts as used at that moment. The same holds for a repository
- * with more downloads than could be counted.
+ * When files were last downloaded, as far as the primary knows. A download through a virtual repository counts for its members, and also
+ * for former ones, since a node that was cut off may still have served them. Such a node cannot report its downloads, so until it does,
+ * everything that it may serve counts as used. A rescue or restore loses downloads, so everything counts as used at that moment. The same
+ * holds for a repository with more downloads than could be counted.
  */
 import type pg from 'pg'
 import { UNCOUNTED_PATHS } from '../../../protocol/observe/tally.js'
@@ -75,23 +75,23 @@ export class Uses {
   async lastDownloads(record: RepositoryRecord, paths: readonly string[]): Promise<Map<string, number>> {
     if (await this.#hasSilentNode(record)) return new Map(paths.map((path) => [path, this.#parts.nowMs()]))
     await this.#parts.downloads.flush()
-    const found = await this.#lastCounted(await this.#ways(record), [UNCOUNTED_PATHS, ...paths])
+    const scopes = (await this.#ways(record)).map(({ scope }) => scope)
+    const found = await this.#lastCounted(scopes, [UNCOUNTED_PATHS, ...paths])
     const lossMs = Math.max((await lastLossMs(this.#parts.pool)) ?? 0, found.get(UNCOUNTED_PATHS) ?? 0)
     found.delete(UNCOUNTED_PATHS)
     if (lossMs > 0) for (const path of paths) found.set(path, Math.max(found.get(path) ?? 0, lossMs))
     return found
   }
 
-  async #lastCounted(ways: readonly DownloadWay[], paths: readonly string[]): Promise<Map<string, number>> {
+  async #lastCounted(scopes: readonly string[], paths: readonly string[]): Promise<Map<string, number>> {
     const found = new Map<string, number>()
     for (let i = 0; i < paths.length; i += BATCH) {
       const { rows } = await this.#parts.pool.query<{ path: string; last: Date }>({
         name: 'last_downloads',
-        text: `select p as path, max(least(last_at, to_timestamp(until_ms / 1000))) as last
-               from unnest($1::text[], $2::float[]) as ways(s, until_ms) cross join unnest($3::text[]) as paths(p)
+        text: `select p as path, max(last_at) as last from unnest($1::text[]) as scopes(s) cross join unnest($2::text[]) as paths(p)
                cross join lateral (
                  select last_at from download where scope = s and path = p order by day desc limit 1) as newest group by p`,
-        values: [ways.map(({ scope }) => scope), ways.map(({ untilMs }) => untilMs), paths.slice(i, i + BATCH)],
+        values: [scopes, paths.slice(i, i + BATCH)],
       })
       for (const { path, last } of rows) found.set(path, last.getTime())
     }

@@ -2,7 +2,9 @@
  * Remembers the files of versions that advisories block. A download can be recorded long after the advisory has arrived, as when a node was
  * cut off, and its user must still be warned.
  */
-import type { DownloadCount } from '../../../protocol/observe/tally.js'
+import type { ScopedPath } from '../../../protocol/records/files.js'
+
+const MOST_SEEN = 10_000
 
 export class BlockedPaths {
   /** The keys of the affected packages (`packageKey`), by path. */
@@ -15,14 +17,13 @@ export class BlockedPaths {
     if (!keys.includes(key)) this.#keys.set(path, [...keys, key])
   }
 
-  /** The keys of the packages that have new downloaders. */
-  newlyDownloaded(counts: readonly DownloadCount[]): string[] {
-    return counts.flatMap(({ scope, path, by }) => {
-      const keys = this.#keys.get(path)
-      const download = `${scope}\0${path}\0${by?.user}`
-      if (!keys || !by?.user || this.#seen.has(download)) return []
-      this.#seen.add(download)
-      return keys
-    })
+  /** The keys of the packages that have a new downloader with this download. `account`: `accountKey`. */
+  newlyDownloaded({ scope, path }: ScopedPath, account: string): readonly string[] {
+    const keys = this.#keys.get(path)
+    const download = `${scope}\0${path}\0${account}`
+    if (!keys || this.#seen.has(download)) return []
+    if (this.#seen.size >= MOST_SEEN) this.#seen.clear()
+    this.#seen.add(download)
+    return keys
   }
 }

@@ -5,6 +5,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import { ONLY_NAMED } from '../../fleet/copies.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
+import { type DownloadWay, STILL_OPEN } from '../../packages/repositories/download-ways.js'
 import { columnsOf } from '../advisories/subject-table.js'
 import type { FoundUse } from './uses.js'
 
@@ -28,16 +29,18 @@ export interface VersionDownloader {
 }
 
 /** The scopes under which a repository's downloads are counted: its own, and those of virtual repositories. */
-export type CountedScopes = (use: FoundUse) => string[]
+export type CountedScopes = (use: FoundUse) => DownloadWay[]
 
 /** The files of each package are read once, however many of its versions are asked about. */
-const FILES = `unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(s, p, v, counted, i)
+const FILES = `unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[]) with ordinality as t(s, p, v, counted, last_days, i)
   join (
     select * from (select distinct s, p from unnest($1::text[], $2::text[]) as t(s, p)) as package cross join lateral (
       select name as path, digest, value::json ->> 'version' as v from record
       where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p offset 0) as file offset 0
   ) as file using (s, p, v)`
-const COUNTED = `scope = any(string_to_array(counted, ' ')) and path = file.path`
+/** A virtual repository counts up to the day on which the member left it. */
+const COUNTED = `scope = any(string_to_array(counted, ' ')) and path = file.path
+  and day <= split_part(last_days, ' ', array_position(string_to_array(counted, ' '), scope))::date`
 /** The maximum number of blobs in one query to the nodes. */
 const MOST_DIGESTS = 100
 const NODES_MS = 2_000
@@ -71,7 +74,7 @@ export async function downloadersOf(
     `select user_name as user, address, (i - 1)::int as version, max(count)::float as count, max(last_at) as "lastAt"
      from ${FILES} cross join lateral (
        select user_name, address, sum(count) as count, max(last_at) as last_at from downloader where ${COUNTED} group by 1, 2) as used
-     group by 1, 2, 3 order by 5 desc, 1, 2 limit $5`,
+     group by 1, 2, 3 order by 5 desc, 1, 2 limit $6`,
     [...parametersOf(stored, scopesOf), limit],
   )
   return rows
@@ -127,5 +130,15 @@ function unlessBusy(error: unknown): undefined {
 }
 
 function parametersOf(stored: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
-  return [...columnsOf(stored), stored.map((one) => scopesOf(one).join(' '))]
+  const ofRepositories = new Map(stored.map((use) => [use.scope, use]))
+  const ways = [...ofRepositories].map(([scope, use]) => [scope, scopesOf(use)] as const)
+  const column = (textOf: (way: DownloadWay) => string): string[] => {
+    const texts = new Map(ways.map(([scope, some]) => [scope, some.map(textOf).join(' ')]))
+    return stored.map(({ scope }) => texts.get(scope) ?? '')
+  }
+  return [
+    ...columnsOf(stored),
+    column(({ scope }) => scope),
+    column(({ untilMs }) => (untilMs === STILL_OPEN ? 'infinity' : new Date(untilMs).toISOString().slice(0, 10))),
+  ]
 }

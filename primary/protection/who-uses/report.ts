@@ -189,7 +189,7 @@ export function visibleTo(
   }
 }
 
-/** Leaves out the virtual repositories that the principal may not see as a whole. Only auditors see deleted ones. undefined: all count. */
+/** With a principal, it leaves out the virtual repositories that the principal may not see as a whole. Only auditors see deleted ones. */
 export async function countedScopes(
   { metadata, gate, downloadWays }: Pick<UseReportParts, 'metadata' | 'gate' | 'downloadWays'>,
   principal: Principal | undefined,
@@ -200,7 +200,7 @@ export async function countedScopes(
     const record = metadata.scope(scope)
     return record ? gate.maySeeMetadataBelow(principal, record, '') === true : gate.mayAudit(principal)
   }
-  return (use) => waysTo(use.repository).flatMap(({ scope }) => (scope === use.scope || isSeen(scope) ? scope : []))
+  return (use) => waysTo(use.repository).filter(({ scope }) => scope === use.scope || isSeen(scope))
 }
 
 export function lockFileJson(

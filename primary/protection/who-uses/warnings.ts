@@ -74,7 +74,11 @@ export class UserWarnings {
   }
 
   markDownloaded(counts: readonly DownloadCount[]): void {
-    this.markAdded(this.#blocked.newlyDownloaded(counts))
+    for (const { by, ...file } of counts) {
+      const user = by && this.#parts.metadata.access('user', by.user)
+      if (user && (by.atMs === undefined || existedAt(user, new Date(by.atMs))))
+        this.markAdded(this.#blocked.newlyDownloaded(file, accountKey({ name: user.name, user })))
+    }
   }
 
   /** Sends no query without advisories, or if nothing is new. */
