@@ -49,8 +49,9 @@ async function addressesIn(
 ): Promise<LoadAddress[]> {
   const base = new URL(`${client.url}/repository/${encodeURIComponent(key)}/`)
   const list = `/api/v1/repositories/${encodeURIComponent(key)}/artifacts?limit=${Math.min(limit, 1000)}`
-  // Even an empty repository has indexes, and reading only those would measure nothing.
-  const files = (await client.all(list, limit)).filter((file) => !isIndexSet(String(file.package)))
+  const files = await client.all(list, limit)
+  const hasOnlyIndexes = files.length < limit && files.every((file) => isIndexSet(String(file.package)))
+  if (hasOnlyIndexes) return []
   const addresses = files.flatMap(({ path, size }): LoadAddress[] => {
     const encoded = String(path).split('/').map(encodeURIComponent).join('/')
     return Number(size) <= LARGEST_BYTES ? [{ path: base.pathname + encoded, headers: {}, kind: 'file' }] : []

@@ -85,7 +85,7 @@ describe('cairn bench --url', () => {
     const target = { url: `http://127.0.0.1:${(slow.address() as AddressInfo).port}`, token: undefined }
     const addresses = Array.from({ length: 1000 }, (_, i) => ({ path: `/${i}`, headers: {}, kind: 'file' as const }))
     const { first, unread } = await rampUp(target, addresses, { seconds: 0.02, connections: 1 })
-    assert.ok(unread > 0 && unread <= addresses.length - first.answered.size)
+    assert.ok(unread > 900 && unread <= addresses.length - first.answered.size)
   })
 
   it('stops at the first step in which requests fail, and counts no failure as a read', async (t) => {
