@@ -1,10 +1,11 @@
-/** Downloads that a node reports only after an advisory has arrived. */
+/** Downloads that are recorded only after an advisory has arrived, or after a member has left a virtual repository. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { testFleet, until } from '../support/fleet.js'
 import { openMailServer } from '../support/mail-server.js'
-import { affected, imported, osv, publishNpm } from './osv.js'
+import { testDatabase } from '../support/postgres.js'
+import { affected, downloadNpm, imported, osv, publishNpm } from './osv.js'
 
 const PASSWORD = 'a password of the developer, 2026'
 
@@ -60,4 +61,24 @@ it('a download that is reported late keeps its time, and warns its user but no l
   assert.deepEqual(warned(), ['ann@acme.example', 'cleo@acme.example'])
   const { downloaders } = whoUsesShape.parse(await api('GET', 'who-uses?q=worm'))
   assert.ok(downloaders?.some(({ user, downloaded_at }) => user === 'cleo' && downloaded_at < returnedAt))
+})
+
+it('who-uses counts downloads through a deleted virtual repository only up to the day of its end', async (t) => {
+  const database = await testDatabase()
+  const fleet = await testFleet({ nodes: 0, primary: { databaseUrl: database.url } })
+  t.after(async () => {
+    await fleet.close()
+    await database.close()
+  })
+  const api = (method: string, path: string, body?: object) => fleet.api(method, `/api/v1/${path}`, body)
+  const downloads = async () => whoUsesShape.parse(await api('GET', 'who-uses?q=worm')).held[0]?.downloads
+  await api('POST', 'repositories', { key: 'own', format: 'npm', is_public: true })
+  await api('POST', 'repositories', { key: 'all', format: 'npm', is_public: true, repo_type: 'virtual' })
+  await api('POST', 'repositories/all/members', { member_key: 'own' })
+  await publishNpm(fleet, 'own', 'worm', '1.0.0')
+  assert.equal(await downloadNpm(fleet.primaryUrl, 'all', 'worm', '1.0.0'), '200')
+  await until(async () => (await downloads()) === 1)
+  await api('DELETE', 'repositories/all')
+  await database.pool.query('insert into download select scope, path, day + 2, 10, last_at from download')
+  assert.equal(await downloads(), 1)
 })
