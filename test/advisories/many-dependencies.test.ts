@@ -126,9 +126,14 @@ describe('a large table of dependencies', () => {
       [record.scope],
     )
     const [batch] = await batchesOf('app', visibility, 2)
-    assert.deepEqual(await latestDownloadsOf(pool, batch?.stored ?? [], ({ scope }) => [scope]), [
-      { user: 'ci', version: 0, lastAt: new Date(20_003_000) },
-      { user: 'dora', version: 1, lastAt: new Date(2_000) },
-    ])
+    assert.deepEqual(
+      await latestDownloadsOf(pool, batch?.stored ?? [], ({ scope }) => [
+        { scope, key: '', createdAt: '', untilMs: Number.POSITIVE_INFINITY },
+      ]),
+      [
+        { user: 'ci', version: 0, lastAt: new Date(20_003_000) },
+        { user: 'dora', version: 1, lastAt: new Date(2_000) },
+      ],
+    )
   })
 })
