@@ -63,7 +63,7 @@ it('a download that is reported late keeps its time, and warns its user but no l
   assert.ok(downloaders?.some(({ user, downloaded_at }) => user === 'cleo' && downloaded_at < returnedAt))
 })
 
-it('who-uses counts downloads through a deleted virtual repository only up to the day of its end', async (t) => {
+it('who-uses counts downloads through virtual repositories and snapshots, and through deleted ones up to their last day', async (t) => {
   const database = await testDatabase()
   const fleet = await testFleet({ nodes: 0, primary: { databaseUrl: database.url } })
   t.after(async () => {
@@ -76,9 +76,11 @@ it('who-uses counts downloads through a deleted virtual repository only up to th
   await api('POST', 'repositories', { key: 'all', format: 'npm', is_public: true, repo_type: 'virtual' })
   await api('POST', 'repositories/all/members', { member_key: 'own' })
   await publishNpm(fleet, 'own', 'worm', '1.0.0')
-  assert.equal(await downloadNpm(fleet.primaryUrl, 'all', 'worm', '1.0.0'), '200')
-  await until(async () => (await downloads()) === 1)
-  await api('DELETE', 'repositories/all')
+  for (const key of ['own', 'all']) await api('POST', `repositories/${key}/snapshots`, { name: `${key}-frozen` })
+  const ways = ['own-frozen', 'all-frozen', 'all']
+  for (const key of ways) assert.equal(await downloadNpm(fleet.primaryUrl, key, 'worm', '1.0.0'), '200')
+  await until(async () => (await downloads()) === ways.length)
+  for (const key of ways) await api('DELETE', `repositories/${key}`)
   await database.pool.query('insert into download select scope, path, day + 2, 10, last_at from download')
-  assert.equal(await downloads(), 1)
+  assert.equal(await downloads(), ways.length)
 })

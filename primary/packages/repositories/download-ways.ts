@@ -1,6 +1,7 @@
 /**
  * A download is counted under the repository that the client asked. So the downloads of a member's files are also found under the virtual
- * repositories that contain it, and under those that once did. Former memberships are read from the replaced records of repositories.
+ * repositories that contain it, under those that once did, and under its snapshots. A snapshot is treated as if its source were its member.
+ * Former memberships are read from the replaced records of repositories.
  */
 import type pg from 'pg'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -17,13 +18,14 @@ export interface DownloadWay extends NamedRepository {
 }
 
 /** The first way is the repository itself. */
-export type WaysTo = (record: NamedRepository) => DownloadWay[]
+export type WaysTo = (record: NamedRepository, options?: { withSnapshots: boolean }) => DownloadWay[]
 
 export const STILL_OPEN = Number.POSITIVE_INFINITY
 
 interface Membership extends DownloadWay {
   /** The member's key. */
   member: string
+  isSnapshot: boolean
 }
 
 export class DownloadWays {
@@ -53,12 +55,15 @@ export class DownloadWays {
   async #replacedAfter(number: number): Promise<Membership[]> {
     const { rows } = await this.#pool.query<Omit<Membership, 'untilMs'> & { at: Date }>({
       // Postgres refuses some Unicode escapes that a description may have, and the fields that are read here have none.
-      text: `select scope, key, "createdAt", member, coalesce((select at from log where number = last), now()) as at from (
-               select was.scope, was.key, was."createdAt", member, max(until) as last
-               from record, json_to_record(replace(value, '\\u', '\\n')::json) as was(scope text, key text, "createdAt" text, members text[]),
-                 unnest(members) as member
-               where kind = 'repository' and record.scope = $1 and until > $2 and value like '%"members":["%'
-               group by 1, 2, 3, 4) as membership`,
+      text: `select scope, key, "createdAt", member, "isSnapshot", coalesce((select at from log where number = last), now()) as at from (
+               select was.scope, was.key, was."createdAt", member, snapshot is not null as "isSnapshot", max(until) as last
+               from record,
+                 json_to_record(replace(value, '\\u', '\\n')::json) as was(scope text, key text, "createdAt" text, members text[], snapshot json),
+                 unnest(case when members = '{}' and snapshot #> '{source,isDeleted}' is null
+                   then array[snapshot #>> '{source,key}'] else members end) as member
+               where kind = 'repository' and record.scope = $1 and until > $2 and member is not null
+                 and (value like '%"members":["%' or value like '%"snapshot":{%')
+               group by 1, 2, 3, 4, 5) as membership`,
       values: [FLEET, number],
       ...LONG_QUERY,
     })
@@ -67,31 +72,36 @@ export class DownloadWays {
 }
 
 function waysAmong(records: readonly RepositoryRecord[], past: readonly Membership[]): WaysTo {
-  const present = records.flatMap(({ scope, key, createdAt, members }) =>
-    members.map((member) => ({ scope, key, createdAt, member, untilMs: STILL_OPEN })),
-  )
   // A restored repository has a new scope and a new date, and has taken over the downloads of its former scopes.
   const heirs = new Map(
     records.flatMap(({ scope, formerScopes = [] }) => formerScopes.map((former) => [former, scope] as const)),
   )
   const restored = new Set(heirs.values())
-  const byMember = new Map<string, DownloadWay[]>()
-  for (const { member, ...way } of [...present, ...past]) {
+  const byMember = new Map<string, Omit<Membership, 'member'>[]>()
+  for (const { member, ...way } of [...records.flatMap(membershipsOf), ...past]) {
     const list = byMember.get(member) ?? []
     list.push({ ...way, scope: heirs.get(way.scope) ?? way.scope })
     byMember.set(member, list)
   }
-  return ({ scope, key, createdAt }) => {
+  return ({ scope, key, createdAt }, options) => {
     const ways = new Map<string, DownloadWay>()
     const visit = (way: DownloadWay): void => {
       if (way.untilMs <= (ways.get(way.scope)?.untilMs ?? 0)) return
       ways.set(way.scope, way)
       // A membership that ended before this time named an earlier repository with the same key.
       const sinceMs = restored.has(way.scope) ? 0 : Date.parse(way.createdAt) || 0
-      for (const above of byMember.get(way.key) ?? [])
-        if (above.untilMs >= sinceMs) visit({ ...above, untilMs: Math.min(above.untilMs, way.untilMs) })
+      for (const { isSnapshot, ...above } of byMember.get(way.key) ?? [])
+        if (above.untilMs >= sinceMs && (!isSnapshot || options?.withSnapshots))
+          visit({ ...above, untilMs: Math.min(above.untilMs, way.untilMs) })
     }
     visit({ scope, key, createdAt, untilMs: STILL_OPEN })
     return [...ways.values()]
   }
+}
+
+/** The snapshot of a virtual repository is reached through its members, which are snapshots too. */
+function membershipsOf({ scope, key, createdAt, members, snapshot }: RepositoryRecord): Membership[] {
+  const sources = members.length === 0 && snapshot && !snapshot.source.isDeleted ? [snapshot.source.key] : []
+  const way = { scope, key, createdAt, untilMs: STILL_OPEN, isSnapshot: snapshot !== undefined }
+  return [...members, ...sources].map((member) => ({ ...way, member }))
 }

@@ -28,19 +28,21 @@ export interface VersionDownloader {
   lastAt: Date
 }
 
-/** The scopes under which a repository's downloads are counted: its own, and those of virtual repositories. */
+/** The scopes under which a repository's downloads are counted: its own, and those of virtual repositories and snapshots. */
 export type CountedScopes = (use: FoundUse) => DownloadWay[]
 
 /** The files of each package are read once, however many of its versions are asked about. */
-const FILES = `unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[]) with ordinality as t(s, p, v, counted, last_days, i)
+const FILES = `unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(s, p, v, i)
   join (
     select * from (select distinct s, p from unnest($1::text[], $2::text[]) as t(s, p)) as package cross join lateral (
       select name as path, digest, value::json ->> 'version' as v from record
       where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p offset 0) as file offset 0
   ) as file using (s, p, v)`
+const FILES_WITH_WAYS = `${FILES} join (
+    select s, array_agg(way) as ways, array_agg(last_day) as last_days
+    from unnest($4::text[], $5::text[], $6::date[]) as t(s, way, last_day) group by s) as counted using (s)`
 /** A virtual repository counts up to the day on which the member left it. */
-const COUNTED = `scope = any(string_to_array(counted, ' ')) and path = file.path
-  and day <= split_part(last_days, ' ', array_position(string_to_array(counted, ' '), scope))::date`
+const COUNTED = 'scope = any(ways) and path = file.path and day <= last_days[array_position(ways, scope)]'
 /** The maximum number of blobs in one query to the nodes. */
 const MOST_DIGESTS = 100
 const NODES_MS = 2_000
@@ -52,7 +54,7 @@ export async function downloadStatsOf(
 ): Promise<VersionDownloadStats[]> {
   const { rows } = await pool.query<VersionDownloadStats & { i: string }>(
     `select i, coalesce(max(count), 0)::float as downloads, min(since) as since, max(last_at) as "lastAt", array_agg(digest) as digests
-     from ${FILES} cross join lateral (
+     from ${FILES_WITH_WAYS} cross join lateral (
        select sum(count) as count, to_char(min(day) filter (where count > 0), 'YYYY-MM-DD') as since,
          max(last_at) filter (where count > 0) as last_at
        from download where ${COUNTED}) as used
@@ -72,9 +74,9 @@ export async function downloadersOf(
 ): Promise<VersionDownloader[]> {
   const { rows } = await pool.query<VersionDownloader>(
     `select user_name as user, address, (i - 1)::int as version, max(count)::float as count, max(last_at) as "lastAt"
-     from ${FILES} cross join lateral (
+     from ${FILES_WITH_WAYS} cross join lateral (
        select user_name, address, sum(count) as count, max(last_at) as last_at from downloader where ${COUNTED} group by 1, 2) as used
-     group by 1, 2, 3 order by 5 desc, 1, 2 limit $6`,
+     group by 1, 2, 3 order by 5 desc, 1, 2 limit $7`,
     [...parametersOf(stored, scopesOf), limit],
   )
   return rows
@@ -88,7 +90,7 @@ export async function latestDownloadsOf(
 ): Promise<Omit<VersionDownloader, 'address' | 'count'>[]> {
   const { rows } = await pool.query<Omit<VersionDownloader, 'address' | 'count'>>(
     `select distinct on (user_name) user_name as user, (i - 1)::int as version, last_at as "lastAt"
-     from ${FILES} cross join lateral (
+     from ${FILES_WITH_WAYS} cross join lateral (
        select user_name, max(last_at) as last_at from downloader where ${COUNTED} group by 1) as used
      order by user_name, last_at desc, i`,
     parametersOf(stored, scopesOf),
@@ -103,10 +105,7 @@ export async function pathsOf(
 ): Promise<{ path: string; version: number }[]> {
   if (stored.length === 0) return []
   const text = `select path, (i - 1)::int as version from ${FILES}`
-  const { rows } = await pool.query<{ path: string; version: number }>(
-    text,
-    parametersOf(stored, () => []),
-  )
+  const { rows } = await pool.query<{ path: string; version: number }>(text, columnsOf(stored))
   return rows
 }
 
@@ -131,14 +130,11 @@ function unlessBusy(error: unknown): undefined {
 
 function parametersOf(stored: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
   const ofRepositories = new Map(stored.map((use) => [use.scope, use]))
-  const ways = [...ofRepositories].map(([scope, use]) => [scope, scopesOf(use)] as const)
-  const column = (textOf: (way: DownloadWay) => string): string[] => {
-    const texts = new Map(ways.map(([scope, some]) => [scope, some.map(textOf).join(' ')]))
-    return stored.map(({ scope }) => texts.get(scope) ?? '')
-  }
+  const ways = [...ofRepositories].flatMap(([holder, use]) => scopesOf(use).map((way) => ({ ...way, holder })))
   return [
     ...columnsOf(stored),
-    column(({ scope }) => scope),
-    column(({ untilMs }) => (untilMs === STILL_OPEN ? 'infinity' : new Date(untilMs).toISOString().slice(0, 10))),
+    ways.map(({ holder }) => holder),
+    ways.map(({ scope }) => scope),
+    ways.map(({ untilMs }) => (untilMs === STILL_OPEN ? 'infinity' : new Date(untilMs).toISOString().slice(0, 10))),
   ]
 }

@@ -189,7 +189,7 @@ export function visibleTo(
   }
 }
 
-/** With a principal, it leaves out the virtual repositories that the principal may not see as a whole. Only auditors see deleted ones. */
+/** With a principal, it leaves out the other repositories that the principal may not see as a whole. Only auditors see deleted ones. */
 export async function countedScopes(
   { metadata, gate, downloadWays }: Pick<UseReportParts, 'metadata' | 'gate' | 'downloadWays'>,
   principal: Principal | undefined,
@@ -200,7 +200,8 @@ export async function countedScopes(
     const record = metadata.scope(scope)
     return record ? gate.maySeeMetadataBelow(principal, record, '') === true : gate.mayAudit(principal)
   }
-  return (use) => waysTo(use.repository).filter(({ scope }) => scope === use.scope || isSeen(scope))
+  return (use) =>
+    waysTo(use.repository, { withSnapshots: true }).filter(({ scope }) => scope === use.scope || isSeen(scope))
 }
 
 export function lockFileJson(
