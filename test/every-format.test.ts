@@ -10,7 +10,7 @@ import { gunzipSync } from 'node:zlib'
 import { packageRoot } from '../deploy/root.js'
 import { formats } from '../formats/index.js'
 import { plant } from './access/flowers.js'
-import { built, type Client, installed, missing, newHome, ofPython, program, succeeds } from './clients/client.js'
+import { built, type Client, missing, newHome, ofPython, program, succeeds } from './clients/client.js'
 import { aptRoot } from './support/apt-root.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 import type { SendOptions } from './support/memory-fleet.js'
@@ -29,8 +29,6 @@ interface Visit {
 }
 
 const MAVEN_PLUGINS = join(packageRoot(), '.build', 'clients', 'maven-plugins')
-const mono = program('mono').command ?? []
-const nuget = installed('nuget', '../nuget/node_modules/nuget-exe/nuget-5.8.0.exe')
 
 /** `url`: of a repository at the node that has the package moss. `folder`: of the client. */
 const VISITS: Record<string, (url: string, folder: string) => Visit | Promise<Visit>> = {
@@ -93,7 +91,7 @@ const VISITS: Record<string, (url: string, folder: string) => Visit | Promise<Vi
     leaves: 'moss-1.0.0.tgz',
   }),
   nuget: (url) => ({
-    client: { ...nuget, command: mono[0] && nuget.command ? [mono[0], ...nuget.command] : undefined },
+    client: built('nuget-5'),
     runs: [['install', 'moss', '-Source', `${url}/v3/index.json`, '-OutputDirectory', 'out', '-NonInteractive']],
     leaves: 'out/moss.1.0.0/moss.1.0.0.nupkg',
   }),

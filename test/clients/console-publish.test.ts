@@ -19,13 +19,12 @@ import { freePort } from '../support/ports.js'
 import { wheel } from '../support/python-package.js'
 import { tgz } from '../support/tar-writer.js'
 import { CHROMIUM, newVisitor, openBrowser } from './chromium.js'
-import { type Client, installed, missing, newHome, ofPython, program, succeeds } from './client.js'
+import { built, type Client, missing, newHome, ofPython, program, succeeds } from './client.js'
 
 const PASSWORD = 'correct horse battery staple'
 const BUILD = join(packageRoot(), '.build')
 const PLUGINS = join(BUILD, 'clients', 'maven-plugins')
-const NUGET = installed('nuget', '../nuget/node_modules/nuget-exe/nuget-5.8.0.exe')
-const MONO = program('mono')
+const NUGET = built('nuget-5')
 const SHELL = program('sh')
 const FORMATS = ['npm', 'pypi', 'maven', 'nuget', 'oci', 'conan', 'generic']
 
@@ -335,7 +334,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     assert.ok(existsSync(join(at.cwd, 'out', 'leaf.py')))
   })
 
-  it('publishes a package for NuGet', missing(MONO.command ? NUGET : MONO), async () => {
+  it('publishes a package for NuGet', missing(NUGET), async () => {
     await upload('nuget', [file('Leaf.1.0.0.nupkg', packageOf({ id: 'Leaf', version: '1.0.0' }))])
     await published('leaf 1.0.0')
     const at = await place()
@@ -344,8 +343,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
       join(at.cwd, 'nuget.config'),
       line('Set up').replace('<packageSources>', '<packageSources><clear />'),
     )
-    const nuget = [...(MONO.command ?? []), ...(NUGET.command ?? [])].join(' ')
-    await paste(`${nuget} install Leaf -OutputDirectory out -NonInteractive`, at)
+    await paste(`${NUGET.command?.[0]} install Leaf -OutputDirectory out -NonInteractive`, at)
     assert.deepEqual(await readdir(join(at.cwd, 'out')), ['Leaf.1.0.0'])
   })
 

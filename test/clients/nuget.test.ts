@@ -10,10 +10,10 @@ import { after, before, describe, it } from 'node:test'
 import { configuration } from '../../formats/nuget/configuration.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { packageOf } from '../support/nuget-package.js'
-import { type Client, fails, installed, missing, newHome, program, type RunOptions, succeeds } from './client.js'
+import { built, fails, missing, newHome, type RunOptions, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
 
-const NUGET = underMono(installed('nuget', '../nuget/node_modules/nuget-exe/nuget-5.8.0.exe'))
+const NUGET = built('nuget-5')
 const only = missing(NUGET)
 const PROJECT =
   '<Project xmlns="http://schemas.microsoft.com/developer/msbuild/2003"><ItemGroup><None Include="packages.config"/></ItemGroup></Project>'
@@ -132,9 +132,4 @@ async function pack(at: RunOptions, id: string, version: string): Promise<void> 
 async function install(at: RunOptions, id: string, ...more: string[]): Promise<string[]> {
   await succeeds(NUGET, ['install', id, '-OutputDirectory', 'out', '-NonInteractive', ...more], at)
   return (await readdir(join(at.cwd, 'out'))).sort()
-}
-
-function underMono({ name, command }: Client): Client {
-  const mono = program('mono').command
-  return { name, command: mono && command ? [...mono, ...command] : undefined }
 }
