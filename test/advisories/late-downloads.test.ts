@@ -84,3 +84,28 @@ it('who-uses counts downloads through virtual repositories and snapshots, and th
   await database.pool.query('insert into download select scope, path, day + 2, 10, last_at from download')
   assert.equal(await downloads(), ways.length)
 })
+
+it('who-uses gives no all-clear for a removed version that somebody downloaded or a snapshot keeps', async (t) => {
+  const fleet = await testFleet({ nodes: 0 })
+  t.after(() => fleet.close())
+  const api = (method: string, path: string, body?: object) => fleet.api(method, `/api/v1/${path}`, body)
+  const ask = async (version: string) => whoUsesShape.parse(await api('GET', `who-uses?q=worm@${version}`))
+  await api('PATCH', 'safeguards', { downloader_days: 30 })
+  await api('POST', 'repositories', { key: 'own', format: 'npm', is_public: true })
+  const [kept, downloaded, unused] = ['1.0.0', '2.0.0', '3.0.0'] as const
+  await publishNpm(fleet, 'own', 'worm', kept)
+  await api('POST', 'repositories/own/snapshots', { name: 'frozen' })
+  for (const version of [downloaded, unused]) await publishNpm(fleet, 'own', 'worm', version)
+  assert.equal(await downloadNpm(fleet.primaryUrl, 'own', 'worm', downloaded), '200')
+  for (const version of [kept, downloaded, unused])
+    await api('DELETE', `repositories/own/artifacts/worm/-/worm-${version}.tgz`)
+  await until(async () => (await ask(unused)).outcome === 'clean')
+
+  const answer = async (version: string) => {
+    const { outcome, gaps, downloaders } = await ask(version)
+    return [outcome, gaps.map(({ reason }) => reason), downloaders?.map((one) => one.version)]
+  }
+  assert.deepEqual(await answer(kept), ['unknown', ['The snapshot frozen still has worm@1.0.0'], []])
+  const removal = 'worm@2.0.0 was removed from own, but its downloaders may still use it'
+  assert.deepEqual(await answer(downloaded), ['unknown', [removal], [downloaded]])
+})

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
-import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import { distinctGaps, type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import { refusalJson } from '../../../protocol/api/refusal.js'
 import type { usingBuildShape } from '../../../protocol/api/shapes/builds.js'
 import type { containersShape, lockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
@@ -16,6 +16,7 @@ import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import type { Nodes } from '../../fleet/nodes.js'
@@ -26,6 +27,7 @@ import type { UseQuestion } from './affected-packages.js'
 import { blockStateIn, concernedBy } from './blocks.js'
 import type { DependencyIndex } from './dependencies.js'
 import { type CountedScopes, downloadersOf, downloadStatsOf, nodesWith } from './download-stats.js'
+import { removedVersions, snapshotGaps } from './former-versions.js'
 import { BEHIND, type UseGapParts, useGapsOf } from './gaps.js'
 import { type ImageNameParts, imageNamesOf, isImage } from './image-names.js'
 import { findIndirect } from './indirect.js'
@@ -62,6 +64,7 @@ export type UseReport = z.input<typeof whoUsesShape>
 
 /** How long a question waits for the newest changes to be read. */
 const CATCH_UP_TIMEOUT_MS = 2_000
+const MOST_NAMED = 5
 const EXAMINED =
   'Searched the stored versions that you may see, their contents and dependencies, build records and saved lock files'
 
@@ -86,15 +89,18 @@ export async function reportUses(
   const stats = await downloadStatsOf(pool, found.stored, scopesOf)
   const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
   const meant = meantFormats(question, found)
-  const [copies, nodes, downloaders, names, containers, indirect, builds, lacking] = await Promise.all([
+  const [copies, nodes, recorded, names, containers, indirect, builds, lacking, inSnapshots] = await Promise.all([
     nodesWith(parts.holdings, stats),
     parts.nodes.list(),
-    isRecorded ? downloadersOf(pool, found.stored, scopesOf, limit + 1) : undefined,
+    isRecorded
+      ? recordedDownloaders(parts, { question, visibility, stored: found.stored, scopesOf }, limit + 1)
+      : undefined,
     imageNamesOf(parts, found.stored),
     containersJson(parts, found.containing),
     findIndirect(pool, found.dependents, visibility, limit),
     parts.findUsingBuilds(principal, question.packages, found.stored, limit + 1),
     useGapsOf(parts, question, meant, visibility),
+    found.stored.length === 0 ? snapshotGaps(parts, principal, question) : [],
   ])
   const consumers = [...found.containing, ...found.dependents, ...indirect.found]
   const projects = [
@@ -107,7 +113,8 @@ export async function reportUses(
   ]
   const isNamed = question.advisories.length > 0 || question.packages.length === 1
   const inspected = concernedBy(parts, question).filter((record) => gate.decide(principal, 'audit', record).allowed)
-  const { gaps, unread, areDependenciesKnown } = lacking
+  const { unread, areDependenciesKnown } = lacking
+  const gaps = [...(recorded?.gaps ?? []), ...inSnapshots, ...lacking.gaps]
   const uses = [
     ...found.stored,
     ...consumers,
@@ -154,15 +161,35 @@ export async function reportUses(
       is_certain: file.isCertain,
     })),
     projects: [...new Set(projects.filter((key) => typeof key === 'string'))].sort(),
-    downloaders:
-      downloaders?.slice(0, limit).flatMap(({ user, address, version, count, lastAt }) => {
-        const shown = found.stored[version]?.details.shown
-        return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
-      }) ?? null,
+    downloaders: recorded?.downloaders.slice(0, limit) ?? null,
     ...blockStateIn(inspected, question, meant),
-    has_more: hasMore || (downloaders?.length ?? 0) > limit,
+    has_more: hasMore || (recorded?.downloaders.length ?? 0) > limit,
     is_complete: isCurrent && areDependenciesKnown,
   }
+}
+
+/** A removed version may still be installed where it was downloaded, so its downloaders are listed too, and leave the answer open. */
+async function recordedDownloaders(
+  parts: UseReportParts,
+  search: { question: UseQuestion; visibility: UseVisibility; stored: readonly FoundUse[]; scopesOf: CountedScopes },
+  limit: number,
+): Promise<{ downloaders: NonNullable<UseReport['downloaders']>; gaps: Gap[] }> {
+  const removed = await removedVersions(parts, search.question, search.visibility)
+  const versions = [...search.stored, ...removed.found]
+  const rows = await downloadersOf(parts.pool, versions, search.scopesOf, limit)
+  const downloaders = rows.flatMap(({ user, address, version, count, lastAt }) => {
+    const shown = versions[version]?.details.shown
+    return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
+  })
+  const gaps = rows
+    .flatMap(({ version }) => removed.found[version - search.stored.length] ?? [])
+    .map(
+      ({ details, repository }): Gap => ({
+        kind: 'uncertain',
+        reason: `${labelOf(details.shown)} was removed from ${repository.key}, but its downloaders may still use it`,
+      }),
+    )
+  return { downloaders, gaps: [...distinctGaps(gaps).slice(0, MOST_NAMED), ...removed.gaps] }
 }
 
 /** A name that was found in some formats most likely means those, so the chains of other formats do not matter. */
