@@ -207,6 +207,19 @@ describe('a content store in a bucket', { ...s3Missing }, () => {
     }
   })
 
+  it('a blob that is written again replaces one that a check has found damaged', async () => {
+    for (const size of SIZES) {
+      const { bytes, stored } = await write(size)
+      const damaged = await objects(stored)
+      for (const key of damaged) await bucket.put(key, randomBytes((await bucket.size(key)) ?? 0))
+      await assert.rejects(collect(store.blobs.check(stored, 'any')), { kind: 'corrupt' })
+      await store.blobs.write(chunked(bytes, MIB), { limit: LIMIT })
+      await store.restart(true)
+      assertSame(await read(stored), bytes)
+      for (const key of damaged) assert.equal(await bucket.size(key), undefined)
+    }
+  })
+
   it('finds blobs that the database has lost', async () => {
     const written = [await write(1000), await write(20 * MIB)]
     await store.database.pool.query('delete from bucket_blob')

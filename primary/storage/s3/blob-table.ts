@@ -44,16 +44,19 @@ export class BlobTable {
 
   /**
    * Returns the blob that is recorded afterwards: another process may have recorded the same bytes first. An upload whose objects became
-   * the blob ends at the same moment, so that they are not removed with it.
+   * the blob ends at the same moment, so that they are not removed with it. `damaged`: a recorded object that the new one replaces.
    */
-  async add({ digest, object, size, parts }: PlacedBlob, writtenMs: number): Promise<PlacedBlob> {
+  async add({ digest, object, size, parts }: PlacedBlob, writtenMs: number, damaged?: string): Promise<PlacedBlob> {
     const { rows } = await this.#pool.query<BlobRow>({
       name: 'bucket_blob_add',
       text: `with ended as (delete from bucket_upload where bucket = $1 and object = $3)
              insert into bucket_blob (bucket, digest, object, size, parts, written_ms) values ($1, $2, $3, $4, $5, $6)
-             on conflict (bucket, digest) do update set written_ms = greatest(bucket_blob.written_ms, excluded.written_ms)
+             on conflict (bucket, digest) do update set written_ms = greatest(bucket_blob.written_ms, excluded.written_ms),
+               object = case bucket_blob.object when $7 then excluded.object else bucket_blob.object end,
+               size = case bucket_blob.object when $7 then excluded.size else bucket_blob.size end,
+               parts = case bucket_blob.object when $7 then excluded.parts else bucket_blob.parts end
              returning digest, object, size, parts`,
-      values: [this.#bucket, digest, object, size, parts, writtenMs],
+      values: [this.#bucket, digest, object, size, parts, writtenMs, damaged ?? null],
     })
     return blobOf(rows[0] as BlobRow)
   }

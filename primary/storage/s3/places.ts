@@ -2,6 +2,7 @@
  * Finds out where a blob lies: from the database, or else from the bucket itself. So blobs are found again when a database was restored
  * from an old backup or has lost its last changes, and read while the database is away.
  */
+import { LRUCache } from 'lru-cache'
 import type { BlobDamage } from '../../../protocol/blobs/healing.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES, leafCount } from '../../../protocol/log/merkle.js'
@@ -24,9 +25,11 @@ interface FoundObject extends BucketObject {
 }
 
 const PAGE = 1000
+const MOST_DAMAGED = 10_000
 
 export class BlobPlaces {
   readonly #parts: BlobPlacesParts
+  readonly #damaged = new LRUCache<Digest, PlacedBlob>({ max: MOST_DAMAGED })
 
   constructor(parts: BlobPlacesParts) {
     this.#parts = parts
@@ -46,11 +49,16 @@ export class BlobPlaces {
     for (const { key, size } of partsOf(placed)) yield* this.#parts.bucket.stream(key, 0, size, signal)
   }
 
+  /** Lets the next write of the same bytes replace these objects, although they may have the right sizes. They stay until then. */
+  noteDamage(placed: PlacedBlob): void {
+    this.#damaged.set(placed.digest, placed)
+  }
+
   /** Whether the bucket has the blob with all its bytes. If so, it counts as newly written. */
   async holds(digest: Digest): Promise<boolean> {
     const { bucket, table, nowMs, onDamage } = this.#parts
     const placed = await table.touch(digest, nowMs())
-    if (!placed) return false
+    if (!placed || this.#damaged.get(digest)?.object === placed.object) return false
     const sizes = await Promise.all(partsOf(placed).map(({ key }) => bucket.size(key)))
     if (partsOf(placed).every(({ size }, index) => sizes[index] === size)) return true
     // The caller has the bytes and writes them anew.
@@ -61,8 +69,10 @@ export class BlobPlaces {
 
   /** Records a blob whose objects are complete. If the same bytes were recorded meanwhile, these objects are not needed. */
   async add(placed: PlacedBlob): Promise<void> {
-    const recorded = await this.#parts.table.add(placed, this.#parts.nowMs())
-    if (recorded.object !== placed.object) await this.remove(placed)
+    const damaged = this.#damaged.get(placed.digest)
+    const recorded = await this.#parts.table.add(placed, this.#parts.nowMs(), damaged?.object)
+    this.#damaged.delete(placed.digest)
+    for (const one of [placed, damaged]) if (one && one.object !== recorded.object) await this.remove(one)
   }
 
   /** What cannot be removed now is found by `sweep`. */

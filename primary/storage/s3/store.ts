@@ -128,8 +128,13 @@ export class BucketBlobs implements ContentStore {
 
   async *check(stored: StoredBlob, scope: string, signal?: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
     const blob = await this.#reads.find(stored, scope)
-    const isHealed = yield* this.#reader.read(blob, { start: 0, end: stored.size }, signal)
-    if (isHealed) await this.#running.run(() => this.#replace(blob))
+    try {
+      const isHealed = yield* this.#reader.read(blob, { start: 0, end: stored.size }, signal)
+      if (isHealed) await this.#running.run(() => this.#replace(blob))
+    } catch (error) {
+      if (error instanceof RegistryError && error.kind === 'corrupt') this.#places.noteDamage(blob.placed)
+      throw error
+    }
   }
 
   async leaves(stored: StoredBlob): Promise<Uint8Array> {
