@@ -1,7 +1,8 @@
 /**
  * Brings one repository back from a backup while the primary runs, by publishing what is missing: an ordinary change of the log for each
  * version, which nodes follow by themselves. The versions, tags and notes of the backup become what they were, as far as the rules of the
- * repository allow it; what was published since stays. An interrupted restore is continued by repeating it.
+ * repository allow it; what was published since stays. Stored files are read, and replaced if they are damaged. An interrupted restore is
+ * continued by repeating it.
  */
 
 import type pg from 'pg'
@@ -33,7 +34,7 @@ export interface RepositoryRestoreParts {
   rows: Pick<PostgresRows, 'get'>
   metadata: Metadata
   ledger: Pick<Ledger, 'commit'>
-  blobs: Pick<ContentStore, 'has' | 'write' | 'unverified'>
+  blobs: Pick<ContentStore, 'has' | 'check' | 'write' | 'unverified'>
   pieceRequests: Pick<PieceRequests, 'fetch' | 'retry'>
   repositories: Pick<Repositories, 'recreate' | 'update'>
 }
@@ -60,7 +61,7 @@ export interface RepositoryRestoreReport extends Record<string, unknown> {
   isPublic: boolean
   /** Number of versions that the backup has. */
   versions: number
-  /** Number of those that were published, or changed back. */
+  /** Number of those that were published, changed back or repaired. */
   restored: number
   /** Number of those that are not as in the backup, because a rule forbids it or their bytes are lost. */
   refused: number
@@ -206,8 +207,10 @@ class PackageRestore {
     const isSame = now !== undefined && sameFiles(unmarked(now).files, version.files)
     const amended: Step[] =
       now?.meta === version.meta ? [] : [{ kind: 'amend', package: name, version: version.version, meta: version.meta }]
-    if (isSame && !now.removedAt) return amended
-    const lost = await this.#fetchBytes(version.files.filter((file): file is RecordedFile => !('offered' in file)))
+    const isPresent = isSame && !now.removedAt
+    const files = version.files.filter((file): file is RecordedFile => !('offered' in file))
+    if (isPresent && (await this.#areIntact(files))) return amended
+    const lost = await this.#fetchBytes(files)
     if (lost.length > 0) {
       done.refused++
       this.#options.onRefused(`${label(version)}: neither the backup nor a node has ${lost.join(', ')}`)
@@ -217,6 +220,9 @@ class PackageRestore {
       this.#options.onRefused(
         `${label(version)} is quarantined, and neither the backup nor a node has the earlier ${path}`,
       )
+    // A repair alone is no change of the log, so no commit counts it.
+    if (isPresent && amended.length === 0) done.restored++
+    if (isPresent) return amended
     if (isSame) return [{ kind: 'restore', package: name, version: version.version }, ...amended]
     // A tag stays with its last allowed image in a copy, too.
     const { formerTags } = version
@@ -241,8 +247,25 @@ class PackageRestore {
     if (files.length === 0) return []
     const kept = await this.#keptDigests(files)
     const lost: string[] = []
-    for (const file of files) if (!kept.has(file.digest) && !(await this.#fetch(file))) lost.push(file.path)
+    for (const file of files) {
+      const isSafe = (await this.#areIntact([file])) && kept.has(file.digest)
+      if (!isSafe && !(await this.#fetch(file))) lost.push(file.path)
+    }
     return lost
+  }
+
+  async #areIntact(files: readonly RecordedFile[]): Promise<boolean> {
+    const { blobs } = this.#parts
+    try {
+      for (const file of files) {
+        // A check would ask the nodes for a missing blob, but the backup is nearer.
+        if (!(await blobs.has(file.digest))) return false
+        for await (const _ of blobs.check(file, this.#package.record.scope, this.#options.signal));
+      }
+      return true
+    } catch (error) {
+      return orAbsent(error)
+    }
   }
 
   /** Garbage collection leaves blobs of visible files alone. It may be about to delete others, which are therefore written again. */
@@ -253,10 +276,7 @@ class PackageRestore {
          and scope = any($2) and value::json ->> 'removedAt' is null`,
       [files.map(({ digest }) => digest), scopes],
     )
-    const found = await Promise.all(
-      rows.map(async ({ digest }) => ((await this.#parts.blobs.has(digest as RecordedFile['digest'])) ? [digest] : [])),
-    )
-    return new Set(found.flat())
+    return new Set(rows.map(({ digest }) => digest))
   }
 
   async #fetch(file: RecordedFile): Promise<boolean> {
@@ -283,7 +303,8 @@ class PackageRestore {
 function orAbsent(error: unknown): false {
   // Other errors, such as a full disk, do not mean that the blob is missing.
   const isAbsent =
-    error instanceof RegistryError && (['missing', 'corrupt'].includes(error.kind) || error.code === 'blob_missing')
+    error instanceof RegistryError &&
+    (['missing', 'corrupt', 'too_large'].includes(error.kind) || error.code === 'blob_missing')
   if (isAbsent) return false
   throw error
 }

@@ -28,6 +28,7 @@ import { newRecoveryKey, parseRecoveryKey, publicHalves, type RecoveryKey } from
 import { hasReviews, NO_RULES } from '../../../protocol/rules/review.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
 import { type TestDatabase, testDatabase } from '../../support/postgres.js'
+import { damageBlob } from '../../support/stored-blobs.js'
 
 const NOW = '2026-12-22T12:00:00.000Z'
 const recovery = parseRecoveryKey(newRecoveryKey(randomBytes(32)))
@@ -142,6 +143,21 @@ describe('a repository in a backup', () => {
     assert.deepEqual(await contents('tools', 'saw'), whole)
     assert.deepEqual((await contents('tools', 'axe')).versions, [['1', 'axe 1']])
     assert.equal((await restore('tools')).restored, 0)
+  })
+
+  it('a restore replaces damaged and missing files of versions that are still listed', async () => {
+    await repositories.create({ key: 'worn', format: 'npm', type: 'local' }, 'alice')
+    const [damaged, missing] = [
+      await publish('worn', 'file', '1', 'file 1'),
+      await publish('worn', 'file', '2', 'file 2'),
+    ]
+    await publish('worn', 'file', '3', 'file 3')
+    const intact = await contents('worn', 'file')
+    await backUp()
+    await damageBlob(join(dir, 'store'), damaged)
+    await blobs.delete(missing)
+    assert.deepEqual([(await restore('worn')).restored, refused], [2, []])
+    assert.deepEqual(await contents('worn', 'file'), intact)
   })
 
   it('a removed repository is restored, even if its bytes are gone and a later backup exists', async () => {
