@@ -254,10 +254,12 @@ async function compose(
   life.onClose(() => keptDownloads.keep())
   life.regularly(() => keptDownloads.keepIfDue(performance.now()), KEEP_DOWNLOADS_MS, 'download counts were not kept')
   const metrics = new Metrics('node')
+  // The record of a build step needs every download to be answered here.
+  const isStalled = () => replica.refusal !== undefined && !replica.current && link.reachable && !buildStep
   const forwarding = (request: HttpRequest) =>
     forward(buildStep?.mark(request) ?? request, {
       link,
-      reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
+      reached: async (position, timeoutMs) => isStalled() || replica.reached(position, timeoutMs),
     })
   // Repositories, and publishes under leases
   const publishes = await publishing(settings, {
@@ -309,6 +311,7 @@ async function compose(
       get reachable() {
         return link.reachable
       },
+      isStalled,
       forward: async (request, about) => (about && (await publishes.pass(request, about))) ?? forwarding(request),
       ...publishes.own,
     },
@@ -396,6 +399,7 @@ async function compose(
     advisories,
     version,
     anonymous: settings.anonymous,
+    isStalled,
     forwarding,
   })
   const pages = await nodePages({ name: self.name, state, gate, api: rest.api, replica })

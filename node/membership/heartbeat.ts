@@ -60,6 +60,7 @@ export interface NodeStatus {
   hub?: boolean | undefined
   contradiction?: Contradiction | undefined
   cosignature?: string | undefined
+  refusesWrites?: boolean | undefined
 }
 
 export interface HeartbeatOptions {

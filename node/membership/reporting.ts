@@ -81,6 +81,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     status: () => ({
       position: replica.head,
       isBorrowing: replica.isBorrowing || undefined,
+      refusesWrites: replica.refusal !== undefined || undefined,
       addresses: mesh.addresses.map((address) => address.replace(/\/p2p\/[^/]+$/, '')),
       url,
       cache: { used: cache.used, limit: cache.limit },

@@ -38,6 +38,8 @@ export interface RestParts {
   version: string
   /** Whether this node serves callers without credentials. */
   anonymous: boolean
+  /** See `PrimaryForwarder`. */
+  isStalled: () => boolean
   forwarding: (request: HttpRequest) => Promise<Reply>
 }
 
@@ -60,13 +62,16 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     knownAdvisories: parts.advisories,
     authorOf: (number) => prover.authorOf(number),
   }
-  const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover }), doctorEndpoint(parts)]
+  const doctor = doctorEndpoint(parts)
+  const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover }), doctor]
   const api = serveApi([...reads, openApiEndpoint(() => ({ version, endpoints: reads }))], { metadata: state, gate })
   const asked = endpointMatcher(reads.filter(({ asks }) => asks))
   const searches = endpointMatcher(reads.filter(({ name }) => name.startsWith('search.') || name === 'packages.list'))
-  /** A node that borrows its rows has no catalogue, and must not read whole repositories at the primary. */
-  const isForPrimary = (request: HttpRequest) =>
-    replica.isBorrowing && searches.match(request.method, parsePath(request.path).path).kind !== 'none'
+  const isForPrimary = (request: HttpRequest) => {
+    if (parts.isStalled()) return request.path !== doctor.path
+    // A node that borrows its rows has no catalogue, and must not read whole repositories at the primary.
+    return replica.isBorrowing && searches.match(request.method, parsePath(request.path).path).kind !== 'none'
+  }
   const answer = async (request: HttpRequest): Promise<Reply> => {
     const credentials = request.headers.get('authorization')
     const principal = credentials === undefined ? gate.anonymous : await gate.authenticate(credentials, request.remote)

@@ -64,6 +64,12 @@ function problemOf(node: NodeView, version: string, online: number): Diagnosis |
     return warning(`${name} has been offline for ${timeSpan(Date.now() - Date.parse(heardAt))}`, remedy, page)
   }
   if (state !== 'online' || !heartbeat) return undefined
+  if (heartbeat.refusesWrites)
+    return failure(
+      `${name} cannot write to its disk, so it applies no changes`,
+      'Run `cairn doctor` on its machine',
+      page,
+    )
   if (lag > MAX_LAG) return warning(`${name} is ${lag} changes behind`, 'Check its disk and its bandwidth', page)
   if (heartbeat.version !== version)
     return advice(`${name} runs ${heartbeat.version}, and the primary ${version}`, 'Finish the upgrade', page)

@@ -26,6 +26,8 @@ export const heartbeatSchema = z.object({
   position: z.object({ epoch: z.number().int().nonnegative(), number: z.number().int().nonnegative() }),
   /** The node reads the records of packages here, because it has not loaded them yet. */
   isBorrowing: z.boolean().optional(),
+  /** The node's disk is full, read-only or failing. Older nodes do not tell. */
+  refusesWrites: z.boolean().optional(),
   /** Multiaddrs without the peer id. */
   addresses: z.array(z.string().max(256)).max(32),
   url: z.string().max(256),

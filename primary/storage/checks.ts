@@ -1,6 +1,6 @@
 /** The doctor's checks of the primary's disk and database. */
 
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import pg from 'pg'
 import type { Diagnosis } from '../../protocol/doctor/examine.js'
@@ -18,7 +18,15 @@ export const PRIMARY_DISK = 'Enlarge the disk, or find what takes the space with
 const SOON_MS = 30 * 86_400_000
 const USAGE = '/admin/usage'
 
+/** The folder with the files of packages may be on a disk of its own. */
 export async function checkPrimaryDisk({ pool }: PrimaryStorage, data: string): Promise<Diagnosis[]> {
+  const store = join(data, 'store')
+  const isSeparate = existsSync(store) && statSync(store).dev !== statSync(data).dev
+  const ofStore = isSeparate ? await checkDisk(store, PRIMARY_DISK, USAGE) : []
+  return [...(await checkDataDisk(pool, data)), ...ofStore.map((one) => ({ ...one, text: `${store}: ${one.text}` }))]
+}
+
+async function checkDataDisk(pool: pg.Pool, data: string): Promise<Diagnosis[]> {
   const now = await checkDisk(data, PRIMARY_DISK, USAGE)
   const forecast = await diskForecast(pool, data, Date.now()).catch(() => undefined)
   const leftMs = (forecast?.fullAtMs ?? Number.POSITIVE_INFINITY) - Date.now()

@@ -146,7 +146,7 @@ export class Registry {
 
   /** A reply that was given before and is still right. Much faster than `handle`, which gives the same one. `scratch`: as in `HotHandler`. */
   hot(request: HttpRequest, scratch?: Buffer): Reply | undefined {
-    return this.#hot.reply(request, scratch)
+    return this.#options.primary?.isStalled?.() ? undefined : this.#hot.reply(request, scratch)
   }
 
   /** undefined: the path is that of no repository and of no format's own routes. */

@@ -66,6 +66,10 @@ describe('a full disk', { skip }, () => {
     assert.equal((await fetch(`${fleet.primaryUrl}/repository/${BOOK_REPOSITORIES.generic}/refused`)).status, 404)
   })
 
+  it('the doctor names a full store that is on another disk than the data folder', async () => {
+    assert.match(JSON.stringify(await fleet.api('GET', '/api/v1/doctor')), /store: The disk is full/)
+  })
+
   it('serves what it has, also through a node whose own disk is full', async () => {
     await book.check(fleet.primaryUrl)
     await book.check(fleet.nodeUrls[0] ?? '')

@@ -98,10 +98,26 @@ describe('a node whose whole disk is small', { skip }, () => {
     assert.equal(await isServed('files/large-11'), true)
   })
 
+  it('a full node lets the primary answer, so that new files and withdrawn rights count, and the doctor names it', async () => {
+    await put('files/unknown-to-the-node', randomBytes(10))
+    await until(() => isServed('files/unknown-to-the-node'))
+    await fleet.api('PATCH', '/api/v1/repositories/pinned', { is_public: false })
+    assert.equal((await read('pinned/one')).status, 401)
+    assert.equal((await fetch(`${fleet.nodeUrls[0]}/api/v1/repositories/pinned`)).status, 401)
+    await fleet.api('PATCH', '/api/v1/repositories/pinned', { is_public: true })
+    await until(async () => /cannot write to its disk/.test(JSON.stringify(await fleet.api('GET', '/api/v1/doctor'))))
+  })
+
+  it('a full node serves what it holds when the primary is gone', async () => {
+    await fleet.stopPrimary()
+    await until(() => isServed('pinned/one'))
+    await fleet.startPrimary()
+  })
+
   it('catches up by itself once there is room', async () => {
     await rm(join(disk, 'filler'))
     await put('files/later', randomBytes(10))
-    await until(() => isServed('files/later'))
+    await until(async () => (await about('/health')).disk === null && isServed('files/later'))
     for (const path of files.keys()) assert.equal(await isServed(path), true, path)
     assert.deepEqual(await about('/ready'), { status: 'ready' })
     assert.match(String(await metric()), / 0$/)
