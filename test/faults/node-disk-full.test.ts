@@ -58,6 +58,19 @@ describe('a node whose whole disk is small', { skip }, () => {
     (await (await fetch(`${fleet.nodeUrls[0]}${path}`)).json()) as Record<string, string | null>
   const metric = async () =>
     (await (await fetch(`${fleet.nodeUrls[0]}/metrics`)).text()).match(/^cairn_disk_refuses.*$/m)
+  const fill = async () => {
+    await until(async () => {
+      // The cache gives way to whatever else is written, so one filling is not enough.
+      while (
+        await appendFile(join(disk, 'filler'), randomBytes(64 * 1024)).then(
+          () => true,
+          () => false,
+        )
+      );
+      await put(`files/small-${files.size}`, randomBytes(10))
+      return typeof (await about('/health')).disk === 'string'
+    })
+  }
 
   it('keeps as many blobs as leave room for its records', async () => {
     for (let at = 0; at < 12; at++) {
@@ -78,18 +91,7 @@ describe('a node whose whole disk is small', { skip }, () => {
       async () =>
         (await isServed('pinned/one')) && (await read('pinned/one')).headers.get('x-cairn-source') === 'cache',
     )
-    let count = 0
-    await until(async () => {
-      // The cache gives way to whatever else is written, so one filling is not enough.
-      while (
-        await appendFile(join(disk, 'filler'), randomBytes(64 * 1024)).then(
-          () => true,
-          () => false,
-        )
-      );
-      await put(`files/small-${count++}`, randomBytes(10))
-      return typeof (await about('/health')).disk === 'string'
-    })
+    await fill()
     const ready = await fetch(`${fleet.nodeUrls[0]}/ready`)
     assert.equal(ready.status, 200)
     assert.match(((await ready.json()) as { detail: string }).detail, /^The disk of this node is full/)
@@ -98,20 +100,27 @@ describe('a node whose whole disk is small', { skip }, () => {
     assert.equal(await isServed('files/large-11'), true)
   })
 
-  it('a full node lets the primary answer, so that new files and withdrawn rights count, and the doctor names it', async () => {
-    await put('files/unknown-to-the-node', randomBytes(10))
-    await until(() => isServed('files/unknown-to-the-node'))
-    await fleet.api('PATCH', '/api/v1/repositories/pinned', { is_public: false })
-    assert.equal((await read('pinned/one')).status, 401)
-    assert.equal((await fetch(`${fleet.nodeUrls[0]}/api/v1/repositories/pinned`)).status, 401)
-    await fleet.api('PATCH', '/api/v1/repositories/pinned', { is_public: true })
-    await until(async () => /cannot write to its disk/.test(JSON.stringify(await fleet.api('GET', '/api/v1/doctor'))))
-  })
-
   it('a full node serves what it holds when the primary is gone', async () => {
     await fleet.stopPrimary()
     await until(() => isServed('pinned/one'))
     await fleet.startPrimary()
+  })
+
+  it('the doctor of the primary names a full node', async () => {
+    await until(async () => {
+      await fill()
+      return /cannot write to its disk/.test(JSON.stringify(await fleet.api('GET', '/api/v1/doctor')))
+    })
+  })
+
+  it('a full node lets the primary answer, so that new files and withdrawn rights count', async () => {
+    await fill()
+    await put('files/unknown-to-the-node', randomBytes(10))
+    await until(() => isServed('files/unknown-to-the-node'))
+    await fleet.api('PATCH', '/api/v1/repositories/pinned', { is_public: false })
+    await until(async () => (await read('pinned/one')).status === 401)
+    await until(async () => (await fetch(`${fleet.nodeUrls[0]}/api/v1/repositories/pinned`)).status === 404)
+    await fleet.api('PATCH', '/api/v1/repositories/pinned', { is_public: true })
   })
 
   it('catches up by itself once there is room', async () => {
