@@ -254,8 +254,9 @@ async function compose(
   life.onClose(() => keptDownloads.keep())
   life.regularly(() => keptDownloads.keepIfDue(performance.now()), KEEP_DOWNLOADS_MS, 'download counts were not kept')
   const metrics = new Metrics('node')
-  // The record of a build step needs every download to be answered here.
-  const isStalled = () => replica.refusal !== undefined && !replica.current && link.reachable && !buildStep
+  // Only this node applies its limit to some repositories, and only it can record the downloads of a build step.
+  const mayPassReadsOn = () => own.current.repositories.includes('*') && !buildStep
+  const isStalled = () => replica.refusal !== undefined && !replica.current && link.reachable && mayPassReadsOn()
   const forwarding = (request: HttpRequest) =>
     forward(buildStep?.mark(request) ?? request, {
       link,

@@ -75,7 +75,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
   const answer = async (request: HttpRequest): Promise<Reply> => {
     const credentials = request.headers.get('authorization')
     const principal = credentials === undefined ? gate.anonymous : await gate.authenticate(credentials, request.remote)
-    if ((credentials !== undefined || parts.anonymous) && isForPrimary(request)) return forwarding(request)
+    if ((principal !== gate.anonymous || parts.anonymous) && isForPrimary(request)) return forwarding(request)
     return api(request, principal) ?? forwarding(request)
   }
   const handler: AppHandler = (sent) => {

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { appendFile, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, describe, it } from 'node:test'
+import { after, before, describe, it, type TestContext } from 'node:test'
 import type { Database } from '../../node/disk/disk.js'
 import { machineDisk } from '../../node/disk/machine-disk.js'
 import { startNode } from '../../node/main.js'
@@ -17,6 +17,15 @@ const DISK = 24 * MIB
 const FILE = 3 * MIB
 
 const skip = mountable() ? false : 'only root can make a small file system'
+
+async function fillUp(disk: string): Promise<void> {
+  while (
+    await appendFile(join(disk, 'filler'), randomBytes(64 * 1024)).then(
+      () => true,
+      () => false,
+    )
+  );
+}
 
 describe('a node whose whole disk is small', { skip }, () => {
   let dir: string
@@ -61,12 +70,7 @@ describe('a node whose whole disk is small', { skip }, () => {
   const fill = async () => {
     await until(async () => {
       // The cache gives way to whatever else is written, so one filling is not enough.
-      while (
-        await appendFile(join(disk, 'filler'), randomBytes(64 * 1024)).then(
-          () => true,
-          () => false,
-        )
-      );
+      await fillUp(disk)
       await put(`files/small-${files.size}`, randomBytes(10))
       return typeof (await about('/health')).disk === 'string'
     })
@@ -130,6 +134,43 @@ describe('a node whose whole disk is small', { skip }, () => {
     for (const path of files.keys()) assert.equal(await isServed(path), true, path)
     assert.deepEqual(await about('/ready'), { status: 'ready' })
     assert.match(String(await metric()), / 0$/)
+  })
+
+  /** Starts another node, and returns its URL once it has failed to store a change. */
+  async function fullNode(t: TestContext, name: string, limits: { repositories?: string[]; anonymous?: boolean }) {
+    const { repositories, anonymous = true } = limits
+    const created = (await fleet.api('POST', '/api/v1/edge-nodes', { name, repositories })) as { join_token: string }
+    const data = await smallDisk(join(dir, name), DISK)
+    const node = await startNode(
+      { ...(await nodeAt(dir, 1, created.join_token)), data, anonymous },
+      { version: 'test' },
+    )
+    t.after(async () => {
+      await node.close()
+      execFileSync('umount', [data])
+    })
+    const health = async () => (await (await fetch(`${node.url}/health`)).json()) as Record<string, unknown>
+    await until(async () => (await fetch(`${node.url}/ready`)).ok && (await health()).records === 'complete')
+    await until(async () => {
+      await fillUp(data)
+      await put(`files/small-${files.size}`, randomBytes(10))
+      const { disk: refusal, number, log_number } = await health()
+      return refusal !== null && number !== log_number
+    })
+    return node.url
+  }
+
+  it('a full node keeps to the repositories that it is limited to', async (t) => {
+    const url = await fullNode(t, 'limited', { repositories: ['files'] })
+    assert.equal((await fetch(`${url}/repository/pinned/one`, { headers: { authorization: fleet.admin } })).status, 404)
+  })
+
+  it('a full node without anonymous access passes no anonymous request on', async (t) => {
+    const url = await fullNode(t, 'closed', { anonymous: false })
+    for (const headers of [{}, { authorization: 'Bearer anonymous' }]) {
+      assert.equal((await fetch(`${url}/repository/pinned/one`, { headers })).status, 401)
+      assert.equal((await fetch(`${url}/api/v1/repositories/pinned`, { headers })).status, 404)
+    }
   })
 
   it('keeps its join token for later when there is no room to join', async () => {
