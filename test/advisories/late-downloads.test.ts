@@ -1,6 +1,7 @@
 /** Downloads that are recorded only after an advisory has arrived, or after a member has left a virtual repository. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { formats } from '../../formats/index.js'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { testFleet, until } from '../support/fleet.js'
 import { openMailServer } from '../support/mail-server.js'
@@ -105,7 +106,33 @@ it('who-uses gives no all-clear for a removed version that somebody downloaded o
     const { outcome, gaps, downloaders } = await ask(version)
     return [outcome, gaps.map(({ reason }) => reason), downloaders?.map((one) => one.version)]
   }
-  assert.deepEqual(await answer(kept), ['unknown', ['The snapshot frozen still has worm@1.0.0'], []])
+  assert.deepEqual(await answer(kept), ['unknown', ['The snapshot frozen still offers worm@1.0.0'], []])
   const removal = 'worm@2.0.0 was removed from own, but its downloaders may still use it'
   assert.deepEqual(await answer(downloaded), ['unknown', [removal], [downloaded]])
+})
+
+it('who-uses gives no all-clear for a version that was fetched only through the snapshot of a remote repository', async (t) => {
+  const upstream = await testFleet({ nodes: 0 })
+  t.after(() => upstream.close())
+  const fleet = await testFleet({ nodes: 0, primary: { upstreamAllow: ['127.0.0.1'] } })
+  t.after(() => fleet.close())
+  const ask = async (q: string) => whoUsesShape.parse(await fleet.api('GET', `/api/v1/who-uses?q=${q}`))
+  await upstream.api('POST', '/api/v1/repositories', { key: 'npm-origin', format: 'npm', is_public: true })
+  await publishNpm(upstream, 'npm-origin', 'worm', '1.0.0', '2.0.0')
+  const cache = async (format: string) => {
+    const remote = { repo_type: 'remote', upstream_url: `${upstream.primaryUrl}/repository/${format}-origin/` }
+    await fleet.api('POST', '/api/v1/repositories', { key: `${format}-cache`, format, is_public: true, ...remote })
+  }
+  const proxied = formats.filter((format) => format.upstream).map(({ name }) => name)
+  for (const format of proxied) await cache(format)
+  assert.equal((await fetch(`${fleet.primaryUrl}/repository/npm-cache/worm`)).status, 200)
+  for (const format of proxied)
+    await fleet.api('POST', `/api/v1/repositories/${format}-cache/snapshots`, { name: `${format}-frozen` })
+  assert.equal(await downloadNpm(fleet.primaryUrl, 'npm-frozen', 'worm', '1.0.0'), '200')
+
+  const reasons = async (q: string) =>
+    (await ask(q)).gaps.map(({ reason }) => reason).filter((one) => /snapshot/.test(one))
+  await until(async () => (await reasons('worm@1.0.0')).length > 0)
+  assert.deepEqual(await reasons('worm@1.0.0'), ['The snapshot npm-frozen still offers worm@1.0.0'])
+  for (const q of ['worm@2.0.0', 'unheard-of', '@acme/tool', 'org.acme:Tool']) assert.deepEqual(await reasons(q), [], q)
 })

@@ -201,7 +201,7 @@ function storedTable({ held }: Uses, { nowMs }: PageContext): Content {
     ),
   )
   const columns = ['Version', 'Repository', 'Now', numbers('Downloads'), 'Since', 'Last', 'Cached at']
-  return table(columns, rows, 'No repository that you may see has downloaded or published it.')
+  return table(columns, rows, 'No local or remote repository that you may see stores it now.')
 }
 
 function dependentTable({ dependents }: Uses): Content {

@@ -11,6 +11,7 @@ import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
+import type { Registry } from '../../../protocol/serving/registry.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import type { FoundUse } from './uses.js'
@@ -18,7 +19,8 @@ import type { UseVisibility } from './visibility.js'
 
 interface FormerVersionParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'repositories' | 'scope' | 'versions' | 'removedVersion'>
+  metadata: Pick<Metadata, 'repositories' | 'scope' | 'file' | 'removedVersion'>
+  registry: Pick<Registry, 'recorded'>
   gate: Gate
 }
 
@@ -61,7 +63,7 @@ export async function removedVersions(
 
 /** Ends with the first snapshot that has an affected version or cannot be read, since one is enough to prevent an all-clear. */
 export async function snapshotGaps(
-  { metadata, gate }: FormerVersionParts,
+  { metadata, gate, registry }: FormerVersionParts,
   principal: Principal,
   { packages }: UseQuestion,
 ): Promise<Gap[]> {
@@ -75,16 +77,28 @@ export async function snapshotGaps(
     )
   for (const { snapshot, affected, name } of lookups.slice(0, MOST_SNAPSHOT_LOOKUPS))
     try {
-      for await (const record of metadata.versions(snapshot.scope, name)) {
+      for await (const record of registry.recorded(snapshot).held().versions(name)) {
         const { details } = useOf(snapshot, affected, record) ?? {}
-        if (details && gate.maySeeMetadata(principal, snapshot, details.path))
-          return [{ kind: 'uncertain', reason: `The snapshot ${snapshot.key} still has ${labelOf(details.shown)}` }]
+        if (!details || !gate.maySeeMetadata(principal, snapshot, details.path)) continue
+        if (await mayBeStored(metadata, snapshot, record))
+          return [{ kind: 'uncertain', reason: `The snapshot ${snapshot.key} still offers ${labelOf(details.shown)}` }]
       }
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
+      if (error.kind === 'missing') continue
       return [{ kind: 'unread', reason: `The snapshot ${snapshot.key} cannot be read` }]
     }
   return lookups.length > MOST_SNAPSHOT_LOOKUPS ? [{ kind: 'unread', reason: 'Not all snapshots were searched' }] : []
+}
+
+/** An upstream also lists versions that nobody has fetched. Some lists name no files, so that this cannot be told. */
+async function mayBeStored(
+  metadata: Pick<Metadata, 'file'>,
+  { scope }: RepositoryRecord,
+  { files }: VersionRecord,
+): Promise<boolean> {
+  for (const { path } of files) if (await metadata.file(scope, path)) return true
+  return files.length === 0
 }
 
 /** Where versions have revisions, each version is stored as a package. */
