@@ -18,6 +18,7 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { connectionUrlOf } from '../../database/postgres/pool.js'
@@ -208,7 +209,7 @@ class PackageRestore {
     const amended: Step[] =
       now?.meta === version.meta ? [] : [{ kind: 'amend', package: name, version: version.version, meta: version.meta }]
     const isPresent = isSame && !now.removedAt
-    const files = version.files.filter((file): file is RecordedFile => !('offered' in file))
+    const files = recordedFiles(version)
     if (isPresent && (await this.#areIntact(files))) return amended
     const lost = await this.#fetchBytes(files)
     if (lost.length > 0) {
@@ -248,6 +249,7 @@ class PackageRestore {
     const kept = await this.#keptDigests(files)
     const lost: string[] = []
     for (const file of files) {
+      // The check comes first, because a bucket replaces an object only after a check has found it damaged.
       const isSafe = (await this.#areIntact([file])) && kept.has(file.digest)
       if (!isSafe && !(await this.#fetch(file))) lost.push(file.path)
     }

@@ -12,6 +12,7 @@ import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
+import { shownAs } from '../../packages/admission/versions.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import type { FoundUse } from './uses.js'
@@ -111,10 +112,7 @@ function useOf(repository: RepositoryRecord, affected: AffectedPackage, record: 
   const { format, key } = affected
   const { package: name, version, meta, files } = record
   if (version === '' || format.isVersion?.(record) === false) return undefined
-  const shown = format.grammar?.release?.(name) ?? {
-    package: name,
-    version: format.grammar?.version?.(meta) ?? version,
-  }
+  const shown = shownAs(format, record)
   const verdict = affected.verdict(shown.version, subjectOf(format, { ...shown, meta }).releases)
   if (verdict === 'clear') return undefined
   const row = { scope: repository.scope, package: name, version, details: { shown, path: files[0]?.path ?? '' } }
