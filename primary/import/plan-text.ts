@@ -14,6 +14,8 @@ const HINTS: Readonly<Record<string, string>> = {
   announce: 'Tell webhooks, plugins and subscribers about every imported version.',
   validate:
     'Send imported versions through plugins, signature policies and quarantine. Blocks and other rules apply in any case.',
+  accept:
+    'What may differ from the source after the last round: REPOSITORY or REPOSITORY/path, as the report names it.',
   repositories:
     '`from` is the name at the source, `key` the one here. `skip: true` leaves a repository out.\n' +
     'Several may have one key. A repository that was here before keeps its settings.',

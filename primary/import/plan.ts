@@ -53,6 +53,7 @@ const planShape = z.strictObject({
   announce: z.boolean().default(false),
   // Cairn writes `true` into the plans that it makes. Files without the field have always skipped validators.
   validate: z.boolean().default(false),
+  accept: z.array(z.string().min(1).max(4608)).max(10_000).default([]),
   repositories: z.array(plannedRepository).max(10_000),
 })
 
@@ -74,6 +75,15 @@ export function checkPlan(value: unknown): ImportPlan {
 /** The repositories that are not skipped. */
 export function wantedIn({ repositories }: ImportPlan): PlannedRepository[] {
   return repositories.filter(({ skip }) => !skip)
+}
+
+/**
+ * Whether the administrator has accepted that something differs from the source. `repository` is its name at the source. A name in the plan
+ * covers a whole repository, a file, or a folder with everything below it.
+ */
+export function isAccepted({ accept }: Pick<ImportPlan, 'accept'>, repository: string, path = ''): boolean {
+  const whole = `${repository}/${path}/`
+  return accept.some((name) => name.length >= repository.length && whole.startsWith(`${name}/`))
 }
 
 export function invalidPlan(how: string): RegistryError {
