@@ -50,6 +50,7 @@ const DESCRIBED: Options = {
     field: 'mirror_of',
     parse: repeatable,
   },
+  '--publish-to <member>': 'the member that takes publishes (virtual repositories only)',
   '--merge-remote-members':
     'all remote members show their versions of a name (virtual repositories only; default for Maven)',
   '--no-merge-remote-members': 'the first remote member that has a name provides all of its versions',
@@ -98,6 +99,7 @@ export function repoCommand(terminal: Terminal): Command {
         },
         '--no-quota': { about: 'remove the quota', field: 'quota_bytes', value: () => null },
         '--no-project': { about: 'take it out of its project', value: () => null },
+        '--no-publish-to': { about: 'refuse publishes to this virtual repository', value: () => null },
         '--no-former-name': { about: 'remove its former names', field: 'former_names', value: () => [] },
         '--no-host': { about: 'give up its hosts', field: 'hosts', value: () => [] },
         '--no-mirror-of': { about: 'stand in for no registry', field: 'mirror_of', value: () => [] },

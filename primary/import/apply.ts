@@ -8,6 +8,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RepositoryRecord, RepositoryRules } from '../../protocol/records/repositories.js'
 import { withoutInherited } from '../../protocol/rules/inherited.js'
 import { checkDraft, checkUpstream, type RepositoryDraft } from '../packages/repositories/draft.js'
+import { checkPublishMember } from '../packages/repositories/members.js'
 import { withOtherNames } from '../packages/repositories/other-names.js'
 import { changedSettings } from '../packages/repositories/setting-changes.js'
 import type { UpstreamCredential } from '../packages/upstream/credentials.js'
@@ -31,6 +32,11 @@ const NO_RULES: RepositoryRules = {
 export function checkApplicable(parts: ImportParts, plan: ImportPlan, secrets: UpstreamSecrets): void {
   const wanted = wantedIn(plan)
   const kindOf = (key: string) => parts.metadata.repository(key) ?? wanted.find((one) => one.key === key)
+  const asPlanned = (key: string) => {
+    const planned = wanted.find((one) => one.key === key)
+    if (!planned) return parts.metadata.repository(key)
+    return { key, type: planned.type, members: planned.members ?? [], publishTo: planned.publish_to }
+  }
   for (const planned of wanted) {
     const { from, key, type, format, members = [] } = planned
     try {
@@ -41,6 +47,7 @@ export function checkApplicable(parts: ImportParts, plan: ImportPlan, secrets: U
       if (stranger !== undefined)
         throw new RegistryError('invalid', `Its member ${stranger} is no other ${format} repository`)
       checkDraft({ ...draftOf(planned), members }, { ...offeredBy(parts), metadata: { repository: () => undefined } })
+      checkPublishMember({ key, type, members, publishTo: planned.publish_to }, asPlanned)
       checkNames(parts, draftOf(planned))
       changedSettings(parts.formats.find(({ name }) => name === format)?.settings ?? {}, {}, planned.settings ?? {})
     } catch (error) {
@@ -84,7 +91,7 @@ export async function applyRepositories(
       if (visibility.wasClosed(record)) changes.public = undefined
       if (differs(record, changes)) await repositories.update(key, changes, by)
     }
-    if (isCreated) await reserveNames(parts, planned, by)
+    if (isCreated) await addNameRules(parts, planned, earlier.get(key), by)
     const credential = credentialOf(planned, secrets)
     if (credential && metadata.repository(key)?.upstream === draft.upstream)
       await repositories.update(key, { credential }, by)
@@ -96,22 +103,41 @@ export async function applyRepositories(
     const members = planned.filter((member) => present.includes(member) || !earlier.get(key)?.members?.includes(member))
     if (isDeepStrictEqual(present, members)) continue
     for (const [i, member] of members.entries()) await repositories.addMember(key, member, i + 1, by)
-    for (const member of present) if (!members.includes(member)) await repositories.removeMember(key, member, by)
+    for (const member of present.filter((one) => !members.includes(one))) {
+      if (metadata.repository(key)?.publishTo === member) await repositories.update(key, { publishTo: null }, by)
+      await repositories.removeMember(key, member, by)
+    }
   }
+  const directPublishes = async (key: string): Promise<void> => {
+    const publishTo = owned.get(key)?.publish_to
+    const record = metadata.repository(key)
+    // A choice that was made here holds until the plan changes.
+    if (!owned.has(key) || publishTo === earlier.get(key)?.publish_to || publishTo === record?.publishTo) return
+    if (publishTo && !record?.members.includes(publishTo)) return
+    // A virtual member must take publishes before it can be named.
+    if (publishTo) await directPublishes(publishTo)
+    await repositories.update(key, { publishTo: publishTo ?? null }, by)
+  }
+  for (const key of owned.keys()) await directPublishes(key)
 }
 
 /** Adds to the rules that the repository has. */
-async function reserveNames(
+async function addNameRules(
   { metadata, repositories }: ImportParts,
   planned: PlannedRepository,
+  earlier: PlannedRepository | undefined,
   by: string,
 ): Promise<void> {
-  const { key, reserved_names: names = [] } = planned
+  const { key, reserved_names: names = [], merged_names: merged = [] } = planned
   // A name that only the registry reserves becomes the repository's own, so that it outlasts that rule.
   const rules = withoutInherited(metadata.repository(key)?.rules ?? NO_RULES)
   const reservedNames = [...new Set([...rules.reservedNames, ...names])]
-  if (reservedNames.length > rules.reservedNames.length)
-    await repositories.update(key, { rules: { ...rules, reservedNames } }, by)
+  // Merging opens a name to upstreams, so a name that was taken out, here or in the plan, stays out.
+  const before = earlier?.merged_names ?? []
+  const kept = rules.mergedNames.filter((name) => merged.includes(name) || !before.includes(name))
+  const mergedNames = [...new Set([...kept, ...merged.filter((name) => !before.includes(name))])]
+  if (reservedNames.length > rules.reservedNames.length || !isDeepStrictEqual(mergedNames, rules.mergedNames))
+    await repositories.update(key, { rules: { ...rules, reservedNames, mergedNames } }, by)
 }
 
 /** The remote repositories of the plan that have no credential yet. */

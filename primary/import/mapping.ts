@@ -60,6 +60,12 @@ export function mapRepositories(
     const members = source.settings?.members ?? []
     planned.members = [...new Set(members.flatMap((name) => keys.get(name) ?? []))]
     for (const name of members) if (!keys.get(name)) notes.push(`Its member ${name} does not come along`)
+    const { publishTo } = source.settings ?? {}
+    planned.publish_to = publishTo && keys.get(publishTo)
+    if (publishTo && !planned.publish_to) notes.push(`It takes no publishes, because ${publishTo} does not come along`)
+    // Only a direct member can take publishes. Naming a nested one again at the end changes nothing for readers.
+    if (planned.publish_to && members.length > 0 && !planned.members.includes(planned.publish_to))
+      planned.members.push(planned.publish_to)
   }
   return mapped
 }
@@ -125,6 +131,7 @@ function plannedFor({ name, type, format, settings = {} }: SourceRepository, key
     quota_bytes: settings.quota || undefined,
     settings: isLocal ? settings.format : undefined,
     reserved_names: settings.reservedNames?.length ? settings.reservedNames : undefined,
+    merged_names: settings.mergedNames?.length ? settings.mergedNames : undefined,
     merge_remote_members: type === 'virtual' ? settings.mergesUpstreams : undefined,
     upstream_url: isRemote ? settings.upstream : undefined,
     metadata_ttl_seconds: isRemote ? settings.metadataTtlSeconds : undefined,

@@ -32,8 +32,10 @@ const plannedRepository = z.strictObject({
     ])
     .optional(),
   members: names.optional(),
+  publish_to: z.string().min(1).max(63).optional(),
   merge_remote_members: z.boolean().optional(),
   reserved_names: names.optional(),
+  merged_names: names.optional(),
   former_names: names.optional(),
   hosts: names.optional(),
 })

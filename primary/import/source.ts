@@ -103,6 +103,10 @@ export interface SourceSettings {
   members?: string[] | undefined
   /** Whether a virtual repository merges its remote members. Default: as is usual in the format. */
   mergesUpstreams?: boolean | undefined
+  /** The member that takes the publishes of a virtual repository, by its name at the source. It may be a member of a member. */
+  publishTo?: string | undefined
+  /** Names for which a virtual repository shows the versions of local and remote members together. */
+  mergedNames?: string[] | undefined
   /** Globs for names that a virtual repository never looks up at an upstream. */
   reservedNames?: string[] | undefined
   /** Other names under which clients reach the repository, and host names that lead to it alone. */

@@ -44,6 +44,11 @@ export const mergeRemoteMembers = z.boolean().optional().meta({
     'For virtual repositories: all remote members show their versions of a name that no local member has. Default: only for Maven',
 })
 
+export const publishTo = z.string().min(1).max(63).nullable().optional().meta({
+  description:
+    "For virtual repositories: the member that takes publishes. The member's rights and rules decide. null: publishes are refused",
+})
+
 export const repositoryShape = z
   .object({
     key: z.string(),
@@ -78,6 +83,7 @@ export const repositoryShape = z
     description: z.string(),
     members: z.array(z.string()),
     merge_remote_members: mergeRemoteMembers,
+    publish_to: publishTo,
     url: z.string().meta({ description: 'Where clients of the format find it' }),
     created_at: time,
   })
@@ -260,6 +266,9 @@ export function repositoryJson(record: RepositoryRecord, extras: RepositoryExtra
     description: record.description,
     members: extras.members,
     ...(record.type === 'virtual' ? { merge_remote_members: record.mergesUpstreams === true } : {}),
+    ...(record.type === 'virtual'
+      ? { publish_to: extras.members.find((key) => key === record.publishTo) ?? null }
+      : {}),
     url: repositoryUrl(extras.origin, record.key),
     created_at: record.createdAt,
   }

@@ -29,6 +29,7 @@ const repositoryShape = z.object({
   settings: z.record(text, z.union([text, z.number()])).optional(),
   upstream_url: text.nullable(),
   members: z.array(key),
+  publish_to: key.optional(),
   merge_remote_members: z.boolean().optional(),
   created_at: time,
 })

@@ -14,3 +14,14 @@ export function withNestedMembers(
     }
   return [...found.values()]
 }
+
+/** The local repository that stores what is published to a virtual one. undefined: the repository hands no publishes on. */
+export function publishMemberOf(
+  record: RepositoryRecord,
+  byKey: (key: string) => RepositoryRecord | undefined,
+): RepositoryRecord | undefined {
+  const { publishTo, members } = record
+  const member = publishTo !== undefined && members.includes(publishTo) ? byKey(publishTo) : undefined
+  if (member?.type === 'virtual') return publishMemberOf(member, byKey)
+  return member?.type === 'local' && !member.snapshot ? member : undefined
+}

@@ -50,6 +50,8 @@ export interface RepositoryRecord {
   priorities?: number[]
   /** A virtual repository shows the versions of all remote members for a name that no local member has. */
   mergesUpstreams?: true
+  /** Key of the member that takes a virtual repository's publishes: a local one, or a virtual one that hands them on in turn. */
+  publishTo?: string
   /** Restricts which versions may be used; undefined: no restrictions. */
   rules?: RepositoryRules
   /** The signers that new versions need; undefined: none. Not for virtual repositories. */

@@ -95,7 +95,7 @@ function describe(parts: ExportEndpointParts, principal: Principal, record: Repo
       inspects: parts.gate.decide(principal, 'audit', record).allowed,
       members: seenMembers(parts, principal, record).map(({ member_key }) => member_key),
     })
-  const { settings, type, mergesUpstreams = false } = record
+  const { settings, type, publishTo, mergesUpstreams = false } = record
   return {
     key,
     name,
@@ -108,6 +108,7 @@ function describe(parts: ExportEndpointParts, principal: Principal, record: Repo
     upstream_url,
     members,
     ...(type === 'virtual' && { merge_remote_members: mergesUpstreams }),
+    ...(publishTo && members.includes(publishTo) && { publish_to: publishTo }),
     created_at,
   }
 }

@@ -60,6 +60,7 @@ class BundleSource implements Source {
           format: one.settings,
           upstream: one.upstream_url ?? undefined,
           members: one.members,
+          publishTo: one.publish_to,
           mergesUpstreams: one.merge_remote_members ?? false,
         },
         losses: removed

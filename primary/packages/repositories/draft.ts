@@ -42,6 +42,8 @@ export interface RepositoryDraft extends NameChanges {
   members?: string[] | undefined
   /** For virtual repositories only. Default: as is usual in the format. */
   mergesUpstreams?: boolean | undefined
+  /** The member that takes the publishes of a virtual repository. null: none does. */
+  publishTo?: string | null | undefined
 }
 
 /** `null` unsets a field. */
@@ -59,6 +61,7 @@ export type RepositoryChanges = Partial<
     | 'metadataTtlSeconds'
     | 'credential'
     | 'mergesUpstreams'
+    | 'publishTo'
     | 'settings'
     | keyof NameChanges
   >
@@ -135,6 +138,8 @@ export function checkFields(type: RepositoryType, fields: RepositoryChanges | Re
     throw new RegistryError('invalid', 'Only a local repository has immutable_tags: the tags of others are theirs')
   if (type !== 'virtual' && fields.mergesUpstreams)
     throw new RegistryError('invalid', 'Only a virtual repository has remote members that it can merge')
+  if (type !== 'virtual' && fields.publishTo)
+    throw new RegistryError('invalid', 'Only a virtual repository hands publishes to a member (publish_to)')
   if (type === 'virtual' && fields.maxStalenessSeconds !== undefined)
     throw new RegistryError('invalid', 'A virtual repository has no max_staleness_seconds: each member has its own')
 }

@@ -35,6 +35,28 @@ export function checkMember(metadata: Pick<Metadata, 'repository'>, record: Repo
     })
 }
 
+type PublishingRepository = Pick<RepositoryRecord, 'key' | 'type' | 'members' | 'snapshot'> & {
+  publishTo?: string | undefined
+}
+
+/** Throws `invalid` if the repository names a member for its publishes that cannot take them. */
+export function checkPublishMember(
+  { key, members, publishTo }: PublishingRepository,
+  byKey: (key: string) => PublishingRepository | undefined,
+): void {
+  if (publishTo === undefined) return
+  const refusal = (reason: string) =>
+    new RegistryError('invalid', `${publishTo} cannot take the publishes of ${key}: ${reason}`, {
+      code: 'publish_to_invalid',
+    })
+  const member = members.includes(publishTo) ? byKey(publishTo) : undefined
+  if (!member) throw refusal('it is not one of its members')
+  if (member.snapshot) throw refusal('it is a snapshot')
+  if (member.type === 'remote') throw refusal('it is a remote repository')
+  if (member.type === 'virtual' && member.publishTo === undefined)
+    throw refusal('it is a virtual repository that takes no publishes itself')
+}
+
 function reaches(
   metadata: Pick<Metadata, 'repository'>,
   from: RepositoryRecord,

@@ -18,6 +18,7 @@ import {
   addressFields,
   memberList,
   mergeRemoteMembers,
+  publishTo,
   repositoryJson,
   repositoryShape,
 } from '../../../protocol/api/shapes.js'
@@ -137,6 +138,7 @@ export function repositoryEndpoints(parts: {
     metadata_ttl_seconds: ttl.nullable().optional(),
     max_staleness_seconds: staleness.optional(),
     merge_remote_members: mergeRemoteMembers,
+    publish_to: publishTo,
     settings: settingsOf(formats),
     ...addressFields,
     ...ruleFields,
@@ -192,6 +194,7 @@ export function repositoryEndpoints(parts: {
           hosts: body.hosts,
           mirrorOf: body.mirror_of,
           mergesUpstreams: body.merge_remote_members,
+          publishTo: body.publish_to,
         }
         const record = await repositories.create(draft, principal.name)
         response.headers.location = `${API}/repositories/${key}`
@@ -231,6 +234,7 @@ export function repositoryEndpoints(parts: {
         const body = changedFields(withEditedNames(FORMER_RULE_NAMES, sent), shown(repository))
         Object.assign(note, changeNote(body, shown(repository).blocked ?? []))
         refuseFixed(repository, body)
+        if (body.publish_to) refuseUnseen(body.publish_to, principal, metadata, gate)
         const { quota_bytes, max_staleness_seconds, upstream_url, upstream_mirrors, upstream_auth, upstream_keys } =
           body
         const upstreams = [upstream_url, upstream_mirrors, upstream_auth, upstream_keys, body.merge_remote_members]
@@ -266,6 +270,7 @@ export function repositoryEndpoints(parts: {
           hosts: body.hosts,
           mirrorOf: body.mirror_of,
           mergesUpstreams: body.merge_remote_members,
+          publishTo: body.publish_to,
         }
         // The fields that were not sent keep what others have changed since the request began.
         const withRules = ({ rules }: RepositoryRecord) =>

@@ -30,7 +30,7 @@ import {
   type RepositoryDraft,
 } from './draft.js'
 import { deniesFor, type FormerRepository, lineageOf, type RestorableRepository } from './former.js'
-import { checkMember, MAX_MEMBERS, membersOf, withMembers } from './members.js'
+import { checkMember, checkPublishMember, MAX_MEMBERS, membersOf, withMembers } from './members.js'
 import { type FormatOf, type NameChanges, withFreeNames, withOtherNames } from './other-names.js'
 import { fewCopies, firstCommitOf, withCopies } from './rule-copies.js'
 import { changedSettings, type SettingChanges } from './setting-changes.js'
@@ -90,6 +90,7 @@ export class Repositories {
         description: draft.description ?? '',
         members: [],
         ...(type === 'virtual' && isMerging ? { mergesUpstreams: true } : {}),
+        ...(draft.publishTo ? { publishTo: draft.publishTo } : {}),
         ...(draft.rules === undefined ? {} : { rules: draft.rules.holdsNew ? withReviews(draft.rules) : draft.rules }),
         createdAt: (this.#options.now?.() ?? new Date()).toISOString(),
       }
@@ -102,6 +103,7 @@ export class Repositories {
         record,
         members.map((member, i) => ({ member, priority: i + 1 })),
       )
+      checkPublishMember(whole, (member) => this.#options.metadata.repository(member))
       await this.#commit([{ kind: 'repository', key, record: whole }], by)
       return whole
     })
@@ -135,7 +137,7 @@ export class Repositories {
   recreate(former: FormerRepository, key: string, by: string): Promise<RepositoryRecord> {
     return this.#turn.run(async () => {
       const { metadata, now } = this.#options
-      const { project, retention: _, formerScopes = [], ...before } = former.record
+      const { project, retention: _, publishTo, formerScopes = [], ...before } = former.record
       const { name, format, type, upstream } = before
       if (before.snapshot)
         throw new RegistryError(
@@ -163,6 +165,7 @@ export class Repositories {
         createdAt: (now?.() ?? new Date()).toISOString(),
       }
       const members = membersOf(record).filter(({ member }) => metadata.repository(member)?.format === format)
+      if (publishTo && members.some(({ member }) => member === publishTo)) record.publishTo = publishTo
       const whole = withFreeNames(withMembers(record, members), metadata.repositories(), this.#options.addressing)
       const denies = deniesFor(former, key, metadata.accessAll('grant'))
       const steps = denies.map((grant): Step => ({ kind: 'access', subject: 'grant', id: grant.id, record: grant }))
@@ -188,6 +191,7 @@ export class Repositories {
         settings,
         project: owner,
         mergesUpstreams,
+        publishTo: receiver,
         ...rest
       } = this.#existing(key)
       const chosen = changes.rules === undefined ? ruled : (changes.rules ?? undefined)
@@ -200,6 +204,7 @@ export class Repositories {
       checkFields(rest.type, changes)
       const staleness = changes.maxStalenessSeconds === undefined ? bound : (changes.maxStalenessSeconds ?? undefined)
       const quota = changes.quota === undefined ? before : (changes.quota ?? undefined)
+      const publishTo = changes.publishTo === undefined ? receiver : changes.publishTo
       const project = changes.project === undefined ? owner : (changes.project ?? undefined)
       const described: RepositoryRecord = {
         ...rest,
@@ -217,12 +222,14 @@ export class Repositories {
         ...(staleness === undefined ? {} : { maxStalenessSeconds: staleness }),
         ...this.#settings(rest, changes.settings, settings),
         ...((changes.mergesUpstreams ?? mergesUpstreams) ? { mergesUpstreams: true } : {}),
+        ...(publishTo ? { publishTo } : {}),
         ...(rules === undefined ? {} : { rules }),
         ...(retention === undefined ? {} : { retention }),
         ...(signatures === undefined ? {} : { signatures }),
       }
       const record = this.#named(described, changes)
       checkSnapshotChange(this.#existing(key), record)
+      if (changes.publishTo) checkPublishMember(record, (member) => this.#options.metadata.repository(member))
       if (this.#options.formats.includes(record.format)) {
         checkRules(record, this.#options.grammar)
         checkRetention(record, this.#options.grammar)
@@ -314,6 +321,12 @@ export class Repositories {
       const record = this.#existing(key)
       refuseSnapshot(record)
       if (!record.members.includes(member)) throw new RegistryError('missing', `${member} is no member of ${key}`)
+      if (record.publishTo === member)
+        throw new RegistryError(
+          'conflict',
+          `${member} takes the publishes of ${key}; choose another member for them first, or none`,
+          { code: 'member_takes_publishes' },
+        )
       const changed = withMembers(
         record,
         membersOf(record).filter((one) => one.member !== member),
