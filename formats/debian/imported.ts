@@ -21,6 +21,10 @@ const INDEX = /(?:^|\/)(?:dists\/|(?:In)?Release(?:\.gpg)?$|(?:Packages|Sources)
 const SOURCES = /\.(?:tar\.\w+(?:\.asc)?|diff\.gz)$/
 
 export const imports: ImportSupport = {
+  inventoryFolder(item) {
+    const suite = item.fields?.suite ?? /^dists\/([^/]+)\//.exec(item.path)?.[1]
+    return suite && `dists/${encodeURIComponent(suite)}/`
+  },
   place({ path }) {
     const group = packageIn(path)
     if (SOURCES.test(path)) return { group, isPart: true }

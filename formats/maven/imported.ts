@@ -3,12 +3,27 @@ import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.j
 import { type ImportedFile, type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
 import { encodePath } from '../generic/record.js'
 import { escapeXml } from '../text/xml.js'
-import { readEntry } from './entry.js'
-import { type ArtifactPath, artifactAt, checksumOf, folderOf, isAboutRepository, METADATA } from './layout.js'
+import { readEntry, readVersioning } from './entry.js'
+import {
+  type ArtifactPath,
+  artifactAt,
+  checksumOf,
+  folderOf,
+  isAboutRepository,
+  METADATA,
+  metadataFolder,
+  packageAt,
+  snapshotAt,
+} from './layout.js'
 
 const NOTES = /(?:^|\/)(?:maven-metadata[^/]*|_[a-z]+\.repositories|resolver-status\.properties|[^/]+\.lastUpdated)$/
 
 export const imports: ImportSupport = {
+  listedAt(path) {
+    const folder = metadataFolder(path)
+    return folder === undefined || snapshotAt(folder) ? undefined : packageAt(folder)
+  },
+  tagsIn: (meta) => ({ ...readVersioning(meta) }),
   place({ path }) {
     if (checksumOf(path) || isAboutRepository(path) || NOTES.test(path)) return undefined
     const at = artifactAt(path)

@@ -7,6 +7,7 @@ import { uploadForm } from './bare-file.js'
 import { normalName } from './name.js'
 
 export const imports: ImportSupport = {
+  listingFolder: 'simple/',
   place({ path }) {
     if (/\.(?:metadata|provenance|html)$|(?:^|\/)simple(?:\/[^/.]*)?\/?$/.test(path)) return undefined
     return { group: normalName(path.replace(/^.*\//, '').replace(/-\d.*/s, '')) }

@@ -20,7 +20,7 @@ export interface SourceAccess {
 export async function withSource<T>(
   parts: Pick<ImportParts, 'settings' | 'outside'>,
   { source: wanted, limits, credential, signal }: SourceAccess,
-  use: (source: Source, kind: SourceKind) => Promise<T>,
+  use: (source: Source, kind: SourceKind, http?: SourceHttp) => Promise<T>,
 ): Promise<T> {
   const common = { options: wanted.options ?? {}, isNamed: wanted.kind !== undefined, signal }
   const url = urlOf(wanted.address)
@@ -36,7 +36,7 @@ export async function withSource<T>(
     signal,
   })
   try {
-    return await use(...(await detect({ ...common, type: 'address', url, http }, wanted)))
+    return await use(...(await detect({ ...common, type: 'address', url, http }, wanted)), http)
   } finally {
     await http.close()
   }

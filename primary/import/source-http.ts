@@ -33,7 +33,8 @@ export interface SourceHttpOptions {
 }
 
 export interface SourceRequest {
-  method?: 'HEAD'
+  /** A PUT has no body, and serves only to learn whether it is refused. */
+  method?: 'HEAD' | 'PUT'
   headers?: Record<string, string>
   /** Sent by POST. Only for queries that change nothing, since they are retried. */
   body?: string
@@ -43,6 +44,8 @@ export interface SourceRequest {
   bearer?: string
   /** Sent without the credentials, to learn what everybody may do. */
   isAnonymous?: true
+  /** Sent in place of the import's own credentials, to learn what another user may do. */
+  credential?: UpstreamCredential
   /** The largest document, in bytes. */
   limit?: number
 }
@@ -91,15 +94,27 @@ export class SourceHttp {
   }
 
   /** A whole reply with any status below 500, for the caller to judge. */
-  async get(address: string | URL, request: SourceRequest = {}): Promise<SourceReply> {
+  get(address: string | URL, request: SourceRequest = {}): Promise<SourceReply> {
+    const headers = { 'accept-encoding': 'gzip', ...request.headers }
+    return this.exchange(address, { ...request, headers }, async (reply) => {
+      const document = request.method ? { ...reply, headers: new Map() } : reply
+      const body = await readDocument(document, request.limit ?? DOCUMENT_BYTES)
+      return { status: reply.status, headers: reply.headers, url: reply.url, body }
+    })
+  }
+
+  /** Hands a reply with any status below 500 to `read`, which must read or cancel its body. `read` is called again after a failure. */
+  async exchange<T>(
+    address: string | URL,
+    request: SourceRequest,
+    read: (reply: UpstreamReply) => Promise<T>,
+  ): Promise<T> {
     const url = new URL(address, this.#options.url)
     for (let attempt = 1; ; attempt++) {
       await this.#turns.enter(this.#options.signal)
       try {
-        const reply = await this.#send(url, { ...request, headers: { 'accept-encoding': 'gzip', ...request.headers } })
-        const paced = { ...reply, body: this.#paced(reply.body), ...(request.method ? { headers: new Map() } : {}) }
-        const body = await readDocument(paced, request.limit ?? DOCUMENT_BYTES)
-        return { status: reply.status, headers: reply.headers, url: reply.url, body }
+        const reply = await this.#send(url, request)
+        return await read({ ...reply, body: this.#paced(reply.body) })
       } catch (error) {
         await this.#backOff(error, attempt)
       } finally {
@@ -158,7 +173,7 @@ export class SourceHttp {
     const { url: source, credential: given } = this.#options
     if (!/^https?:$/.test(url.protocol))
       throw new RegistryError('upstream', 'The source names an address that is neither http nor https')
-    const credential = url.origin === source.origin && !isAnonymous ? given : undefined
+    const credential = url.origin === source.origin && !isAnonymous ? (request.credential ?? given) : undefined
     const authorization = credential && (bearer === undefined ? authorizationOf(credential) : `Bearer ${bearer}`)
     const own = credential?.kind === 'header' ? { [credential.header]: credential.value } : undefined
     if (body !== undefined) return this.#client.get(url, { headers, authorization, own, body: Buffer.from(body) })

@@ -55,6 +55,16 @@ export interface ImportSupport {
   yank?(file: FileRecord, reason: string | undefined): ClientRequest | undefined
   /** Removes a file that the source has deleted. `isLast`: the source has no other file of its version. Default: the version goes then. */
   remove?(file: FileRecord, item: ImportedItem, isLast: boolean): ClientRequest | undefined
+
+  // The rest lets `cairn import verify` find and read indexes, where `Format.upstream` and `Format.inventory` do not tell enough.
+  /** The folder of a repository that `UpstreamProtocol.listing` takes as its address, with a slash at the end. Default: its top. */
+  readonly listingFolder?: string
+  /** The package whose listing may have this path. Default: the subject of the route. */
+  listedAt?(path: string): string | undefined
+  /** The tags that a listing has in its `meta`. A tag without a version is not compared. */
+  tagsIn?(meta: string): Record<string, string | undefined>
+  /** The folder at which `Inventory.files` reads the index set that has or lists a file; undefined: unknown. Default: the top. */
+  inventoryFolder?(item: ImportedItem): string | undefined
 }
 
 /**

@@ -29,6 +29,8 @@ export interface HttpRequest {
   readonly prefix: string
   /** A blob of this machine's content store that the body consists of or contains, so that it need not be written again. */
   readonly stored?: StoredBlob | undefined
+  /** Set by the verification of an import, never by a client: the request does not count as a download. */
+  readonly isUncounted?: true | undefined
   /** Set by an import, never by a client. Its target records the original date. `waive`: see format/imported-file.ts. */
   readonly imported?: { target: PublishTarget; waive(reason: string): void }
 }
@@ -71,6 +73,7 @@ export function withRequestView(request: HttpRequest, view: View = {}): HttpRequ
     origin: request.origin,
     host: view.origin === undefined ? request.host : undefined,
     prefix: request.prefix,
+    isUncounted: request.isUncounted,
     ...view,
   }
 }

@@ -7,6 +7,7 @@ export type CountFor = (principal: Principal, request: HttpRequest) => CountDown
 
 export function counting(metadata: Pick<Metadata, 'access'>, count: CountDownload | undefined): CountFor {
   return (principal, request) => {
+    if (request.isUncounted) return undefined
     if (!count || !metadata.access('safeguards', 'registry')?.downloaderDays) return count
     // Most replies are no downloads, and need not ask for the address.
     return (record, path, times) =>

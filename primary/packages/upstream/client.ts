@@ -26,8 +26,8 @@ export interface UpstreamClientOptions extends Omit<EgressOptions, 'connectMs' |
 }
 
 export interface UpstreamGetOptions {
-  /** Default GET. */
-  method?: 'HEAD' | undefined
+  /** Default GET. A PUT has no body, and serves only to learn whether it is refused. Its redirects are not followed. */
+  method?: 'HEAD' | 'PUT' | undefined
   /** The quota that the request counts towards (budget.ts). */
   quota?: string
   /** The configured address of the upstream or mirror that the request is for. Default: it is for the host as a whole. */
@@ -103,7 +103,7 @@ export class UpstreamClient {
     let url = address
     for (let hops = 0; hops <= MAX_REDIRECTS; hops++) {
       const reply = await this.#withRetries(url, address, options)
-      if (!REDIRECTS.has(reply.status)) return reply
+      if (!REDIRECTS.has(reply.status) || options.method === 'PUT') return reply
       reply.cancel()
       if (options.body && !REDIRECTS_OF_POST.has(reply.status))
         throw new RegistryError('upstream', `The upstream ${url.host} redirects a question that was posted`)

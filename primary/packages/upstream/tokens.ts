@@ -29,7 +29,7 @@ export interface TokenGetOptions {
   /** This and the rest are options of the client (`UpstreamGetOptions`). */
   own?: Record<string, string> | undefined
   spare?: boolean
-  method?: 'HEAD' | undefined
+  method?: 'HEAD' | 'PUT' | undefined
   quota?: string
   upstream?: string | undefined
 }
