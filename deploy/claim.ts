@@ -169,7 +169,7 @@ function refuseOthers(owner: string | undefined, data: string, part: PartName): 
 }
 
 /** undefined: the folder is empty. */
-async function ownerOf(data: string): Promise<string | undefined> {
+export async function ownerOf(data: string): Promise<string | undefined> {
   const path = join(data, 'version')
   const text = await readFile(path, 'utf8').catch(() => undefined)
   if (text === undefined) {

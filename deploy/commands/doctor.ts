@@ -5,8 +5,9 @@ import type { Terminal } from '../terminal.js'
 import { addSettings, clientCommand } from './options.js'
 
 const HELP = `
-Without --url or CAIRN_URL, it examines the primary or node on this machine, also one that does not start. Run it as the same user, with the
-same settings: it takes all options of \`cairn primary\` and \`cairn node\`.
+Without --url or CAIRN_URL, it examines the primary or node on this machine, also one that does not start. For the services of the Debian
+or RPM package, run it as root. Otherwise run it as the same user, with the same settings: it takes all options of \`cairn primary\` and
+\`cairn node\`.
 
 Exit codes: 0 nothing fails, 1 something fails, 4 not allowed to see all checks, 6 the primary or node does not run or answer.`
 
@@ -17,7 +18,8 @@ export function doctorCommand(terminal: Terminal, ended: (code: number) => void)
     )
     .option('--data <data>', 'its directory (CAIRN_DATA)')
     .option('--strict', 'end with 1 for warnings, too')
-    .option('--bundle <file>', 'also write a support bundle without secrets, as JSON')
+    .option('--bundle <file>', 'also write a support bundle without secrets, as JSON; - prints only the bundle')
+    .addOption(new Option('--service <file>').hideHelp())
     .addHelpText('after', HELP)
   for (const part of ['primary', 'node'] as const)
     for (const option of addSettings(new Command(), part).options)

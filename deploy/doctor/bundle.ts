@@ -5,7 +5,7 @@
 import { createReadStream } from 'node:fs'
 import { rm, stat, writeFile } from 'node:fs/promises'
 import { availableParallelism, release, totalmem } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { reasonOf } from '../../protocol/doctor/examine.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
@@ -23,12 +23,11 @@ const METRICS_BYTES = 4 * 1024 * 1024
 const METRICS_MS = 30_000
 const SECRET_NAME = /SECRET|TOKEN|PASSWORD|CREDENTIAL|_KEY|_HEADERS|_PROXY$/i
 
-export async function writeBundle(
-  path: string,
+export async function makeBundle(
   { findings, client }: Examination,
   local: LocalPart | undefined,
   { environment }: Terminal,
-): Promise<void> {
+): Promise<unknown> {
   const { platform, arch, version: node } = process
   const bundle = {
     made_at: new Date().toISOString(),
@@ -44,10 +43,19 @@ export async function writeBundle(
     ...Object.entries(environment).flatMap(([name, value]) => (SECRET_NAME.test(name) ? (value ?? []) : [])),
   ]
   const censored = censor(secrets)
-  const json = JSON.stringify(bundle, (_, value: unknown) => (typeof value === 'string' ? censored(value) : value), 2)
+  return JSON.parse(
+    JSON.stringify(bundle, (_, value: unknown) => (typeof value === 'string' ? censored(value) : value)),
+  )
+}
+
+/** `file`: '-' is the standard output. */
+export async function writeBundle(file: string, bundle: unknown, terminal: Terminal): Promise<void> {
+  const json = `${JSON.stringify(bundle, null, 2)}\n`
+  if (file === '-') return void terminal.out.write(json)
+  const path = resolve(terminal.folder, file)
   // An existing file would keep its mode.
   await rm(path, { force: true })
-  await writeFile(path, `${json}\n`, { mode: 0o600, flag: 'wx' })
+  await writeFile(path, json, { mode: 0o600, flag: 'wx' })
 }
 
 async function stateOf(client: Client): Promise<Record<string, unknown>> {

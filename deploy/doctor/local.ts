@@ -22,14 +22,17 @@ import { registryFor, type Terminal } from '../terminal.js'
 import type { LocalPart } from './examined-part.js'
 import { type Examination, examineRunning } from './running.js'
 
-export async function examineLocal(local: LocalPart, terminal: Terminal): Promise<Examination> {
+/** `isService`: systemd starts the part. */
+export async function examineLocal(local: LocalPart, terminal: Terminal, isService: boolean): Promise<Examination> {
   const { part, settings } = local
   const machine: DoctorChecks = {
     disk: () => checkDisk(nearestExisting(settings.data), part === 'node' ? NODE_DISK : PRIMARY_DISK),
     certificates: () => checkCertificate(settings, Date.now()),
   }
   if ((await runningOn(settings.data)) !== undefined) return examineRunning(await clientOf(settings, terminal), machine)
-  const start = `Fix the other failures, and start it. If there are none, the last line that \`cairn ${part}\` prints says why it ends`
+  const start = isService
+    ? `Fix the other failures, and run \`systemctl start cairn-${part}\`. \`journalctl -u cairn-${part}\` says why it ended`
+    : `Fix the other failures, and start it. If there are none, the last line that \`cairn ${part}\` prints says why it ends`
   const findings = await examine({
     process: () => [failure(`No ${part} runs on ${settings.data}`, start)],
     data: () =>

@@ -27,6 +27,11 @@ export interface Examination {
   client?: Client
 }
 
+export interface DoctorOutcome extends Omit<Examination, 'client'> {
+  /** The support bundle, without secrets. */
+  bundle?: unknown
+}
+
 const PATH = '/api/v1/doctor'
 
 /** `machine`: the checks that work without a reply, if the primary or node is on this machine. */
@@ -38,7 +43,7 @@ export async function examineRunning(client: Client, machine?: DoctorChecks): Pr
   } catch (error) {
     const remedy = machine
       ? 'Its process runs. Wait until it has started, or give `cairn doctor` the settings that it was started with'
-      : 'Check the address, and run `cairn doctor` without --url on that machine'
+      : 'Check the address. On the machine of the primary or node, run `cairn doctor`, with --data if it does not find the data folder'
     const findings = await examine({ process: () => [failure(reasonOf(error), remedy)], ...machine })
     return { findings, code: EXIT.unavailable }
   }
