@@ -9,6 +9,7 @@ import { endpointMatcher } from '../protocol/api/match.js'
 import { quarantineList } from '../protocol/api/shapes/quarantine.js'
 import { RegistryError } from '../protocol/errors.js'
 import { isIndexSet } from '../protocol/format/index-set.js'
+import { ownFormatName } from '../protocol/format/own-name.js'
 import { parsePath } from '../protocol/http/path.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../protocol/http/request.js'
@@ -91,9 +92,12 @@ function rightsOf({ gate }: Pick<PageSource, 'gate'>, { principal, session }: Vi
 }
 
 function liveContext({ source, params }: PageVisit, request: HttpRequest, visitor: Visitor): LiveContext {
+  const query = new URLSearchParams(request.query)
+  const format = query.get('format')
+  if (format) query.set('format', ownFormatName(source.formats, format))
   return {
     params,
-    query: new URLSearchParams(request.query),
+    query,
     path: request.path,
     nowMs: source.nowMs(),
     rest: restReader(source.rest, request, visitor),

@@ -33,6 +33,7 @@ const OF_FILE = {
 
 export const debian: Format = {
   name: 'debian',
+  alias: 'apt',
   title: 'Debian',
   sign: { letters: 'deb', colour: '#a80030' },
   hashes: [],

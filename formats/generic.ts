@@ -13,6 +13,7 @@ import { filesBeside } from './text/beside.js'
 
 export const generic: Format = {
   name: 'generic',
+  alias: 'raw',
   title: 'Files',
   sign: { letters: './', colour: '#5c6268' },
   isPlain: true,

@@ -27,6 +27,7 @@ import { storedLicence } from './text/facts.js'
 
 export const maven: Format = {
   name: 'maven',
+  alias: 'maven2',
   title: 'Java',
   sign: { letters: 'jar', colour: '#b0401a' },
   hashes: ['md5', 'sha1', 'sha512'],

@@ -27,6 +27,7 @@ const OF_FILE = { package: ({ path = '' }: Record<string, string>) => parseFileN
 
 export const rpm: Format = {
   name: 'rpm',
+  alias: 'yum',
   title: 'RPM',
   sign: { letters: 'rpm', colour: '#7a1f1f' },
   hashes: [],

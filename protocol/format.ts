@@ -58,7 +58,7 @@ export interface Format {
    * should be the name of the package.
    */
   readonly routes: readonly FormatRoute[]
-  /** Its name in the URLs of other registries, if that is another. */
+  /** Its name in other registries, if that is another. It is understood wherever a format is named (format/own-name.ts). */
   readonly alias?: string
   /**
    * Translates a path at which other registries have a file or a route into the one that it has here; returns any other path as it is.

@@ -1,5 +1,7 @@
 /** Reads the text of a plan. Each look at an import needs its plan, and YAML is slow, so the last few plans are remembered. */
+
 import { isScalar, LineCounter, parseDocument, visit, type YAMLMap } from 'yaml'
+import { ownFormatName } from '../../protocol/format/own-name.js'
 import { reader } from '../../protocol/reading/reader.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { checkPlan, type ImportPlan, invalidPlan } from './plan.js'
@@ -9,6 +11,9 @@ const known = lru<ImportPlan>(8)
 /** Throws `invalid` with the place of the first fault, or `too_large`. Callers share the result, and do not change it. */
 export async function parsePlan(text: string): Promise<ImportPlan> {
   const plan = known.get(text) ?? (await readPlan(Buffer.from(text), undefined, { client: 'imports' }))
+  // The reader's thread does not know the formats of modules.
+  const { formats } = await import('../../formats/index.js')
+  for (const planned of plan.repositories) planned.format = ownFormatName(formats, planned.format)
   known.set(text, plan)
   return plan
 }

@@ -63,6 +63,7 @@ export function formatsEndpoint({ formats }: { formats: readonly Format[] }): Ap
     handle: async () => ({
       items: formats.map(({ name, title = name, clients, upstream, ...format }) => ({
         name,
+        alias: format.alias,
         title,
         versioning: versioningOf(format),
         clients: clients?.(example).map(({ client }) => client) ?? [],

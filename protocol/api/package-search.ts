@@ -1,4 +1,5 @@
 /** REST endpoints that search packages in all repositories that the principal may see, and list the dependents of a package. */
+
 import { z } from 'zod'
 import { refuseStale } from '../access/refusal.js'
 import { looksLikeAdvisoryId } from '../advisories/advisory-id.js'
@@ -8,6 +9,7 @@ import { unknownEntry } from '../catalogue/entry.js'
 import { parseQuery } from '../catalogue/query.js'
 import { searchDependents, searchPackages } from '../catalogue/search.js'
 import { CatalogueView } from '../catalogue/view.js'
+import { ownFormatName } from '../format/own-name.js'
 import { formatMissingError } from '../format.js'
 import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -96,7 +98,8 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
       query: z.strictObject({ format: z.string().max(64), package: z.string().min(1).max(1024), after, limit }),
       reply: dependentList,
       handle: async ({ query, principal }) => {
-        const name = reads.formats.find((format) => format.name === query.format)?.grammar?.name?.(query.package)
+        const format = ownFormatName(reads.formats, query.format)
+        const name = reads.formats.find((one) => one.name === format)?.grammar?.name?.(query.package)
         const records = repositoriesToSearch(reads, principal, query)
         const { found, next } = await searchDependents(reads, principal, records, name ?? query.package, query)
         return {
@@ -136,8 +139,9 @@ function countsJson(counts: SearchCounts): z.output<typeof searchCountsShape> {
 function repositoriesToSearch(
   { metadata, gate, members, formats }: ReadOptions,
   principal: Principal,
-  { format, repository }: { format?: string | undefined; repository?: string | undefined },
+  { format: given, repository }: { format?: string | undefined; repository?: string | undefined },
 ): RepositoryRecord[] {
+  const format = ownFormatName(formats, given)
   const named = repository === undefined ? undefined : metadata.repository(repository)
   if (repository !== undefined && (!named || !gate.sees(principal, named))) return []
   if (named) refuseStale(gate, named)

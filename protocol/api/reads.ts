@@ -7,6 +7,7 @@ import { z } from 'zod'
 import type { Gate } from '../access/gate.js'
 import { refuseStale } from '../access/refusal.js'
 import { snippetText } from '../format/guide-text.js'
+import { ownFormatName } from '../format/own-name.js'
 import type { Format } from '../format.js'
 import { siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
@@ -81,9 +82,14 @@ function repositoryReads(reads: ReadOptions): ApiEndpoint[] {
       reply: repositoryList,
       handle: async ({ query, principal, request }) => {
         const part = query.name?.toLowerCase() ?? ''
+        // A repository may have the format of a module that this machine has not loaded.
+        const named = [query.format, ownFormatName(reads.formats, query.format)]
         const seen = metadata
           .repositories()
-          .filter(({ format, type }) => (query.format ?? format) === format && (query.repo_type ?? type) === type)
+          .filter(
+            ({ format, type }) =>
+              named.some((name) => (name ?? format) === format) && (query.repo_type ?? type) === type,
+          )
           .filter(({ key }) => key.toLowerCase().includes(part))
           .filter((record) => gate.sees(principal, record))
         const { items, next } = pageFrom(seen, (record) => record.key, query)

@@ -147,6 +147,7 @@ export const removedList = pageOf(removedShape)
 export const formatShape = z
   .object({
     name: z.string(),
+    alias: z.string().optional().meta({ description: 'Its name in other registries, which requests may use as well' }),
     title: z.string().meta({ description: 'The name that people use for it' }),
     versioning: z.enum(['none', 'tags', 'numbers', 'prereleases']).meta({
       description:

@@ -9,7 +9,9 @@
  * Only the configuration is consulted, so a node that is cut off decides alike, and a name from a client never leads to a connection.
  * Whether the client may see the repository is left to the gate.
  */
+
 import { RegistryError } from '../errors.js'
+import { ownFormatName } from '../format/own-name.js'
 import type { Format } from '../format.js'
 import { type HttpRequest, withRequestView } from '../http/request.js'
 import type { Metadata } from '../ports.js'
@@ -43,10 +45,9 @@ export class Addresses {
     this.#rootRoute = rootRoute
     this.#formats = new Map(formats.map((format) => [format.name, format]))
     this.#roots = new Map(formats.flatMap((format) => (format.root === undefined ? [] : [[format.root, format]])))
-    const aliases = new Map(formats.flatMap(({ alias, name }) => (alias === undefined ? [] : [[alias, name]])))
     this.#forms = {
       isFormat: (name) => this.#formats.has(name) || metadata.repositories().some(({ format }) => format === name),
-      aliased: (name) => aliases.get(name),
+      aliased: (name) => ownFormatName(formats, name),
       isKey: (name) => metadata.repository(name) !== undefined,
       rootOf: (segment) => this.#roots.get(segment)?.name,
     }

@@ -2,8 +2,11 @@
  * A folder as people have it, or a single file. It becomes one repository for each format that is found in it. What has no known format is
  * listed in the plan. With the option `format=generic`, all files keep their paths in one repository; with `rest=generic`, the unknown ones do.
  */
+
 import { stat } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
+import { formats as knownFormats } from '../../../formats/index.js'
+import { ownFormatName } from '../../../protocol/format/own-name.js'
 import type { Source, SourceFolder, SourceItem, SourceKind, SourceRepository } from '../source.js'
 import { type FoundFile, itemOf } from './folder/found-file.js'
 import { FolderSurvey } from './folder/survey.js'
@@ -62,7 +65,7 @@ class FolderSource implements Source {
   }
 
   async *#files(): AsyncGenerator<FoundFile, void, undefined> {
-    const { format, rest } = this.#options
+    const [format, rest] = [this.#options.format, this.#options.rest].map((name) => ownFormatName(knownFormats, name))
     if (format === PLAIN) return yield* this.#plainFiles()
     for await (const found of this.#survey.files(this.#folders())) {
       const file = 'item' in found || rest !== PLAIN ? undefined : await this.#tree.file(found.path)

@@ -1,7 +1,10 @@
 /** Runs the test cases of a plugin for its author: in the real sandbox, with recorded replies in place of the network. */
+
 import { z } from 'zod'
+import { formats } from '../../../formats/index.js'
 import { validate } from '../../../protocol/api/body.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { ownFormatName } from '../../../protocol/format/own-name.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { censor } from './censor.js'
 import { PLUGIN_FUNCTIONS, type PluginManifest, readManifest } from './manifest.js'
@@ -104,7 +107,7 @@ function recording(
 async function run(runner: PluginRunner, one: PluginCase, { functions, events }: PluginManifest): Promise<string[]> {
   if (!functions.some((name) => one[name])) return [`${FAILED}It does not export this function`]
   const given = { ...SAMPLE_VERSION, ...one.validate, ...one.facts }
-  const version = { ...given, facts: withSpdxLicence(given.facts ?? {}) }
+  const version = { ...given, format: ownFormatName(formats, given.format), facts: withSpdxLicence(given.facts ?? {}) }
   const files = async () => sampleFiles(version.files?.map(({ path }) => path) ?? [], one.contents)
   const late = deadline(CASE_MS)
   if (one.validate) {

@@ -23,6 +23,7 @@ import {
   repositoryShape,
 } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { ownFormatName } from '../../../protocol/format/own-name.js'
 import type { Format } from '../../../protocol/format.js'
 import { siteUrl } from '../../../protocol/http/request.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
@@ -162,7 +163,8 @@ export function repositoryEndpoints(parts: {
       status: 201,
       handle: async ({ body, principal, request, response, note }) => {
         note.created = body.key
-        const { key, format, repo_type, is_public, allow_redeploy, quota_bytes, ...others } = body
+        const format = ownFormatName(formats, body.format)
+        const { key, repo_type, is_public, allow_redeploy, quota_bytes, ...others } = body
         const { upstream_url, upstream_mirrors, upstream_auth, metadata_ttl_seconds, immutable_tags, ...rest } = others
         const { name, description, members } = rest
         checkNewRules(
@@ -231,6 +233,7 @@ export function repositoryEndpoints(parts: {
           const members = seenMembers({ metadata, gate }, principal, record).map(({ member_key }) => member_key)
           return repositoryJson(record, { origin: siteUrl(request), inspects: true, members })
         }
+        if (ownFormatName(formats, sent.format) === repository.format) sent.format = repository.format
         const body = changedFields(withEditedNames(FORMER_RULE_NAMES, sent), shown(repository))
         Object.assign(note, changeNote(body, shown(repository).blocked ?? []))
         refuseFixed(repository, body)

@@ -1,8 +1,10 @@
 /** Checks a new rule, also one that only reports, so that enforcing it later cannot fail. */
+
 import { blockOf } from '../../../protocol/api/rules.js'
 import { blockedInWords } from '../../../protocol/api/shapes/rule-words.js'
 import type { NewBlockList, NewRule } from '../../../protocol/api/shapes/rules.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { ownFormatName } from '../../../protocol/format/own-name.js'
 import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -26,7 +28,7 @@ export interface NewRuleParts {
 export function checkedRules({ metadata, formats }: NewRuleParts, rule: NewRule): RuleDraft[] {
   const key = 'repository' in rule ? rule.repository : undefined
   const project = 'project' in rule ? rule.project : undefined
-  const named = 'format' in rule ? rule.format : undefined
+  const named = 'format' in rule ? ownFormatName(formats, rule.format) : undefined
   const record = key === undefined ? undefined : metadata.repository(key)
   if (key !== undefined && !record) throw invalid(`There is no repository ${key}`)
   if (record && project !== undefined) throw invalid('A rule belongs to a repository or to a project, not to both')

@@ -16,6 +16,7 @@ import {
   whoUsesShape,
 } from '../../../protocol/api/shapes/who-uses.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { ownFormatName } from '../../../protocol/format/own-name.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Principal } from '../../../protocol/ports.js'
 import { clientOf } from '../../../protocol/reading/reader.js'
@@ -156,9 +157,10 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
 
 function questionOf(
   { formats, advisories, whoUses }: WhoUsesEndpointParts,
-  { q, format }: z.output<typeof asked>,
+  { q, format: given }: z.output<typeof asked>,
   principal: Principal,
 ): Promise<UseQuestion> {
+  const format = ownFormatName(formats, given)
   const chosen = ecosystemsOf(formats).filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
   if (chosen.length === 0) throw new RegistryError('invalid', `There is no format ${format} with packages`)
   const question = parseQuestion(q, chosen, (id) => advisories.withAnyId(id), advisories.known.lists.failing.length > 0)
