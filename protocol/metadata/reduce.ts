@@ -8,7 +8,7 @@ import { RegistryError } from '../errors.js'
 import { type Change, FLEET } from '../records/changes.js'
 import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { Manifest, Package } from '../records/packages.js'
-import { matchesAny } from '../runtime/glob.js'
+import { matchesWithExceptions } from '../runtime/glob.js'
 import { isDigestVersion, withFormerTag } from './former-tags.js'
 import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from './rows.js'
 
@@ -245,7 +245,7 @@ class Reduction {
 
   async #putTag(name: string, tag: string, version: string | null): Promise<void> {
     const key = rowKey('tag', this.#change.scope, name, tag)
-    if (this.#rules && matchesAny(this.#rules.immutableTags, tag)) {
+    if (this.#rules && matchesWithExceptions(this.#rules.immutableTags, tag)) {
       const before = await this.#read(key)
       // A tag whose version was removed may be set again.
       if (before && before.version !== version && (await this.#isLive(name, before.version)))

@@ -22,3 +22,8 @@ export function matches(glob: string, text: string): boolean {
 export function matchesAny(globs: readonly string[], text: string): boolean {
   return globs.some((glob) => matches(glob, text))
 }
+
+/** A glob that begins with `!` makes an exception from the others, wherever it stands in the list. */
+export function matchesWithExceptions(globs: readonly string[], text: string): boolean {
+  return matchesAny(globs, text) && !globs.some((glob) => glob.startsWith('!') && matches(glob.slice(1), text))
+}

@@ -8,7 +8,7 @@ import type { Change, Step } from '../../../protocol/records/changes.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import { matchesAny } from '../../../protocol/runtime/glob.js'
+import { matchesWithExceptions } from '../../../protocol/runtime/glob.js'
 import { includesFile, isAdmitted, shownAs } from '../../packages/admission/versions.js'
 import { currentScope, type LoggedEntry, type PastRows, type ReleaseHistory } from './history.js'
 import { notesSteps, type RepositoryChange } from './package-change.js'
@@ -214,7 +214,7 @@ class Rollback {
   }
 
   #isImmutable(tag: string): boolean {
-    return matchesAny(this.#input.target.record.immutableTags ?? [], tag)
+    return matchesWithExceptions(this.#input.target.record.immutableTags ?? [], tag)
   }
 
   #remark(version: VersionRecord, reason: string): void {

@@ -2,7 +2,7 @@
 import type { Step } from '../../../protocol/records/changes.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { withholds } from '../../../protocol/rules/review.js'
-import { matchesAny } from '../../../protocol/runtime/glob.js'
+import { matchesWithExceptions } from '../../../protocol/runtime/glob.js'
 import type { AdmissionContext } from './context.js'
 
 /** The tags that the steps give to a version. */
@@ -67,5 +67,5 @@ async function namedBy(
 }
 
 function isImmutable({ repository }: AdmissionContext, tag: string): boolean {
-  return matchesAny(repository.immutableTags ?? [], tag)
+  return matchesWithExceptions(repository.immutableTags ?? [], tag)
 }

@@ -30,7 +30,7 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { PublishTarget, Repository } from '../../../protocol/repository.js'
-import { matchesAny } from '../../../protocol/runtime/glob.js'
+import { matchesWithExceptions } from '../../../protocol/runtime/glob.js'
 import { QUARANTINE_HEADER } from '../../../protocol/serving/quarantine-notice.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
@@ -188,7 +188,7 @@ async function refuseIfImmutable(
 ): Promise<void> {
   if (immutableTags.length === 0) return
   for (const [tag, version] of Object.entries(await metadata.tags(scope, file.package)))
-    if (version === file.version && matchesAny(immutableTags, tag)) throw immutableTag(file.package, tag)
+    if (version === file.version && matchesWithExceptions(immutableTags, tag)) throw immutableTag(file.package, tag)
 }
 
 async function amend(

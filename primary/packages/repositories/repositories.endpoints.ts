@@ -64,10 +64,10 @@ const staleness = z
   .max(315_360_000)
   .nullable()
   .meta({ description: 'Not for virtual repositories, whose members have their own; null: no limit' })
-const immutable = z
-  .array(z.string().min(1).max(128))
-  .max(100)
-  .meta({ description: 'Globs for tags that cannot be changed once set: moving or deleting one is refused with 409' })
+const immutable = z.array(z.string().min(1).max(128)).max(100).meta({
+  description:
+    'Globs for tags that cannot be changed once set: moving or deleting one is refused with 409. !GLOB makes an exception',
+})
 /** These credentials can be written but never read. */
 export const upstreamAuth = z
   .union([
