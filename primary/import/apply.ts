@@ -43,6 +43,17 @@ export function checkApplicable(parts: ImportParts, plan: ImportPlan, secrets: U
       const kind = kindOf(key)
       if (kind?.type !== type || kind.format !== format)
         throw new RegistryError('conflict', `${key} is a ${kind?.type} ${kind?.format} repository; choose another key`)
+      // Other registries may hide the members. An export has them all.
+      if (
+        type === 'virtual' &&
+        members.length === 0 &&
+        plan.source.kind !== 'export' &&
+        !parts.metadata.repository(key)
+      )
+        throw new RegistryError(
+          'invalid',
+          'It has no members, so it would serve nothing; fill in members, or set skip: true',
+        )
       const stranger = members.find((member) => member === key || kindOf(member)?.format !== format)
       if (stranger !== undefined)
         throw new RegistryError('invalid', `Its member ${stranger} is no other ${format} repository`)
