@@ -18,6 +18,7 @@ import { machineDisk } from '../disk/machine-disk.js'
 import { hasRoom } from '../disk/room.js'
 import { PrimaryLink } from '../link/link.js'
 import { privateKeyOf, seedOf } from './key.js'
+import { unreachableError } from './unreachable.js'
 
 /** More than an identity needs. */
 const ROOM_BYTES = 1024 * 1024
@@ -122,6 +123,9 @@ async function joinFleet(dir: string, way: string | SharedJoin, name: string | u
     }
     await saveIdentity(dir, stored)
     return stored
+  } catch (error) {
+    if (!(error instanceof RegistryError) || error.code !== 'cut_off') throw error
+    throw unreachableError(token.url, typeof way === 'string' ? 'token' : 'setting', error.cause)
   } finally {
     await link.close()
   }

@@ -13,6 +13,7 @@ import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { isSameSecret } from '../../protocol/runtime/same-secret.js'
 import type { SharedJoin } from '../../protocol/settings.js'
 import { limited } from '../link/link.js'
+import { unreachableError } from './unreachable.js'
 
 const replySchema = z.object({ logKey: z.string().length(43), tlsPin: z.string().length(43), proof: z.string() })
 const MAX_REPLY_BYTES = 4096
@@ -35,7 +36,7 @@ async function askWithRetries(url: string, end: AbortSignal): Promise<string> {
     try {
       return await ask(url)
     } catch (cause) {
-      if (end.aborted) throw new RegistryError('unavailable', `The primary at ${url} cannot be reached`, { cause })
+      if (end.aborted) throw unreachableError(url, 'setting', cause)
       await delay(RETRY_MS)
     }
   }

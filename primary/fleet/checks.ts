@@ -27,6 +27,10 @@ export interface MemberParts {
 /** A node that lacks more changes is not ready. */
 const MAX_LAG = 1000
 const ANSWER_MS = 5_000
+/** Docker and Podman use the beginning of a container's id as its host name. */
+const CONTAINER_ID = /^[0-9a-f]{12}:/
+const LOOPBACK = /^(localhost|127\.[\d.]+|\[?::1\]?):/
+const NAME_THE_MACHINE = 'Set CAIRN_FLEET_URL to the name under which nodes reach this machine'
 
 export async function checkNodes({ nodes: members, version }: MemberParts): Promise<Diagnosis[]> {
   const nodes = await members.list()
@@ -38,9 +42,18 @@ export async function checkNodes({ nodes: members, version }: MemberParts): Prom
 /** The primary may be unable to reach an address that works for nodes, so a failure here is a warning. */
 export async function checkFleetAddress(settings: PrimarySettings, pin: string): Promise<Diagnosis[]> {
   const address = fleetAddress(settings, settings.fleetUrl)
+  if (CONTAINER_ID.test(address))
+    return [
+      warning(
+        `Nodes are sent to ${address}, the id of a container, which other machines cannot resolve`,
+        NAME_THE_MACHINE,
+      ),
+    ]
   const client = new Client(`https://${address}`, { connect: pinned(pin) })
   try {
     await client.request({ method: 'HEAD', path: '/health', signal: deadline(ANSWER_MS) })
+    if (LOOPBACK.test(address) && !LOOPBACK.test(`${settings.fleetHost}:`))
+      return [advice(`Nodes are sent to ${address}, so none can join from another machine`, NAME_THE_MACHINE)]
     return [ok(`Nodes are sent to ${address}, where this primary answers`)]
   } catch (error) {
     const text = `Nodes are sent to ${address}, where this primary does not find itself (${reasonOf(error)})`

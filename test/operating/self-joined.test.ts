@@ -68,7 +68,21 @@ describe('a node with the shared secret', () => {
 
   it('gives up on a primary that does not answer', async () => {
     const url = `https://127.0.0.1:${await freePort()}`
-    await assert.rejects(primaryKeys({ url, secret: SECRET }, 1), /cannot be reached/)
+    await assert.rejects(primaryKeys({ url, secret: SECRET }, 1), ({ message }: Error) =>
+      message.startsWith(`The primary at ${url} cannot be reached`),
+    )
+  })
+
+  it('a node that cannot reach the address in its join token names that address', async () => {
+    const token = await fleet.api('POST', '/api/v1/edge-nodes', { name: 'office' })
+    const settings = await nodeAt(fleet.dir, 9, (token as { join_token: string }).join_token)
+    await fleet.stopPrimary()
+    await assert
+      .rejects(
+        startNode({ ...settings, logLevel: 'silent' }, { version: '0.0.0-test' }),
+        new RegExp(`The primary at https://127.0.0.1:${fleetPort} cannot be reached .*CAIRN_FLEET_URL at the primary`),
+      )
+      .finally(() => fleet.startPrimary())
   })
 
   it('a node that joined by itself does not come back once an administrator has removed it', async () => {

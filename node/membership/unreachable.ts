@@ -1,0 +1,15 @@
+/** The error of a node that cannot join. It is for the operator, so it names the address, which a node's replies to clients leave out. */
+import { reasonOf } from '../../protocol/doctor/examine.js'
+import { RegistryError } from '../../protocol/errors.js'
+
+const REMEDIES = {
+  token:
+    'The join token names this address. If it is wrong, set CAIRN_FLEET_URL at the primary and make a new token; otherwise open that port',
+  setting: 'Check CAIRN_FLEET_URL of this node, and that the port is open',
+}
+
+/** `source`: where the node has the address from. */
+export function unreachableError(url: string, source: keyof typeof REMEDIES, cause: unknown): RegistryError {
+  const sentence = `The primary at ${url} cannot be reached (${reasonOf(cause)}). ${REMEDIES[source]}`
+  return new RegistryError('unavailable', sentence, { cause, code: 'cut_off', manualPage: 'nodes/add-a-node' })
+}
