@@ -18,6 +18,7 @@ import { clientCommand, repeatable } from './options.js'
 interface ExportFlags extends ClientFlags {
   package?: string[]
   since?: string
+  withoutImported?: boolean
 }
 
 const AT_ONCE = 8
@@ -41,9 +42,14 @@ export function exportCommand(terminal: Terminal): Command {
     .argument('[repositories...]', 'keys or globs; default: all')
     .option('--package <glob>', 'only packages with such a name; can be repeated', repeatable)
     .option('--since <when>', 'only changes after a moment (2026-01-31T18:00Z), or after the export in that folder')
+    .option('--without-imported', 'leave out the versions that imports have brought')
     .addHelpText('after', HELP)
     .action(async (name: string, repositories: string[], flags: ExportFlags) => {
-      const body = JSON.stringify({ repositories, ...(await selectionOf(flags, terminal)) })
+      const body = JSON.stringify({
+        repositories,
+        without_imported: flags.withoutImported,
+        ...(await selectionOf(flags, terminal)),
+      })
       const client = await connect(flags, terminal)
       const root = resolve(terminal.folder, name)
       const folder = await ExportFolder.open(root, client)

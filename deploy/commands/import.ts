@@ -29,8 +29,8 @@ export function importCommand(terminal: Terminal): Command {
       .action(async (file: string, flags: ImportFlags) => (await talk(flags)).apply(file)),
     waiting(named('round', 'copy what has changed at the source, deletions and moved tags included'))
       .option('--quick', 'ask only for what is new, if the source can tell')
-      .option('--last', 'the source is read-only now: no round follows by itself')
-      .option('--force-deletions', 'follow deletions even if most files of a repository are gone')
+      .option('--last', 'the source is read-only now: fail if anything differs that was not accepted')
+      .option('--force-deletions', 'follow deletions even if a repository, or most of its files, are gone')
       .action(async (name: string, flags: ImportFlags) => {
         const { quick, last, forceDeletions } = flags
         await (await talk(flags)).round(name, { quick, last, force_deletions: forceDeletions })
@@ -45,9 +45,16 @@ export function importCommand(terminal: Terminal): Command {
       .argument('[name]', 'the import')
       .option('--watch', 'show its progress until it has ended')
       .action(async (name: string | undefined, flags: ImportFlags) => (await talk(flags)).status(name)),
-    named('report', 'list files that did not come or were marked, with reasons').action(
+    named('report', 'list what differs from the source or was marked, with reasons').action(
       async (name: string, flags: ImportFlags) => (await talk(flags)).report(name),
     ),
+    named('accept', 'accept differences from the source, so that the last round can succeed')
+      .argument(
+        '<differences...>',
+        'REPOSITORY or REPOSITORY/path, as the report names them; a folder covers its files',
+      )
+      .option('--undo', 'no longer accept them')
+      .action(async (name: string, names: string[], flags: ImportFlags) => (await talk(flags)).accept(name, names)),
     named('since', 'list what was published here since the import began, for the way back').action(
       async (name: string, flags: ImportFlags) => (await talk(flags)).since(name),
     ),

@@ -1,5 +1,6 @@
 /** What `cairn import` prints. */
-import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
+import type { ImportReportLine, ImportStatus } from '../../protocol/api/shapes/imports.js'
+import { command } from '../../protocol/runtime/shell-command.js'
 import { printable } from '../client.js'
 import { counted, size, table } from '../terminal.js'
 
@@ -34,8 +35,11 @@ export function statusText(status: ImportStatus): string {
     one.failed,
   ])
   const [last] = rounds
+  const named = new Set(status.differences.first.map(({ difference }) => difference?.name))
   const lines = [
-    ...repositories.flatMap(({ from, problem }) => (problem === null ? [] : [`${from}: ${problem}`])),
+    ...repositories.flatMap(({ from, problem }) =>
+      problem === null || named.has(from) ? [] : [`${from}: ${problem}`],
+    ),
     ...repositories.flatMap(({ key, quarantined }) =>
       quarantined === 0
         ? []
@@ -47,6 +51,7 @@ export function statusText(status: ImportStatus): string {
     ),
     ...secrets.map(({ key, upstream_url: url }) => `${key} still needs its secret for ${url}: apply the plan again`),
     ...(last?.notes ?? []),
+    ...differencesText(status),
     last &&
       `Round ${last.round} took ${duration(last.seconds)}: ${counted(last.files, 'file')} copied or changed, ${size(last.bytes)}, ${last.removed} removed, ${last.failed} failed`,
     state === 'copying' || state === 'planning'
@@ -56,6 +61,24 @@ export function statusText(status: ImportStatus): string {
   ].filter((line) => typeof line === 'string')
   const head = rows.length > 0 ? [table(['FROM', 'TO', 'FILES', 'SIZE', 'WAITING', 'FAILED'], rows), ''] : []
   return [...head, ...lines.map(printable)].join('\n')
+}
+
+export function differencesText({ name, differences: { open, accepted, first } }: ImportStatus): string[] {
+  if (open + accepted === 0) return []
+  return [
+    `Differences from the source: ${open} open, ${accepted} accepted`,
+    ...first.map(({ difference, reason }) => `  ${difference?.name}: ${reason}`),
+    ...(open > first.length ? [`  and ${open - first.length} more: cairn import report ${name}`] : []),
+  ]
+}
+
+export function reportText(name: string, line: ImportReportLine): string {
+  const { outcome, repository, path, reason, retry, difference } = line
+  const accepting =
+    difference &&
+    (difference.is_accepted ? 'The plan accepts this' : command`cairn import accept -- ${name} ${difference.name}`)
+  const details = [reason, retry, accepting].flatMap((text) => (text === null ? [] : `    ${text}`))
+  return [`${outcome}  ${repository}  ${path}`.trimEnd(), ...details].map(printable).join('\n')
 }
 
 export function progressLine({ progress, error }: Pick<ImportStatus, 'progress' | 'error'>): string {

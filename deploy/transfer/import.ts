@@ -13,11 +13,12 @@ import {
   publishedSince,
 } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { plainYaml } from '../../protocol/runtime/pasted-yaml.js'
 import { type Client, printable, record } from '../client.js'
 import { readJsonObject, readTextFile } from '../commands/input-file.js'
 import { usageError } from '../exit-code.js'
 import { ask, type ClientFlags, print, readLine, type Terminal, tableOf } from '../terminal.js'
-import { progressLine, statusText, surveyText } from './import-text.js'
+import { differencesText, progressLine, reportText, statusText, surveyText } from './import-text.js'
 
 export interface ImportFlags extends ClientFlags {
   name?: string
@@ -34,6 +35,7 @@ export interface ImportFlags extends ClientFlags {
   watch?: boolean
   quick?: boolean
   last?: boolean
+  undo?: boolean
   forceDeletions?: boolean
 }
 
@@ -84,25 +86,29 @@ export class ImportConversation {
   }
 
   async report(name: string): Promise<void> {
-    let count = 0
-    for await (const { items } of this.#pages(`${pathOf(name)}/report`, importReport))
-      for (const line of items) {
-        const { outcome, repository, path, reason, retry } = line
-        const lines = [`${outcome}  ${repository}  ${path}`, `    ${reason}`, ...(retry ? [`    ${retry}`] : [])]
-        print(this.#terminal, this.#flags, line, () => lines.map(printable).join('\n'))
-        count++
-      }
-    if (count === 0) this.#terminal.err.write('No file has failed or was marked\n')
+    let ending: string | null = 'No file has failed or was marked, and no repository differs'
+    for await (const { items, incomplete } of this.#pages(`${pathOf(name)}/report`, importReport)) {
+      for (const line of items) print(this.#terminal, this.#flags, line, () => reportText(name, line))
+      if (items.length > 0 || incomplete !== null) ending = incomplete
+    }
+    if (ending !== null) this.#terminal.err.write(`${printable(ending)}\n`)
+  }
+
+  async accept(name: string, names: string[]): Promise<void> {
+    const { undo } = this.#flags
+    const status = importShape.parse(await this.#client.json('POST', `${pathOf(name)}/accept`, { names, undo }))
+    const lines = [`The plan ${undo ? 'no longer accepts' : 'accepts'} ${names.join(', ')}`, ...differencesText(status)]
+    print(this.#terminal, this.#flags, status, () => lines.map(printable).join('\n'))
   }
 
   async since(name: string): Promise<void> {
-    let began: string | null = null
-    for await (const { items, since } of this.#pages(`${pathOf(name)}/published-since`, publishedSince)) {
-      began = since
-      for (const file of items)
+    let exporting: string | null = null
+    for await (const page of this.#pages(`${pathOf(name)}/published-since`, publishedSince)) {
+      exporting = page.export
+      for (const file of page.items)
         print(this.#terminal, this.#flags, file, () => printable(`${file.at}  ${file.repository}  ${file.path}`))
     }
-    if (began) this.#terminal.err.write(`To take these files back: cairn export FOLDER --since ${began}\n`)
+    if (exporting) this.#terminal.err.write(`To take these files back: ${printable(exporting)}\n`)
   }
 
   async stop(name: string): Promise<void> {
@@ -116,9 +122,11 @@ export class ImportConversation {
   }
 
   async #apply(plan: string, auth: object | undefined): Promise<void> {
-    const document = parseDocument(plan)
+    const document = parseDocument(plainYaml(plan))
+    const [fault] = document.errors
     const name = document.get('name')
-    if (typeof name !== 'string') throw usageError('The file is no plan: it has no name')
+    const why = fault ? `it is not YAML (${fault.code} in line ${fault.linePos?.[0].line})` : 'it has no name'
+    if (typeof name !== 'string') throw usageError(`The file is no plan: ${why}`)
     await this.#client.json('POST', `${pathOf(name)}/apply`, { plan, auth, secrets: await this.#secrets(name) })
     await this.#follow(name)
   }
@@ -162,12 +170,22 @@ export class ImportConversation {
     }
   }
 
-  /** Throws if the round has not brought everything. */
+  /** Throws if the round has not brought everything, or if it is the last one and anything differs. Accepted differences do not count. */
   async #follow(name: string): Promise<void> {
     if (this.#flags.wait === false) return this.#show(await this.#get(name))
     const status = await this.#awaitEnd(name)
     this.#show(status)
-    if (status.repositories.some(({ failed, problem }) => failed > 0 || problem !== null))
+    const [round] = status.rounds
+    if (round?.is_last && round.differences)
+      throw new RegistryError(
+        'upstream',
+        `Do not switch yet. Resolve or accept each difference, and repeat the last round: cairn import report ${name}`,
+      )
+    if (
+      status.repositories.some(
+        ({ failed, problem, differences }) => (failed > 0 || problem !== null) && differences !== 0,
+      )
+    )
       throw new RegistryError('upstream', `Not everything has come: cairn import report ${name}`)
   }
 

@@ -1,7 +1,7 @@
 /** Lists another registry with a sparse index. An index does not name its crates, so they come from the search, or from the administrator. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
-import { documentSources, eachOf, fieldsOf, optionList, searchAll, withFileTimes } from '../text/inventory.js'
+import { documentSources, eachPackage, fieldsOf, optionList, searchAll, withFileTimes } from '../text/inventory.js'
 import { isObject, stringIn } from '../text/json.js'
 import { readLine } from './line.js'
 import { indexPath } from './name.js'
@@ -29,7 +29,7 @@ async function* crates(registry: OtherRegistry): AsyncGenerator<InventoryFile, v
   if (named.length === 0 && (!first || found.size < first.total))
     throw new RegistryError('upstream', `The source's search shows only ${found.size} of its crates; ${NAME_THEM}`)
   const sourceOf = documentSources(registry)
-  yield* eachOf(registry, new Set([...found, ...named].map((name) => name.toLowerCase())), async (name) => {
+  yield* eachPackage(registry, new Set([...found, ...named].map((name) => name.toLowerCase())), async (name) => {
     const document = /^[\w-]+$/.test(name) ? await registry.document(indexPath(name)) : undefined
     if (!document) return [{ path: `${name}.crate`, refusal: 'The index has no such crate' }]
     const { versions, urls } = await parseIndex(name, document.body, sourceOf(document))

@@ -1,7 +1,7 @@
 /** Lists another Conan registry: its references, their revisions, the binaries of each, and all their files. */
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../generic/record.js'
-import { eachOf, fieldsOf, requireDocument, withFileTimes } from '../text/inventory.js'
+import { eachOf, fieldsOf, requireDocument, unreadFile, withFileTimes } from '../text/inventory.js'
 import { isObject } from '../text/json.js'
 import { folderOf, type Reference } from './reference.js'
 import { parseResults, parseRevisions } from './upstream.js'
@@ -17,7 +17,11 @@ export const inventory: Inventory = {
     const { body } = await requireDocument(registry, `${ROOT}search?q=*`)
     yield* withFileTimes(
       registry,
-      eachOf(registry, parseResults(body), (reference) => filesOfReference(registry, reference)),
+      eachOf(registry, parseResults(body), (reference) =>
+        filesOfReference(registry, reference).catch((error: unknown) => [
+          unreadFile(error, folderOf(reference), folderOf(reference)),
+        ]),
+      ),
     )
   },
   signIn: 'v2/users/authenticate',

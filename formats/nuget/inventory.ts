@@ -5,7 +5,7 @@ import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { fieldsIn } from '../text/facts.js'
 import {
   documentSources,
-  eachOf,
+  eachPackage,
   fieldsOf,
   optionList,
   requireDocument,
@@ -40,7 +40,7 @@ export const inventory: Inventory = {
     const sourceOf = documentSources(registry)
     yield* withFileTimes(
       registry,
-      eachOf(registry, new Set([...found, ...optionList(registry, 'names')].map(idOf)), async (id) => {
+      eachPackage(registry, new Set([...found, ...optionList(registry, 'names')].map(idOf)), async (id) => {
         const address = `${registrations.href.replace(/\/$/, '')}/${id}/index.json`
         const document = isId(id) ? await registry.document(address) : undefined
         if (!document) return [{ path: `${id}.nupkg`, refusal: 'The source has no registration of this package' }]

@@ -2,7 +2,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { InventoryFile, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
 import type { PromisedHashes } from '../../protocol/records/files.js'
-import { eachOf, fieldsOf, pagesFrom } from '../text/inventory.js'
+import { eachOf, fieldsOf, pagesFrom, unreadFile } from '../text/inventory.js'
 import { stringsIn } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { digestOf, isDigest } from './digest.js'
@@ -32,8 +32,9 @@ const IMAGE_CONFIG = /^application\/vnd\.(?:oci\.image\.config\.v1|docker\.conta
 const FIRST_IMAGES = '2013'
 
 export async function* imageFiles(registry: OtherRegistry, image: ImageAtSource): AsyncIterable<InventoryFile> {
-  if (isName(image.name) && isName(image.as)) yield* await new ImageWalk(registry, image).files()
-  else yield { path: image.as, refusal: 'That is no name of an image' }
+  const { name, as } = image
+  if (!isName(name) || !isName(as)) return yield { path: as, refusal: 'That is no name of an image' }
+  yield* await new ImageWalk(registry, image).files().catch((error: unknown) => [unreadFile(error, as, `${as}/`)])
 }
 
 class ImageWalk {
@@ -74,7 +75,9 @@ class ImageWalk {
   /** Returns the manifest's digest; undefined: it is listed as refused. */
   async #visit(reference: string): Promise<string | undefined> {
     if (this.#met.has(reference)) return reference
-    const found = await this.#read(reference)
+    const found = await this.#read(reference).catch((error: unknown) =>
+      this.#addUnread(error, `manifests/${reference}`),
+    )
     if (!found || this.#met.has(found.digest)) return found?.digest
     const { digest, size, manifest } = found
     this.#met.add(digest)
@@ -97,7 +100,10 @@ class ImageWalk {
       publishedAt: await this.#dateOf(found),
       tags: [],
     })
-    for (const referrer of await this.#referrers(digest)) await this.#visit(referrer)
+    const referrers = await this.#referrers(digest).catch((error: unknown) =>
+      this.#addUnread(error, `referrers/${digest}`),
+    )
+    for (const referrer of referrers ?? []) await this.#visit(referrer)
     return digest
   }
 
@@ -148,12 +154,20 @@ class ImageWalk {
   }
 
   async #builtAt(config: string): Promise<string | undefined> {
-    const document = await this.#registry.document(this.#url(`blobs/${config}`), { subject: this.#image.name })
+    // The download of a configuration that the registry refuses will tell what is wrong with it.
+    const document = await this.#registry
+      .document(this.#url(`blobs/${config}`), { subject: this.#image.name })
+      .catch((error: unknown) => void unreadFile(error, config))
     return isoTime((await fieldsOf(document)).created)
   }
 
   #add(file: InventoryFile): void {
     this.#files.set(file.path, file)
+  }
+
+  #addUnread(error: unknown, path: string): undefined {
+    const folder = `${this.#image.as}/`
+    this.#add(unreadFile(error, folder + path, folder))
   }
 
   #url(path: string): URL {

@@ -3,7 +3,7 @@
 import type { Inventory, InventoryFile, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { htmlTags } from '../text/html-tags.js'
-import { eachOf, fieldsOf, requireDocument, withFileTimes } from '../text/inventory.js'
+import { eachPackage, fieldsOf, requireDocument, withFileTimes } from '../text/inventory.js'
 import { isObject, stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { devpiFiles, devpiIndexes, devpiProjects } from './devpi.js'
@@ -30,7 +30,7 @@ export const inventory: Inventory = {
   async *files(registry) {
     const own = await devpiProjects(registry)
     const names = own ?? (await projectsIn(await requireDocument(registry, registry.url, SIMPLE)))
-    const files = eachOf(registry, names, (name) => (own ? devpiFiles : filesOf)(registry, name))
+    const files = eachPackage(registry, names, (name) => (own ? devpiFiles : filesOf)(registry, name))
     yield* withFileTimes(registry, files)
   },
 }

@@ -62,6 +62,29 @@ export async function* eachOf<T, R>(
   for (const task of running) yield* await task
 }
 
+/** Whether the registry answered 500, as it does for a file that it has lost. A proxy whose registry is down answers otherwise. */
+export function isInternalError({ code, message }: RegistryError): boolean {
+  return code === 'upstream_passing' && message.endsWith(' 500')
+}
+
+/**
+ * The entry for an index or manifest that the registry refuses or has lost, so that the listing can go on. `hides`: how the paths of its
+ * files begin. Throws the error again if the whole registry is unavailable.
+ */
+export function unreadFile(error: unknown, path: string, hides = ''): InventoryFile {
+  if (!(error instanceof RegistryError) || (error.kind === 'unavailable' && !isInternalError(error))) throw error
+  return { path, hides, refusal: `Its index or manifest could not be read. ${error.message}` }
+}
+
+/** `eachOf` for packages. One whose index cannot be read is refused alone. */
+export function eachPackage(
+  registry: OtherRegistry,
+  names: Iterable<string>,
+  filesOf: (name: string) => Promise<InventoryFile[]>,
+): AsyncIterable<InventoryFile> {
+  return eachOf(registry, names, (name) => filesOf(name).catch((error: unknown) => [unreadFile(error, name)]))
+}
+
 /** Lets the parsers of remote repositories read a document of the registry. They ask for the same side documents again and again. */
 export function documentSources(registry: OtherRegistry): (document: OtherDocument) => DocumentSource {
   const beside = new Map<string, Promise<OtherDocument | undefined>>()

@@ -12,7 +12,7 @@ import { checkPublishMember } from '../packages/repositories/members.js'
 import { withOtherNames } from '../packages/repositories/other-names.js'
 import { changedSettings } from '../packages/repositories/setting-changes.js'
 import type { UpstreamCredential } from '../packages/upstream/credentials.js'
-import { Journal } from './journal.js'
+import { Journal, VANISHED } from './journal.js'
 import type { ImportParts } from './parts.js'
 import { type ImportPlan, invalidPlan, type PlannedRepository, wantedIn } from './plan.js'
 import { ImportVisibility } from './visibility.js'
@@ -83,6 +83,7 @@ export async function applyRepositories(
   const visibility = await ImportVisibility.of(parts, plan.name)
   if (applied) await visibility.noteApplied(applied)
   const earlier = new Map((applied ? wantedIn(applied) : []).toReversed().map((one) => [one.key, one]))
+  await followRenames(parts, plan)
   const owned = new Map<string, PlannedRepository>()
   for (const planned of wantedIn(plan)) {
     const { from: source, key } = planned
@@ -130,6 +131,16 @@ export async function applyRepositories(
     await repositories.update(key, { publishTo: publishTo ?? null }, by)
   }
   for (const key of owned.keys()) await directPublishes(key)
+}
+
+/** An entry whose `from` was changed after the old name had vanished keeps its journal, so that nothing is fetched again or left over. */
+async function followRenames(parts: ImportParts, plan: ImportPlan): Promise<void> {
+  for (const journal of await Journal.of(parts, plan.name)) {
+    const { source, scope, problem } = journal.head
+    if (!problem?.startsWith(VANISHED) || plan.repositories.some(({ from }) => from === source)) continue
+    const [renamed, ...others] = wantedIn(plan).filter(({ key }) => key === parts.metadata.scope(scope)?.key)
+    if (renamed && others.length === 0) await journal.rename(renamed.from)
+  }
 }
 
 /** Adds to the rules that the repository has. */

@@ -3,6 +3,7 @@
  * depends on the size of the window, not on the number of files.
  */
 
+import { isInternalError } from '../../formats/text/inventory.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { ImportedFile } from '../../protocol/format/imported-file.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
@@ -33,6 +34,7 @@ const WINDOW = 256
 const SETTLE_MS = 1000
 /** After this many files in a row the source or the primary counts as down, and the round is postponed. */
 const MOST_UNAVAILABLE = 20
+const REMOVED_HERE = 'It was copied, and then removed here. The source still has it'
 
 export class Copy {
   readonly #parts: CopyParts
@@ -121,7 +123,7 @@ export class Copy {
     } catch (error) {
       await previous
       if (this.#failure || destination.signal.aborted) return
-      const outcome = this.#failed(error, isFetched)
+      const outcome = this.#failed(row, error, isFetched)
       this.#outcomes.push({ id, ...outcome })
       if (outcome.state === 'early') return
     }
@@ -160,14 +162,17 @@ export class Copy {
     const { id, group, item, copied, recorded = '' } = row
     const used = new Map<string, SourceItem>()
     const { file, notes } = stored
-      ? await publishItem(destination, item, stored, this.#partsOf(group, used))
+      ? await publishItem(destination, item, stored, this.#partsOf(group, used), await journal.ownsFile(row))
       : { file: await destination.repository.file(recorded), notes: [] }
+    const isRemoved = !stored && !file && recorded !== '' && item.yanked === undefined
+    if (isRemoved) return [{ id, state: 'diverged', reason: REMOVED_HERE }]
     if (isQuick && item.tags?.length) await journal.outdateTagged(row)
-    if (file) notes.push(...(await followState(destination, { file, before: copied, now: item })))
+    const followed = file && (await followState(destination, { file, before: copied, now: item }))
+    notes.push(...(followed?.notes ?? []))
     for (const part of used.values()) progress.ended(part)
     const reason = [...new Set(notes)].join('; ') || undefined
     const parts = [...used.keys()].map((part): ItemOutcome => ({ id: part, state: 'done' }))
-    return [...parts, { id, state: 'done', recorded: file?.path, reason }]
+    return [...parts, { id, state: followed?.lacksTag ? 'diverged' : 'done', recorded: file?.path, reason }]
   }
 
   #partsOf(group: string, used: Map<string, SourceItem>): Pick<ImportedFile, 'part' | 'partsBelow'> {
@@ -190,13 +195,15 @@ export class Copy {
     }
   }
 
-  #failed(error: unknown, isFetched: boolean): { state: ItemState; reason: string } {
+  #failed(row: JournalItem, error: unknown, isFetched: boolean): { state: ItemState; reason: string } {
     if (!(error instanceof RegistryError)) {
       this.#parts.onUnexpected(error)
       return { state: 'failed', reason: 'An unexpected error; the log of the primary says more' }
     }
     const { kind, message: reason } = error
-    if (kind === 'unavailable' && ++this.#unavailable >= MOST_UNAVAILABLE) this.#failure = { error }
+    // A file that gets the same error of the server as before is lost at the source, which says nothing about the other files.
+    const isLost = isInternalError(error) && reason === row.reason
+    if (kind === 'unavailable' && !isLost && ++this.#unavailable >= MOST_UNAVAILABLE) this.#failure = { error }
     if (kind === 'missing' && isFetched) return { state: 'early', reason }
     return { state: kind === 'invalid' ? 'refused' : 'failed', reason }
   }

@@ -91,7 +91,7 @@ export class Destination {
   /** `file`: what is published in the session. */
   session(file?: Omit<MarkedFile, 'digest'> & { stored: StoredBlob; publishedAt: string | undefined }): ImportSession {
     const ledger = new ImportLedger(this.#ledger, file && { ...file, digest: file.stored.digest })
-    const target = this.#targetFor(ledger, file?.publishedAt)
+    const target = this.#targetFor(ledger, file?.publishedAt, file?.replaces)
     const imported = { target, waive: (reason: string) => void ledger.waived.add(reason) }
     const sender = { id: 'import', signal: this.signal, remote: '', origin: this.#origin, prefix: '' }
     return {
@@ -121,11 +121,12 @@ export class Destination {
   }
 
   /** A date in the future would keep a version below every minimum age. */
-  #targetFor(ledger: ImportLedger, publishedAt?: string): PublishTarget {
+  #targetFor(ledger: ImportLedger, publishedAt?: string, replaces = false): PublishTarget {
     const { metadata, blobs, settings, nowMs } = this.#parts
     const now = () => new Date(Math.min(nowMs(), publishedAt ? Date.parse(publishedAt) : Infinity)).toISOString()
     const { maxUploadBytes, restoreDays } = settings
     const hosted = { blobs, ledger, now, maxUploadBytes, restoreMs: restorableMs(restoreDays) }
-    return new HostedRepository(this.record, metadata, hosted).target
+    const record = replaces ? { ...this.record, redeploy: true } : this.record
+    return new HostedRepository(record, metadata, hosted).target
   }
 }

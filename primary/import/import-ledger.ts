@@ -1,6 +1,7 @@
 /**
  * The ledger that one imported file is published through, whatever its format. It keeps three promises: what was published here is never
  * replaced or removed, a file that is recorded already is not recorded again, and a version gets its marks in the same commit as its file.
+ * What the import itself has written follows the source, whatever the repository's rules against overwriting say.
  */
 import type { Properties } from '../../protocol/api/properties.js'
 import { RegistryError } from '../../protocol/errors.js'
@@ -25,6 +26,8 @@ export interface MarkedFile {
   name: string
   digest: Digest
   properties: Properties
+  /** The source has replaced a file that was copied before. */
+  replaces: boolean
 }
 
 export class ImportLedger implements Ledger {
@@ -34,6 +37,8 @@ export class ImportLedger implements Ledger {
   readonly notes = new Set<string>()
   /** The paths that the file's bytes were recorded under. */
   readonly paths: string[] = []
+  /** Whether a tag was not moved, because it was set here. */
+  hasKeptTag = false
   readonly #parts: ImportLedgerParts
   readonly #file: MarkedFile | undefined
 
@@ -47,7 +52,13 @@ export class ImportLedger implements Ledger {
     const allowed: Step[] = []
     for (const step of proposal.steps) allowed.push(...(await this.#allowed(step)))
     if (allowed.length === 0) return metadata.head
-    const position = await ledger.commit({ ...proposal, steps: await this.#marked(allowed), imported })
+    const own = { ...proposal, steps: await this.#marked(allowed), imported }
+    const overwriting = { ...own, redeploy: true }
+    const position = await ledger.commit(this.#file?.replaces ? overwriting : own).catch(async (error: unknown) => {
+      const isTaken = error instanceof RegistryError && error.code === 'path_taken'
+      if (isTaken && (await this.#followsOwnRemoval(allowed))) return ledger.commit(overwriting)
+      throw error
+    })
     for (const step of allowed) this.paths.push(...this.#ownFiles(step).map(({ path }) => path))
     return position
   }
@@ -92,6 +103,12 @@ export class ImportLedger implements Ledger {
     return [step.tags ? { ...step, tags } : step]
   }
 
+  /** Whether the steps give other bytes only to paths that the import has removed, as the source did before it got them again. */
+  async #followsOwnRemoval(steps: readonly Step[]): Promise<boolean> {
+    const files = steps.flatMap(filesIn)
+    return (await this.#replaced(files)).length === 0 && this.#parts.records.hasFiles(files.map(({ path }) => path))
+  }
+
   async #replaced(files: readonly PackageFile[]): Promise<PackageFile[]> {
     const { metadata, scope } = this.#parts
     const present = await Promise.all(files.map(({ path }) => metadata.file(scope, path)))
@@ -111,6 +128,7 @@ export class ImportLedger implements Ledger {
     const present = (await metadata.tag(scope, name, tag)) ?? null
     if (present === version) return false
     if (present === null || (await records.hasTag(name, tag))) return true
+    this.hasKeptTag = true
     this.notes.add(`The tag ${tag} was set here, and stays on ${present}`)
     return false
   }
@@ -140,9 +158,12 @@ export class ImportLedger implements Ledger {
   }
 
   #ownFiles(step: Step): PackageFile[] {
-    const files = step.kind === 'publish' ? step.manifest.files : step.kind === 'add' ? step.files : []
-    return files.filter((file) => 'digest' in file && file.digest === this.#file?.digest)
+    return filesIn(step).filter((file) => 'digest' in file && file.digest === this.#file?.digest)
   }
+}
+
+function filesIn(step: Step): PackageFile[] {
+  return step.kind === 'publish' ? step.manifest.files : step.kind === 'add' ? step.files : []
 }
 
 function isSame(a: PackageFile, b: PackageFile): boolean {

@@ -2,6 +2,7 @@
 import type { ImportRound, ImportSurvey } from '../../protocol/api/shapes/imports.js'
 import { seal, unseal } from '../database/sealing.js'
 import type { OriginCredential } from '../packages/upstream/credentials.js'
+import type { RepositoryDifference } from './differences.js'
 import type { ImportParts } from './parts.js'
 
 export interface ImportRecord {
@@ -17,9 +18,11 @@ export interface ImportRecord {
   round: number
   /** The newest first. */
   rounds: ImportRound[]
+  /** How whole repositories differed from the source after the newest round. */
+  differences: RepositoryDifference[]
 }
 
-type ImportRow = Record<'plan' | 'draft' | 'survey' | 'job' | 'began_number', string | null> & {
+type ImportRow = Record<'plan' | 'draft' | 'survey' | 'job' | 'began_number' | 'differences', string | null> & {
   name: string
   began_at: Date | null
   round: number
@@ -50,6 +53,7 @@ export class ImportTable {
       began: row.began_at ? { at: row.began_at.toISOString(), number: Number(row.began_number) } : undefined,
       round: row.round,
       rounds: JSON.parse(row.rounds) as ImportRound[],
+      differences: JSON.parse(row.differences ?? '[]') as RepositoryDifference[],
     }))
   }
 
@@ -78,6 +82,11 @@ export class ImportTable {
     return this.#update(name, `plan = $2, draft = null, ${began}`, plan, now.at, now.number)
   }
 
+  /** Replaces the texts of both plans without applying either. */
+  setTexts(name: string, plan: string, draft: string | undefined): Promise<void> {
+    return this.#update(name, 'plan = $2, draft = $3', plan, draft ?? null)
+  }
+
   setJob(name: string, job: string): Promise<void> {
     return this.#update(name, 'job = $2', job)
   }
@@ -90,9 +99,10 @@ export class ImportTable {
     return rows[0]?.round ?? 1
   }
 
-  addRound({ name, rounds }: ImportRecord, ended: ImportRound): Promise<void> {
+  addRound({ name, rounds, differences }: ImportRecord, ended: ImportRound): Promise<void> {
     const earlier = rounds.filter(({ round }) => round !== ended.round)
-    return this.#update(name, 'rounds = $2', JSON.stringify([ended, ...earlier].slice(0, ROUNDS_KEPT)))
+    const kept = [ended, ...earlier].slice(0, ROUNDS_KEPT)
+    return this.#update(name, 'rounds = $2, differences = $3', JSON.stringify(kept), JSON.stringify(differences))
   }
 
   /** Removes the import together with its journals. */

@@ -5,12 +5,12 @@
 import type { ImportParts } from './parts.js'
 
 export class ImportedRecords {
-  readonly #db: ImportParts['pool']
+  readonly #db: Pick<ImportParts['pool'], 'query'>
   readonly #scope: string
   readonly #name: string | undefined
 
   /** Without a name, what any import has written counts. */
-  constructor(db: ImportParts['pool'], scope: string, importName?: string) {
+  constructor(db: Pick<ImportParts['pool'], 'query'>, scope: string, importName?: string) {
     this.#db = db
     this.#scope = scope
     this.#name = importName

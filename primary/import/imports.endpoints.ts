@@ -4,6 +4,7 @@ import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { pageQuery } from '../../protocol/api/page.js'
 import { API } from '../../protocol/api/reads.js'
 import {
+  differenceName,
   importList,
   importReport,
   importShape,
@@ -110,6 +111,23 @@ export function importEndpoints({ imports }: { imports: LoadImports }): ApiEndpo
       },
     }),
     endpoint({
+      name: 'imports.accept',
+      method: 'POST',
+      path: `${ONE}/accept`,
+      summary: 'Accepts differences from the source by name, so that the last round can succeed',
+      access,
+      body: z.strictObject({
+        names: z.array(differenceName).min(1).max(1000),
+        undo: z.boolean().default(false).meta({ description: 'Take the names out of the plan again' }),
+      }),
+      reply: importShape,
+      handle: async ({ params, body: { names, undo }, note }) => {
+        await (await imports()).accept(params.name, names, undo)
+        note[undo ? 'no_longer_accepted' : 'accepted'] = names.join(', ').slice(0, 2000)
+        return (await imports()).status(params.name)
+      },
+    }),
+    endpoint({
       name: 'imports.secrets',
       method: 'POST',
       path: `${ONE}/secrets`,
@@ -138,7 +156,7 @@ export function importEndpoints({ imports }: { imports: LoadImports }): ApiEndpo
       name: 'imports.report',
       method: 'GET',
       path: `${ONE}/report`,
-      summary: 'Lists the files that did not come, that were marked, or that stay although the source has deleted them',
+      summary: 'Lists the repositories and files that differ from the source, and the files that were marked',
       access,
       query: pageQuery,
       reply: importReport,

@@ -2,7 +2,8 @@
  * Imports, as REST and the jobs use them. An import has one job at a time, which plans or copies, so the limit of its plan holds for all
  * requests to its source.
  */
-import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
+import type { z } from 'zod'
+import type { ImportStatus, importReport } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { JobData, RunningJob } from '../jobs/job.js'
@@ -10,6 +11,7 @@ import type { JobRecord } from '../jobs/job-table.js'
 import type { OriginCredential, UpstreamCredential } from '../packages/upstream/credentials.js'
 import { applyRepositories, checkApplicable, type UpstreamSecrets, wantedSecrets } from './apply.js'
 import { checkSource, urlOf, withSource } from './connect.js'
+import { obstaclesToSwitch } from './differences.js'
 import { type ImportRecord, ImportTable } from './import-table.js'
 import { PLAN_JOB, type PlanInput, planInput, ROUND_JOB, type RoundInput, type RoundOptions } from './job-inputs.js'
 import type { Journal } from './journal.js'
@@ -17,17 +19,19 @@ import { mapRepositories } from './mapping.js'
 import type { ImportParts } from './parts.js'
 import type { SecretsSummary } from './people/secrets.js'
 import { importSecrets, surveyPeople } from './people/step.js'
-import { checkPlan, type ImportPlan, invalidPlan } from './plan.js'
+import { checkPlan, type ImportPlan, invalidPlan, wantedIn } from './plan.js'
 import { parsePlan } from './plan.reader.js'
-import { planText } from './plan-text.js'
+import { planText, withAccepted } from './plan-text.js'
 import { RoundProgress } from './progress.js'
-import { type ListPage, publishedHere, reportOf } from './report.js'
+import { countDifferences, type ListPage, type ReportParts, reportOf } from './report.js'
 import { plannedJournals, runRound } from './round.js'
 import { sourceKinds } from './source-kinds.js'
-import { type ImportSummary, isBusy, repositoryStatus, summaryOf } from './status.js'
+import { AgreedSettings } from './source-settings.js'
+import { type ImportSummary, isBusy, repositoryStatus, summaryOf, whyIncomplete } from './status.js'
 import { survey } from './survey.js'
 import { validatorsNote } from './validators.js'
 import { ImportVisibility } from './visibility.js'
+import { publishedHere } from './way-back.js'
 
 export interface PlanApproval {
   /** YAML. Default: the plan that waits for confirmation, or the one that was applied. */
@@ -61,14 +65,17 @@ export class Imports {
     const summary = await this.summary(name)
     const record = await this.#existing(name)
     const text = record.draft ?? record.plan
-    const journals = await this.#journals(record)
+    const reported = await this.#reported(record)
+    const { openIn, ...differences } = await countDifferences(reported)
+    const statusOf = (journal: Journal) => repositoryStatus(this.#parts, journal, openIn.get(journal.head.source) ?? 0)
     return {
       ...summary,
       asked: planInput.safeParse((await this.#jobOf(record))?.input).data ?? null,
       plan: text ?? null,
       survey: record.survey ?? null,
       secrets: text === undefined ? [] : await wantedSecrets(this.#parts, await parsePlan(text)),
-      repositories: await Promise.all(journals.map((journal) => repositoryStatus(this.#parts, journal))),
+      repositories: await Promise.all(reported.journals.map(statusOf)),
+      differences,
     }
   }
 
@@ -121,6 +128,30 @@ export class Imports {
     })
   }
 
+  /** Adds names to the list `accept`, or takes them out of it, in the applied plan and in one that waits for confirmation. */
+  accept(name: string, names: readonly string[], isUndone: boolean): Promise<void> {
+    return this.#turn.run(async () => {
+      const record = await this.#existing(name)
+      const { accept, repositories } = await appliedPlan(record)
+      if (isBusy(await this.#jobOf(record))) throw busyError(name)
+      const known = [...repositories.map(({ from }) => from), ...record.differences.map((one) => one.repository)]
+      for (const one of names) {
+        if (isUndone && !accept.includes(one))
+          throw new RegistryError(
+            'missing',
+            `${one} is not in the list \`accept\` of the plan. A folder or its repository may be`,
+          )
+        if (!isUndone && !known.some((repository) => `${one}/`.startsWith(`${repository}/`)))
+          throw new RegistryError('missing', `${one} does not begin with the name of a repository at the source`)
+      }
+      const changed = isUndone ? accept.filter((one) => !names.includes(one)) : [...new Set([...accept, ...names])]
+      const text = withAccepted(record.plan ?? '', changed)
+      // The list may have grown too long.
+      await parsePlan(text)
+      await this.#table.setTexts(name, text, record.draft && withAccepted(record.draft, changed))
+    })
+  }
+
   /** Ends the present job. The next round goes on where it ended. */
   stop(name: string): Promise<void> {
     return this.#turn.run(async () => {
@@ -142,8 +173,10 @@ export class Imports {
     return importSecrets(this.#parts, await appliedPlan(await this.#existing(name)), file, by)
   }
 
-  async report(name: string, page: ListPage): ReturnType<typeof reportOf> {
-    return reportOf(this.#parts, name, await this.#journals(await this.#existing(name)), page)
+  async report(name: string, page: ListPage): Promise<z.output<typeof importReport>> {
+    const record = await this.#existing(name)
+    const incomplete = whyIncomplete(record, await this.#jobOf(record))
+    return { ...(await reportOf(await this.#reported(record), page)), incomplete }
   }
 
   async publishedSince(name: string, page: ListPage): ReturnType<typeof publishedHere> {
@@ -151,24 +184,36 @@ export class Imports {
     return publishedHere(this.#parts, record, await this.#journals(record), page)
   }
 
-  async runPlan({ name, source: wanted, limits: asked }: PlanInput, job: RunningJob): Promise<JobData> {
+  async runPlan({ name, source: given, limits: asked }: PlanInput, job: RunningJob): Promise<JobData> {
     const { signal } = job
     const { plan: applied } = await this.#ownedBy(job, name)
     const earlier = checkPlan(
       applied === undefined
-        ? { name, source: { ...wanted, kind: '' }, validate: true, repositories: [] }
+        ? { name, source: { ...given, kind: '' }, validate: true, repositories: [] }
         : await parsePlan(applied),
     )
+    const { kind: named = earlier.source.kind || undefined, options = earlier.source.options } = given
+    const wanted = { ...given, kind: named, options }
     const limits = { ...earlier.limits, ...asked, requests: asked?.requests ?? earlier.limits.requests }
     const access = { source: wanted, limits, credential: await this.#table.credential(name), signal }
     const planning = this.#tracked(name, job, (progress) =>
       withSource(this.#parts, access, async (source, kind) => {
         const [offered, visibility] = [await source.repositories(), await ImportVisibility.of(this.#parts, name)]
-        const mapped = mapRepositories(this.#parts, offered, earlier.repositories, visibility)
+        const agreed = await AgreedSettings.of(this.#parts, name, earlier.repositories)
+        const mapped = mapRepositories(this.#parts, offered, earlier.repositories, visibility, agreed)
+        await agreed.save()
         await visibility.notePlanned(offered, earlier.repositories)
         const product = source.product ?? kind.title
         const found = await survey(this.#parts, { source, product, limits, progress, signal }, mapped)
-        const repositories = mapped.map(({ planned }) => planned)
+        // Rounds go on naming a repository that has vanished, until an administrator decides about it.
+        const names = new Set(offered.map((one) => one.name))
+        const vanished = wantedIn(earlier).filter(
+          ({ from, key }) => !names.has(from) && this.#parts.metadata.repository(key),
+        )
+        found.notes.push(
+          ...vanished.map(({ from, key }) => `The source no longer has ${from}, and ${key} is still here.`),
+        )
+        const repositories = [...mapped.map(({ planned }) => planned), ...vanished]
         const plan = checkPlan({ ...earlier, source: { ...wanted, kind: kind.name }, limits, repositories })
         const people = await surveyPeople(this.#parts, source, plan)
         found.notes.push(validatorsNote(this.#parts, plan), ...people.notes)
@@ -193,21 +238,28 @@ export class Imports {
       throw new RegistryError('forbidden', `${by} may no longer import; start a round yourself`)
     const principal = { name: by, user, token: undefined }
     const access = { ...plan, credential: await this.#table.credential(name), signal }
-    const { notes, ...counts } = await this.#tracked(name, job, (progress) =>
+    const plannedNotes = record.survey?.notes ?? []
+    const { notes, differences, ...counts } = await this.#tracked(name, job, (progress) =>
       withSource(this.#parts, access, (source) =>
-        runRound(this.#parts, { source, input, plan, principal, progress, signal, job }),
+        runRound(this.#parts, { source, input, plan, principal, progress, signal, job, plannedNotes }),
       ),
     )
-    const isLast = input.last ?? (input.retry !== undefined && record.rounds[0]?.is_last === true)
+    // A retry completes the last round that it follows directly.
+    const [previous] = record.rounds
+    const isLast = input.retry ? previous?.is_last === true && previous.round >= round - 1 : input.last === true
+    if (isLast) differences.push(...(await obstaclesToSwitch(this.#parts, plan)))
+    const compared = { ...record, differences }
+    const { open } = await countDifferences(await this.#reported(compared))
     const seconds = Math.round((nowMs() - Date.parse((await this.#jobOf(record))?.startedAt ?? '')) / 1000) || 0
     await this.#turn.run(async () => {
       signal.throwIfAborted()
-      await this.#table.addRound(record, {
+      await this.#table.addRound(compared, {
         round,
         ended_at: new Date(nowMs()).toISOString(),
         seconds,
         is_last: isLast,
         ...counts,
+        differences: open,
         notes,
       })
       const dueAt = new Date(nowMs() + plan.every_minutes * 60_000).toISOString()
@@ -248,10 +300,7 @@ export class Imports {
   /** Throws if a job is running. A round that is merely scheduled gives way. */
   async #requireIdle(record: ImportRecord | undefined): Promise<void> {
     const job = record && (await this.#jobOf(record))
-    if (job?.state === 'running')
-      throw new RegistryError('conflict', `The import ${record?.name} is at work; wait for it, or stop it`, {
-        code: 'import_busy',
-      })
+    if (record && job?.state === 'running') throw busyError(record.name)
     if (job?.state === 'waiting') await this.#parts.jobs.cancel(job.id)
   }
 
@@ -260,6 +309,11 @@ export class Imports {
     // A job that has just ended has changed the record.
     const [record = before] = isBusy(job) ? [] : await this.#table.list(before.name)
     return summaryOf(this.#parts, record, job, this.#running.get(record.name)?.status)
+  }
+
+  async #reported(record: ImportRecord): Promise<ReportParts> {
+    const plan = record.plan === undefined ? { name: record.name, accept: [] } : await parsePlan(record.plan)
+    return { pool: this.#parts.pool, plan, journals: await this.#journals(record), differences: record.differences }
   }
 
   async #journals({ plan }: ImportRecord): Promise<Journal[]> {
@@ -284,6 +338,12 @@ export class Imports {
 async function appliedPlan({ name, plan }: ImportRecord): Promise<ImportPlan> {
   if (plan !== undefined) return parsePlan(plan)
   throw new RegistryError('conflict', `The plan of ${name} has not been applied`)
+}
+
+function busyError(name: string): RegistryError {
+  return new RegistryError('conflict', `The import ${name} is at work; wait for it, or stop it`, {
+    code: 'import_busy',
+  })
 }
 
 function boundTo(address: string, credential: UpstreamCredential | undefined): OriginCredential | undefined {

@@ -19,12 +19,20 @@ export type PlanInput = z.output<typeof planInput>
 
 export const roundOptions = z.strictObject({
   quick: z.boolean().optional().meta({ description: 'Ask only for what is new, if the source can tell' }),
-  last: z.boolean().optional().meta({ description: 'No round follows by itself' }),
-  force_deletions: z.boolean().optional().meta({ description: 'Follow them even if most files are gone' }),
+  last: z
+    .boolean()
+    .optional()
+    .meta({ description: 'No round follows by itself. The import is finished if every difference is accepted' }),
+  force_deletions: z
+    .boolean()
+    .optional()
+    .meta({ description: 'Follow them even if most files, or whole repositories, are gone' }),
   retry: z
     .strictObject({ repository: z.string().max(512).optional(), path: z.string().max(4096).optional() })
     .optional()
-    .meta({ description: 'List nothing, and try failed files again: all, those of a repository, or one' }),
+    .meta({
+      description: 'List only what could not be read, and try failed files again: all, those of a repository, or one',
+    }),
 })
 export type RoundOptions = z.output<typeof roundOptions>
 

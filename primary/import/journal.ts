@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Metadata } from '../../protocol/ports.js'
 import { LONG_QUERY } from '../database/postgres/pool.js'
+import { markInLog } from './imported-records.js'
 import type { ImportParts } from './parts.js'
 import type { PlacedItem } from './placed-item.js'
 import type { SourceItem } from './source.js'
@@ -13,8 +14,9 @@ import type { SourceItem } from './source.js'
  * - `pending`: new or changed. `early`: it needs another file that may still come in this round
  * - `failed`: the next round tries again. `refused`: only a change or a retry does
  * - `gone`: the source has deleted it. `kept`: the plan or a guard leaves it here nevertheless
+ * - `diverged`: it was copied, but somebody has removed it here, or has given one of its tags to another version
  */
-export type ItemState = 'pending' | 'early' | 'done' | 'failed' | 'refused' | 'gone' | 'kept'
+export type ItemState = 'pending' | 'early' | 'done' | 'failed' | 'refused' | 'gone' | 'kept' | 'diverged'
 
 export interface JournalItem {
   id: string
@@ -24,6 +26,8 @@ export interface JournalItem {
   /** The item as it was last copied, and its path here. */
   copied: SourceItem | undefined
   recorded: string | undefined
+  /** What the report last said about it. */
+  reason: string | undefined
 }
 
 export interface ItemOutcome {
@@ -35,6 +39,7 @@ export interface ItemOutcome {
 
 export interface JournalHead {
   id: string
+  import: string
   source: string
   scope: string
   is_created: boolean
@@ -45,11 +50,16 @@ export interface JournalHead {
 }
 
 type Queryable = ImportParts['pool']
-type ItemRow = Record<'id' | 'item_group' | 'turn' | 'item', string> & Record<'copied' | 'recorded', string | null>
+type ItemRow = Record<'id' | 'item_group' | 'turn' | 'item', string> &
+  Record<'copied' | 'recorded' | 'reason', string | null>
 
 const PAGE = 200
 /** Repeats the condition of the index `import_item_open`, so that queries use it. */
 export const IS_OPEN = `(state <> 'done' or reason is not null)`
+/** The states in which a file here is known to differ from the source. */
+export const DIFFERING: readonly ItemState[] = ['failed', 'refused', 'gone', 'kept', 'diverged']
+/** How the problem of a repository begins that was deleted or renamed at the source. */
+export const VANISHED = 'The source no longer has this repository'
 
 export class Journal {
   readonly head: JournalHead
@@ -82,13 +92,25 @@ export class Journal {
     )
   }
 
+  /** Continues the journal under the repository's new name at the source, unless that name has a journal already. */
+  async rename(source: string): Promise<void> {
+    await this.#query(
+      `update import_repository as own set source = $2, mark = null where id = $1
+         and not exists (select from import_repository where import = own.import and scope = own.scope and source = $2)`,
+      source,
+    )
+  }
+
   /** An item that differs from its last listing becomes pending. Of two with one id, the later counts. */
   async addListed(round: number, listed: readonly PlacedItem[]): Promise<void> {
     const items = [...new Map(listed.map((one) => [one.id, one])).values()]
     await this.#query(
-      `insert into import_item as old (repository, id, path, item_group, turn, is_part, size, item, seen, state)
-       select $1, *, $2, 'pending' from unnest($3::text[], $4::text[], $5::text[], $6::text[], $7::boolean[], $8::bigint[], $9::text[])
+      `insert into import_item as old (repository, id, path, item_group, turn, is_part, size, item, hides, seen, state, unread_since)
+       select $1, *, $2, 'pending', case when hides is not null then $2::int end
+       from unnest($3::text[], $4::text[], $5::text[], $6::text[], $7::boolean[], $8::bigint[], $9::text[], $10::text[])
+         as listed(id, path, item_group, turn, is_part, size, item, hides)
        on conflict (repository, id) do update set turn = excluded.turn, size = excluded.size, item = excluded.item, seen = $2,
+         hides = excluded.hides, unread_since = case when excluded.hides is not null then coalesce(old.unread_since, $2) end,
          state = case when old.item <> excluded.item or old.state in ('gone', 'kept') then 'pending' else old.state end`,
       round,
       items.map(({ id }) => id),
@@ -98,6 +120,7 @@ export class Journal {
       items.map(({ isPart }) => isPart),
       items.map(({ item }) => item.size ?? null),
       items.map(({ item }) => JSON.stringify(item)),
+      items.map(({ item }) => item.hides?.replaceAll('\0', '') ?? null),
     )
   }
 
@@ -113,15 +136,32 @@ export class Journal {
 
   /**
    * Marks the files that a complete listing no longer has. Those that were never copied are forgotten. `keeping`: why the others stay here.
+   * A file also stays if an index that could not be read may list it. An index that has never brought a file keeps none.
    */
   async markUnlisted(round: number, keeping: string | undefined): Promise<void> {
     await this.#query('delete from import_item where repository = $1 and seen < $2 and recorded is null', round)
     await this.#query(
-      'update import_item set state = $3, reason = $4 where repository = $1 and seen < $2',
+      `with unlisted as materialized (select path, seen from import_item where repository = $1 and seen < $2),
+         hidden as (select array_agg(distinct hides) as prefixes from import_item as unread
+           where repository = $1 and ${IS_OPEN} and seen = $2 and hides is not null and (recorded is not null
+             or exists (select from unlisted where unlisted.path ^@ unread.hides and unlisted.seen < unread.unread_since)))
+       update import_item set state = case when path ^@ any(prefixes) then 'kept' else $3 end,
+         reason = case when path ^@ any(prefixes) then $5 else $4 end
+       from hidden where repository = $1 and seen < $2`,
       round,
       keeping === undefined ? 'gone' : 'kept',
       keeping ?? null,
+      'The source may have deleted it. It stays until the index or manifest that may list it can be read again',
     )
+  }
+
+  /** Whether the last listing has failed, as a whole or for an index. `path`: only that index counts. */
+  async isPartlyListed(path?: string): Promise<boolean> {
+    const unread = await this.#query(
+      `select from import_item where repository = $1 and ${IS_OPEN} and hides is not null and path = coalesce($2, path) limit 1`,
+      path ?? null,
+    )
+    return unread.length > 0 || this.head.problem !== null
   }
 
   async setListed(round: number, mark: string | undefined, problem: string | undefined): Promise<void> {
@@ -152,6 +192,45 @@ export class Journal {
       [this.head.id, states, path ?? null],
     )
     return reopened.rowCount ?? 0
+  }
+
+  /**
+   * Makes copied files pending that are no longer here, and returns their number. Only those that the import itself has removed, together
+   * with another file, are fetched again. Yanked files are left out, because some formats yank by removing.
+   */
+  async reopenRemoved(): Promise<number> {
+    const isIts = `kind = 'file' and record.scope = $2 and name = recorded and sub = '' and until is null`
+    const reopened = await this.#db.query({
+      text: `update import_item set state = 'pending', copied = case when not exists
+               (select from record join log on log.number = record.since where ${isIts} and position($3 in body) > 0) then copied end
+             where repository = $1 and state = 'done' and recorded is not null and item not like '%"yanked":%'
+               and not exists (select from record where ${isIts} and value not like '%"removedAt":%')`,
+      values: [this.head.id, this.head.scope, markInLog(this.head.import)],
+      ...LONG_QUERY,
+    })
+    return reopened.rowCount ?? 0
+  }
+
+  /** Fetches a file again although it was removed here. */
+  async bringBack(path: string): Promise<void> {
+    await this.#query(
+      `update import_item set state = 'pending', copied = null where repository = $1 and ${IS_OPEN} and state = 'diverged' and path = $2`,
+      path,
+    )
+  }
+
+  /** Whether the item has brought a file here that no other repository of the source has brought as well. */
+  async ownsFile({ group, recorded }: JournalItem): Promise<boolean> {
+    if (recorded === undefined) return false
+    const others = await this.#query(
+      `select from import_item where repository in (select id from import_repository where id <> $1 and import = $2 and scope = $3)
+         and item_group = $4 and recorded = $5 and state = 'done' limit 1`,
+      this.head.import,
+      this.head.scope,
+      group,
+      recorded,
+    )
+    return others.length === 0
   }
 
   /** Ends a pass: files that still wait for another one have failed. */
@@ -215,7 +294,7 @@ export class Journal {
   async settle(outcomes: readonly ItemOutcome[]): Promise<void> {
     await this.#query(
       `update import_item as old set state = new.state, reason = new.reason, recorded = coalesce(new.recorded, old.recorded),
-         copied = case when new.state = 'done' then old.item else old.copied end
+         copied = case when new.state in ('done', 'diverged') then old.item else old.copied end
        from unnest($2::text[], $3::text[], $4::text[], $5::text[]) as new(id, state, recorded, reason)
        where old.repository = $1 and old.id = new.id`,
       outcomes.map(({ id }) => id),
@@ -247,7 +326,7 @@ export class Journal {
   }
 }
 
-function itemOf({ id, item_group: group, turn, item, copied, recorded }: ItemRow): JournalItem {
+function itemOf({ id, item_group: group, turn, item, copied, recorded, reason }: ItemRow): JournalItem {
   return {
     id,
     group,
@@ -255,5 +334,6 @@ function itemOf({ id, item_group: group, turn, item, copied, recorded }: ItemRow
     item: JSON.parse(item) as SourceItem,
     copied: copied === null ? undefined : (JSON.parse(copied) as SourceItem),
     recorded: recorded ?? undefined,
+    reason: reason ?? undefined,
   }
 }

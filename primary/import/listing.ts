@@ -2,7 +2,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { ImportSupport } from '../../protocol/format/imported-file.js'
 import type { RoundInput } from './job-inputs.js'
-import type { Journal } from './journal.js'
+import { type Journal, VANISHED } from './journal.js'
 import { type PlacedItem, placeItem } from './placed-item.js'
 import type { RoundProgress } from './progress.js'
 import type { Source, SourceRepository } from './source.js'
@@ -37,13 +37,28 @@ export async function listRepository(parts: ListingParts, input: RoundInput): Pr
   }
 }
 
+/**
+ * Handles a repository that the source no longer shows. It may have been renamed, or hidden from the import's account, so its files go only
+ * on demand.
+ */
+export async function listVanished(journal: Journal, deletions: boolean, input: RoundInput): Promise<void> {
+  const isEmpty = (await journal.counts()).length === 0 && journal.head.listed > 0 && journal.head.problem === null
+  const isForced = deletions && input.force_deletions === true
+  if (isForced) await journal.markUnlisted(input.round, undefined)
+  const removing = deletions ? `. To remove its files here: cairn import round ${input.name} --force-deletions` : ''
+  const problem = `${VANISHED}. If it was renamed, change \`from\` in the plan${removing}`
+  await journal.setListed(input.round, undefined, isEmpty || isForced ? undefined : problem)
+}
+
 /** Returns the source's mark. */
 async function list(parts: ListingParts, input: RoundInput): Promise<string | undefined> {
   const { source, repository, journal, support, progress, signal } = parts
   const { changes } = source
   const { mark: before } = journal.head
   const mark = await changes?.mark(repository)
-  const changed = input.quick && before !== null ? changes?.since(repository, before) : undefined
+  // A list of changes cannot make up for a complete listing that has failed.
+  const changed =
+    input.quick && before !== null && journal.head.problem === null ? changes?.since(repository, before) : undefined
   const batch: PlacedItem[] = []
   const write = async () => {
     await journal.addListed(input.round, batch)

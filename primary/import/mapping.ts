@@ -6,6 +6,7 @@ import { checkNames, offeredBy } from './apply.js'
 import type { ImportParts } from './parts.js'
 import type { PlannedRepository } from './plan.js'
 import type { SourceRepository } from './source.js'
+import type { AgreedSettings } from './source-settings.js'
 import type { ImportVisibility } from './visibility.js'
 
 export interface MappedRepository {
@@ -17,14 +18,15 @@ export interface MappedRepository {
 type MappingParts = Pick<ImportParts, 'metadata' | 'formats'>
 
 /**
- * `earlier`: the entries of the applied plan. They stay as they were edited, except that a repository whose source has become private
- * becomes private, too.
+ * `earlier`: the entries of the applied plan. They stay as they were edited, except for settings that the source has changed since.
+ * A repository whose source has become private becomes private, too, but none is opened.
  */
 export function mapRepositories(
   parts: MappingParts,
   repositories: readonly SourceRepository[],
   earlier: readonly PlannedRepository[],
   visibility: Pick<ImportVisibility, 'whyPrivate'>,
+  agreed: AgreedSettings,
 ): MappedRepository[] {
   const taken = new Set(earlier.map(({ key }) => key))
   const kept = new Map(earlier.map((one) => [one.from, one]))
@@ -54,7 +56,8 @@ export function mapRepositories(
     const planned = { ...plannedFor(source, key), ...otherNames(parts, source, key, notes) }
     return { source, planned, notes: [...notes, ...consequences(parts, source, key)] }
   })
-  const keys = new Map(mapped.map(({ planned }) => [planned.from, planned.skip ? undefined : planned.key]))
+  const entries = [...earlier, ...mapped.map(({ planned }) => planned)]
+  const keys = new Map(entries.map(({ from, key, skip }) => [from, skip ? undefined : key]))
   for (const { source, planned, notes } of mapped) {
     if (planned.type !== 'virtual' || planned.skip || kept.has(planned.from)) continue
     const members = source.settings?.members ?? []
@@ -67,7 +70,23 @@ export function mapRepositories(
     if (planned.publish_to && members.length > 0 && !planned.members.includes(planned.publish_to))
       planned.members.push(planned.publish_to)
   }
+  for (const one of mapped) takeChanges(one, agreed, keys)
   return mapped
+}
+
+/** `keys`: the keys of the repositories that come along, by their names at the source. */
+function takeChanges(mapped: MappedRepository, agreed: AgreedSettings, keys: Map<string, string | undefined>): void {
+  const { source, planned, notes } = mapped
+  const { public: _, ...changes } = agreed.compare(source)
+  if (changes.members) {
+    const keysOf = (names: string[]) => names.flatMap((name) => keys.get(name) ?? [])
+    const [before, edited] = [keysOf(agreed.membersOf(source.name)), planned.members ?? []]
+    // Members that an administrator has taken out of the plan stay out, and those that were added stay in.
+    const wanted = keysOf(changes.members).filter((key) => edited.includes(key) || !before.includes(key))
+    changes.members = [...new Set([...wanted, ...edited.filter((key) => !before.includes(key))])]
+  }
+  mapped.planned = { ...planned, ...changes }
+  for (const field of Object.keys(changes)) notes.push(`The source has changed ${field}, and this plan follows it`)
 }
 
 function refusalOf({ formats }: MappingParts, { type, format, settings }: SourceRepository): string | undefined {

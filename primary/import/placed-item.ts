@@ -26,7 +26,8 @@ const KEY_CHARACTERS = 200
 /** undefined: the format skips the file. */
 export function placeItem(listed: SourceItem, support: ImportSupport): PlacedItem | undefined {
   const item = checked(listed)
-  const place = placeOf(item, support)
+  // An index that could not be read is reported, although the format would not copy it.
+  const place = placeOf(item, support) ?? (item.hides === undefined ? undefined : {})
   if (!place) return undefined
   if (place.isUndated) item.publishedAt = undefined
   const path = item.path.replaceAll('\0', '')

@@ -1,7 +1,8 @@
 /** Writes a plan as YAML, with comments that say what each setting does and what the survey found. */
-import { Document, isMap, isScalar, isSeq } from 'yaml'
+import { Document, isMap, isScalar, isSeq, parseDocument } from 'yaml'
 import { amount } from '../../protocol/amount.js'
 import type { ImportSurvey } from '../../protocol/api/shapes/imports.js'
+import { plainYaml } from '../../protocol/runtime/pasted-yaml.js'
 import type { ImportPlan } from './plan.js'
 
 const HINTS: Readonly<Record<string, string>> = {
@@ -41,6 +42,13 @@ export function planText(plan: ImportPlan, survey: ImportSurvey): string {
     const lines = about ? [...(about.files > 0 ? [counted(about)] : []), ...about.notes] : []
     if (isMap(entry) && lines.length > 0) entry.commentBefore = comment(lines)
   }
+  return document.toString({ lineWidth: 0 })
+}
+
+/** The text of a plan with another list of accepted names. Its comments stay. */
+export function withAccepted(text: string, accept: readonly string[]): string {
+  const document = parseDocument(plainYaml(text), { uniqueKeys: false })
+  document.set('accept', document.createNode(accept))
   return document.toString({ lineWidth: 0 })
 }
 

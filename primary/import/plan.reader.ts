@@ -4,6 +4,7 @@ import { isScalar, LineCounter, parseDocument, visit, type YAMLMap } from 'yaml'
 import { ownFormatName } from '../../protocol/format/own-name.js'
 import { reader } from '../../protocol/reading/reader.js'
 import { lru } from '../../protocol/runtime/lru.js'
+import { plainYaml } from '../../protocol/runtime/pasted-yaml.js'
 import { checkPlan, type ImportPlan, invalidPlan } from './plan.js'
 
 const known = lru<ImportPlan>(8)
@@ -28,7 +29,7 @@ export const readPlan = reader({
     const notYaml = (code: string, at: number) =>
       invalidPlan(`is not YAML (${code} in line ${lineCounter.linePos(at).line})`)
     // The library would compare each key with all others.
-    const document = parseDocument(bytes.toString(), {
+    const document = parseDocument(plainYaml(bytes.toString()), {
       lineCounter,
       uniqueKeys: false,
       prettyErrors: false,

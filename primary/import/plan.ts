@@ -1,11 +1,13 @@
 /** The plan of an import: a YAML file without secrets, which an administrator may edit and apply any number of times. */
 import { z } from 'zod'
 import { bytesIn } from '../../protocol/amount.js'
-import { importName, importSource } from '../../protocol/api/shapes/imports.js'
+import { differenceName, importName, importSource } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { checked } from '../../protocol/reading/checked.js'
 
-const names = z.array(z.string().min(1).max(255)).max(1000)
+/** YAML reads a list whose entries were all deleted as null. */
+const listOf = (entry: z.ZodString, most: number) => z.preprocess((list) => list ?? [], z.array(entry).max(most))
+const names = listOf(z.string().min(1).max(255), 1000)
 /** A number of bytes, or a text such as `20MiB`. */
 const size = z
   .union([z.number(), z.string().transform((text) => bytesIn(text) ?? Number.NaN)])
@@ -17,7 +19,7 @@ const plannedRepository = z.strictObject({
   type: z.enum(['local', 'remote', 'virtual']),
   format: z.string(),
   skip: z.boolean().optional(),
-  description: z.string().max(4096).optional(),
+  description: z.preprocess((text) => text ?? '', z.string().max(4096)).optional(),
   public: z.boolean().optional(),
   redeploy: z.boolean().optional(),
   immutable_tags: names.optional(),
@@ -55,7 +57,7 @@ const planShape = z.strictObject({
   announce: z.boolean().default(false),
   // Cairn writes `true` into the plans that it makes. Files without the field have always skipped validators.
   validate: z.boolean().default(false),
-  accept: z.array(z.string().min(1).max(4608)).max(10_000).default([]),
+  accept: listOf(differenceName, 10_000).default([]),
   repositories: z.array(plannedRepository).max(10_000),
 })
 
@@ -83,9 +85,14 @@ export function wantedIn({ repositories }: ImportPlan): PlannedRepository[] {
  * Whether the administrator has accepted that something differs from the source. `repository` is its name at the source. A name in the plan
  * covers a whole repository, a file, or a folder with everything below it.
  */
-export function isAccepted({ accept }: Pick<ImportPlan, 'accept'>, repository: string, path = ''): boolean {
-  const whole = `${repository}/${path}/`
-  return accept.some((name) => name.length >= repository.length && whole.startsWith(`${name}/`))
+export function isAccepted(plan: Pick<ImportPlan, 'accept'>, repository: string, path = ''): boolean {
+  return acceptedIn(plan, repository).some((prefix) => `${path}/`.startsWith(prefix))
+}
+
+/** The accepted paths of a repository, each with a slash at its end. An empty one stands for the whole repository. */
+export function acceptedIn({ accept }: Pick<ImportPlan, 'accept'>, repository: string): string[] {
+  const folders = accept.map((name) => (name.endsWith('/') ? name : `${name}/`))
+  return folders.filter((name) => name.startsWith(`${repository}/`)).map((name) => name.slice(repository.length + 1))
 }
 
 export function invalidPlan(how: string): RegistryError {

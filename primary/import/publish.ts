@@ -19,16 +19,24 @@ export interface PublishedItem {
   notes: string[]
 }
 
+/** `replaces`: the source has replaced a file that was copied before. */
 export async function publishItem(
   destination: Destination,
   item: SourceItem,
   stored: StoredBlob,
   parts: Pick<ImportedFile, 'part' | 'partsBelow'>,
+  replaces: boolean,
 ): Promise<PublishedItem> {
   const { repository, support, base, signal } = destination
   const { fields = {}, publishedAt } = item
   const name = fileNameOf(item.path)
-  const { ledger, send } = destination.session({ name, stored, properties: propertiesOf(item, support), publishedAt })
+  const { ledger, send } = destination.session({
+    name,
+    stored,
+    properties: propertiesOf(item, support),
+    publishedAt,
+    replaces,
+  })
   const file: ImportedFile = {
     ...parts,
     item,

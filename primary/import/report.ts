@@ -1,68 +1,106 @@
 /**
- * Two lists for an import: the files that failed or have remarks, and the files that were published here since it began, which are needed
- * for moving back.
+ * The report of an import: every known difference from the source, those of whole repositories first, and remarks about files that came.
+ * The status and the last round count the same lines, so the three always agree.
  */
 import { z } from 'zod'
 import { cursorAt, firstPage, placeOf } from '../../protocol/api/page.js'
-import type { importReport, publishedSince } from '../../protocol/api/shapes/imports.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+import type { ImportReportLine, ImportStatus } from '../../protocol/api/shapes/imports.js'
 import { command } from '../../protocol/runtime/shell-command.js'
-import type { ImportRecord } from './import-table.js'
-import { markInLog } from './imported-records.js'
-import { IS_OPEN, type ItemState, type Journal } from './journal.js'
+import type { RepositoryDifference } from './differences.js'
+import { DIFFERING, IS_OPEN, type ItemState, type Journal } from './journal.js'
 import type { ImportParts } from './parts.js'
+import { acceptedIn, type ImportPlan, isAccepted } from './plan.js'
 
 export interface ListPage {
   limit: number
   after?: string | undefined
 }
 
-const place = z.tuple([z.string().regex(/^[^\0]*$/), z.string().regex(/^[^\0]*$/)])
-
-export async function reportOf(
-  { pool }: ImportParts,
-  name: string,
-  journals: readonly Journal[],
-  { limit, after }: ListPage,
-): Promise<z.input<typeof importReport>> {
-  const sources = new Map(journals.map(({ head }) => [head.id, head.source]))
-  const { rows } = await pool.query<Record<'repository' | 'turn' | 'path' | 'reason', string> & { state: ItemState }>(
-    `select repository, turn, path, state, reason from import_item
-     where repository = any($1) and (repository, turn) > ($2, $3) and ${IS_OPEN} and reason is not null
-       and state in ('done', 'failed', 'refused', 'gone', 'kept') order by repository, turn limit $4`,
-    [[...sources.keys()], ...(after === undefined ? ['', ''] : placeOf(after, place)), limit + 1],
-  )
-  const page = firstPage(rows, limit, (last) => cursorAt([last.repository, last.turn]))
-  const items = page.items.map(({ repository: id, path, state, reason }) => {
-    const repository = sources.get(id) ?? ''
-    const outcome = state === 'done' ? 'marked' : state === 'gone' || state === 'kept' ? 'kept' : 'failed'
-    const retry = command`cairn import retry -- ${name} ${repository} ${path}`
-    return { repository, path, outcome, reason, retry: outcome === 'failed' ? retry : null } as const
-  })
-  return { items, next: page.next }
+export interface ReportParts extends Pick<ImportParts, 'pool'> {
+  plan: Pick<ImportPlan, 'name' | 'accept'>
+  journals: readonly Journal[]
+  differences: readonly RepositoryDifference[]
 }
 
-/** In the order of their publication. Indexes that Cairn makes are left out. */
-export async function publishedHere(
-  { pool, metadata }: ImportParts,
-  { began }: ImportRecord,
-  journals: readonly Journal[],
+export type DifferenceCounts = ImportStatus['differences'] & {
+  /** The numbers of open differences, by the names of repositories at the source. */
+  openIn: Map<string, number>
+}
+
+type ReportRow = Record<'repository' | 'turn' | 'path' | 'reason', string> & { state: ItemState }
+
+export const cursorText = z.string().regex(/^[^\0]*$/)
+/** The number of differences that a status names. */
+const FIRST = 10
+
+export async function reportOf(
+  parts: ReportParts,
   { limit, after }: ListPage,
-): Promise<z.input<typeof publishedSince>> {
-  if (!began) return { items: [], next: null, since: null }
-  const from = after === undefined ? [began.number + 1, ''] : placeOf(after, z.tuple([z.int(), place.def.items[0]]))
-  const { rows } = await pool.query<Record<'scope' | 'since' | 'name' | 'value', string> & { at: Date }>(
-    `select record.scope, since, name, value, at from record join log on log.number = record.since
-     where kind = 'file' and record.scope = any($1) and until is null and since >= $2 and (since, name) > ($2, $3)
-       and value not like '%"removedAt":%' and coalesce(position($4 in body), 0) = 0 order by since, name limit $5`,
-    [journals.map(({ head }) => head.scope), ...from, markInLog(), limit + 1],
+): Promise<{ items: ImportReportLine[]; next: string | null }> {
+  const sources = new Map(parts.journals.map(({ head }) => [head.id, head.source]))
+  // The place of a repository's line has no journal, and counts the lines up to it.
+  const [journal, turn] = after === undefined ? ['', ''] : placeOf(after, z.tuple([cursorText, cursorText]))
+  const { rows } = await parts.pool.query<ReportRow>(
+    `select repository, turn, path, state, reason from import_item
+     where repository = any($1) and (repository, turn) > ($2, $3) and ${IS_OPEN} and reason is not null
+       and state = any($4) order by repository, turn limit $5`,
+    [[...sources.keys()], journal, turn, ['done', ...DIFFERING], limit + 1],
   )
-  const page = firstPage(rows, limit, (last) => cursorAt([Number(last.since), last.name]))
-  const items = page.items.flatMap(({ scope, value, at }) => {
-    const { path, package: name, version } = JSON.parse(value) as FileRecord
-    const repository = metadata.scope(scope)?.key ?? ''
-    return isIndexSet(name) ? [] : [{ repository, path, package: name, version, at: at.toISOString() }]
-  })
-  return { items, next: page.next, since: began.at }
+  const whole = journal === '' ? repositoryLines(parts).map((line, i) => ({ line, place: ['', `${i + 1}`] })) : []
+  const files = rows.map((row) => ({
+    line: fileLine(parts, sources.get(row.repository) ?? '', row),
+    place: [row.repository, row.turn],
+  }))
+  const page = firstPage([...whole.slice(Number(turn)), ...files], limit, ({ place }) => cursorAt(place))
+  return { items: page.items.map(({ line }) => line), next: page.next }
+}
+
+export async function countDifferences(parts: ReportParts): Promise<DifferenceCounts> {
+  const counts: DifferenceCounts = { open: 0, accepted: 0, first: [], openIn: new Map() }
+  const add = (repository: string, all: number, open: number, lines: ImportReportLine[]) => {
+    counts.open += open
+    counts.accepted += all - open
+    counts.openIn.set(repository, (counts.openIn.get(repository) ?? 0) + open)
+    counts.first.push(...lines.slice(0, Math.min(open, FIRST - counts.first.length)))
+  }
+  for (const line of repositoryLines(parts)) add(line.repository, 1, line.difference?.is_accepted ? 0 : 1, [line])
+  for (const { head } of parts.journals) {
+    const { rows } = await parts.pool.query<ReportRow & { all: number; open: number }>(
+      `select *, count(*) over ()::int as all, count(*) filter (where not is_accepted) over ()::int as open from (
+         select repository, turn, path, state, reason, (path || '/') ^@ any($3) as is_accepted from import_item
+         where repository = $1 and ${IS_OPEN} and reason is not null and state = any($2)
+       ) as differing order by is_accepted, turn limit ${FIRST}`,
+      [head.id, DIFFERING, acceptedIn(parts.plan, head.source)],
+    )
+    const lines = rows.map((row) => fileLine(parts, head.source, row))
+    add(head.source, rows[0]?.all ?? 0, rows[0]?.open ?? 0, lines)
+  }
+  return counts
+}
+
+function repositoryLines(parts: ReportParts): ImportReportLine[] {
+  const problems = parts.journals.flatMap(({ head: { source, problem } }): RepositoryDifference[] =>
+    problem === null ? [] : [{ repository: source, path: '', outcome: 'failed', reason: problem }],
+  )
+  return [...problems, ...parts.differences].map((one) => ({
+    ...one,
+    retry: null,
+    difference: differenceAt(parts, one.repository, one.path),
+  }))
+}
+
+function fileLine(parts: ReportParts, repository: string, { path, state, reason }: ReportRow): ImportReportLine {
+  const isKept = state === 'gone' || state === 'kept'
+  return {
+    repository,
+    path,
+    outcome: state === 'done' || state === 'diverged' ? 'marked' : isKept ? 'kept' : 'failed',
+    reason,
+    retry: state === 'done' || isKept ? null : command`cairn import retry -- ${parts.plan.name} ${repository} ${path}`,
+    difference: state === 'done' ? null : differenceAt(parts, repository, path),
+  }
+}
+
+function differenceAt({ plan }: ReportParts, repository: string, path: string): ImportReportLine['difference'] {
+  return { name: path === '' ? repository : `${repository}/${path}`, is_accepted: isAccepted(plan, repository, path) }
 }

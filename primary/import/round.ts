@@ -10,9 +10,10 @@ import { errorFields } from '../../protocol/observe/log.js'
 import type { RunningJob } from '../jobs/job.js'
 import { Copy } from './copy.js'
 import { Destination, type ImportWriter } from './destination.js'
+import { compareRepositories, type RepositoryDifference } from './differences.js'
 import type { RoundInput } from './job-inputs.js'
 import { type ItemState, Journal } from './journal.js'
-import { listRepository } from './listing.js'
+import { listRepository, listVanished } from './listing.js'
 import type { ImportParts } from './parts.js'
 import { hasImportedPeople, importPeople } from './people/step.js'
 import { type ImportPlan, wantedIn } from './plan.js'
@@ -27,6 +28,8 @@ export interface RoundParts extends ImportWriter {
   input: RoundInput
   progress: RoundProgress
   job: Pick<RunningJob, 'log'>
+  /** What the plan has told the administrator already. */
+  plannedNotes: readonly string[]
 }
 
 interface Transfer {
@@ -35,11 +38,13 @@ interface Transfer {
   destination: Destination
 }
 
-export async function runRound(
-  parts: ImportParts,
-  round: RoundParts,
-): Promise<Pick<ImportRound, 'files' | 'bytes' | 'removed' | 'failed' | 'notes'>> {
+interface RoundResult extends Pick<ImportRound, 'files' | 'bytes' | 'removed' | 'failed' | 'notes'> {
+  differences: RepositoryDifference[]
+}
+
+export async function runRound(parts: ImportParts, round: RoundParts): Promise<RoundResult> {
   const { source, input, plan, progress, signal, job } = round
+  const isComplete = !input.quick && !input.retry
   const notes = new Map<string, string>()
   const offered = await offeredBy(source)
   // A listing may take hours or fail, so closing does not wait for it.
@@ -50,27 +55,26 @@ export async function runRound(
     await journal.distrustBefore(parts.metadata.head.epoch)
     const fault = await seriesFault(parts.pool, journal.head.scope, repository)
     if (fault !== undefined) await journal.setListed(input.round, undefined, fault)
-    else if (input.retry) await journal.reopen(['failed', 'refused'], input.retry.path)
-    else if (journal.head.listed < input.round) {
-      await journal.reopen(['failed'])
+    else if (await reopenFor(journal, input)) {
       const { support } = destination
       await listRepository({ source, repository, journal, support, progress, deletions: plan.deletions, signal }, input)
     }
   }
   const mayTurnPrivate = listed.some(({ repository }) => repository.settings?.public)
-  const withheld = await closePrivate(parts, round, mayTurnPrivate ? await offeredBy(source) : offered, notes)
+  const latest = mayTurnPrivate || input.last ? await offeredBy(source) : offered
+  const withheld = await closePrivate(parts, round, latest, notes)
   const transfers = listed.filter(({ repository }) => !withheld.has(repository.name))
   for (const { repository, journal } of listed)
     if (withheld.has(repository.name)) await journal.setListed(input.round, undefined, withheld.get(repository.name))
   const hasPeople = await hasImportedPeople(parts, plan)
-  const withdrawn = hasPeople ? await followPeople(parts, round, 'before copying') : []
+  const aboutPeople = hasPeople ? await followPeople(parts, round, 'before copying') : []
   if (progress.done.files > 1000) await transfers[0]?.journal.analyse()
   progress.beginCopying(await sumOf(transfers, ['pending', 'early']))
   const failedBefore = (await sumOf(transfers, FAILED)).files
-  let removed = 0
+  let removed = await followVanished(parts, round, offered)
   for (const { repository, journal, destination } of transfers) {
     progress.repository = repository.name
-    await new Copy({
+    const copy = new Copy({
       destination,
       journal,
       progress,
@@ -78,8 +82,10 @@ export async function runRound(
       requests: plan.limits.requests,
       isQuick: input.quick === true,
       onUnexpected: (error) => parts.log.warn(errorFields(error), 'a file was not imported'),
-    }).run()
+    })
+    await copy.run()
     removed += await removeGone(destination, journal)
+    if (isComplete && (await journal.reopenRemoved()) > 0) await copy.run()
     await advanceSeries(parts.pool, journal, repository)
     job.log(`${repository.name} was copied to ${destination.record.key}`)
   }
@@ -87,8 +93,37 @@ export async function runRound(
   await Promise.race([parts.indexer.settled(), delay(INDEXES_MS, undefined, { ref: false })])
   const failed = (await sumOf(transfers, FAILED)).files
   const files = Math.max(0, progress.done.files - (failed - failedBefore))
-  if (!hasPeople && !input.quick && !input.retry) await followPeople(parts, round, 'after copying')
-  return { files, bytes: progress.done.bytes, removed, failed, notes: [...notes.values(), ...withdrawn] }
+  if (!hasPeople && isComplete) aboutPeople.push(...(await followPeople(parts, round, 'after copying')))
+  const differences = await compareRepositories(parts, plan, latest, await plannedJournals(parts, plan))
+  return { files, bytes: progress.done.bytes, removed, failed, notes: [...notes.values(), ...aboutPeople], differences }
+}
+
+/** Makes the files pending that the round tries again. Returns whether the round has yet to list the repository. */
+async function reopenFor(journal: Journal, { round, retry, quick }: RoundInput): Promise<boolean> {
+  if (journal.head.listed >= round) return false
+  if (!retry) {
+    await journal.reopen(quick ? ['failed'] : ['failed', 'diverged'])
+    return true
+  }
+  await journal.reopen(FAILED, retry.path)
+  if (retry.path !== undefined) await journal.bringBack(retry.path)
+  return journal.isPartlyListed(retry.path)
+}
+
+/** Returns the number of files that were removed because the source no longer has their repositories. */
+async function followVanished(
+  parts: ImportParts,
+  round: RoundParts,
+  offered: ReadonlyMap<string, SourceRepository>,
+): Promise<number> {
+  let removed = 0
+  for (const journal of await plannedJournals(parts, round.plan)) {
+    const record = parts.metadata.scope(journal.head.scope)
+    if (!record || offered.has(journal.head.source)) continue
+    await listVanished(journal, round.plan.deletions, round.input)
+    removed += await removeGone(await Destination.open(parts, record, round), journal)
+  }
+  return removed
 }
 
 async function offeredBy(source: Source): Promise<Map<string, SourceRepository>> {
@@ -112,17 +147,20 @@ async function closePrivate(
   return closed.withheld
 }
 
-/** Returns sentences about the rights that were withdrawn. */
+/** Returns sentences about the rights that were withdrawn, and those about people and rights that the plan did not have. */
 async function followPeople(
   parts: ImportParts,
-  { source, plan, principal, job }: RoundParts,
+  { source, plan, principal, job, plannedNotes }: RoundParts,
   when: Parameters<typeof importPeople>[4],
 ): Promise<string[]> {
   const { log, withdrawn } = await importPeople(parts, source, plan, principal.name, when)
   for (const line of [...log, ...withdrawn]) job.log(line)
-  return withdrawn
+  const news = log.filter((line) => !plannedNotes.includes(line))
+  const more = news.length > PEOPLE_NOTES ? ["The log of the round's job says more about people and rights"] : []
+  return [...withdrawn, ...news.slice(0, PEOPLE_NOTES), ...more]
 }
 
+const PEOPLE_NOTES = 20
 /** The wait for indexes is limited, because in a busy registry they may never settle. */
 const INDEXES_MS = 30_000
 const FAILED: readonly ItemState[] = ['failed', 'refused']
@@ -149,7 +187,6 @@ async function transfersOf(
     const [repository, record] = [offered.get(name), parts.metadata.scope(scope)]
     if (repository && record)
       transfers.push({ repository, journal, destination: await Destination.open(parts, record, round) })
-    else await journal.setListed(input.round, undefined, 'The source no longer has this repository')
   }
   return transfers
 }

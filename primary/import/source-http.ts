@@ -7,8 +7,9 @@
  */
 import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
+import { z } from 'zod'
 import { RegistryError } from '../../protocol/errors.js'
-import { longJsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn, longJsonIn } from '../../protocol/runtime/json-in.js'
 import { Slots } from '../../protocol/runtime/slots.js'
 import { UpstreamClient, type UpstreamClientOptions, type UpstreamReply } from '../packages/upstream/client.js'
 import { authorizationOf, type UpstreamCredential } from '../packages/upstream/credentials.js'
@@ -209,13 +210,26 @@ export class SourceHttp {
 }
 
 /** The error for a reply that is no success. The query is left out, since it may hold a signature. */
-export function refusalOf({ status, url }: Pick<SourceReply, 'status' | 'url'>): RegistryError {
+export function refusalOf({
+  status,
+  url,
+  body,
+}: Pick<SourceReply, 'status' | 'url'> & { body?: unknown }): RegistryError {
   const sentence = `The source answered ${status} for ${url.pathname}`
   if (status === 404 || status === 410) return new RegistryError('missing', sentence, { code: 'source_missing' })
-  if (status !== 401 && status !== 403) return new RegistryError('upstream', sentence)
+  if (status !== 401 && status !== 403) return new RegistryError('upstream', sentence + reasonIn(body))
   return new RegistryError('forbidden', `${sentence}: it needs credentials that may read this`, {
     code: 'source_credentials',
   })
+}
+
+const errorList = z.object({ errors: z.array(z.object({ message: z.string() })) })
+
+/** The source's own words, in the form in which OCI registries and Artifactory send them. */
+function reasonIn(body: unknown): string {
+  const text = Buffer.isBuffer(body) ? body.toString('utf8', 0, 16_384) : ''
+  const message = errorList.safeParse(jsonIn(text)).data?.errors[0]?.message
+  return message ? `: ${message.slice(0, 500).replace(/\p{C}+/gu, ' ')}` : ''
 }
 
 function requireBytesFrom(offset: number, reply: UpstreamReply): void {

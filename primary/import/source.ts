@@ -164,4 +164,9 @@ export interface SourceItem {
   exported?: { record: ExportedRecord; turn: number } | undefined
   /** Why this file cannot be imported. It is not read, and the report lists it. */
   refusal?: string | undefined
+  /**
+   * Set together with `refusal` if an index or a manifest could not be read: how the paths of the files begin that it may list. These files
+   * do not count as deleted.
+   */
+  hides?: string | undefined
 }

@@ -50,12 +50,21 @@ function stateOf({ draft, rounds }: ImportRecord, job: JobRecord | undefined): I
   if (job?.state === 'failed') return 'failed'
   if (draft !== undefined) return 'planned'
   if (job?.state === 'cancelled' || rounds.length === 0) return 'stopped'
-  return rounds[0]?.is_last ? 'finished' : 'copied'
+  return rounds[0]?.is_last && !rounds[0].differences ? 'finished' : 'copied'
+}
+
+/** Why more may differ from the source than the report says. null: the newest round has ended. */
+export function whyIncomplete({ round, rounds }: ImportRecord, job: JobRecord | undefined): string | null {
+  const newest = job && isScheduled(job) ? round - 1 : round
+  if (rounds[0]?.round === newest) return null
+  if (round === 0) return 'The plan has not been applied, so nothing was copied or compared'
+  return `Round ${newest} has not run to its end, so more may differ${job?.error ? `: ${job.error}` : ''}`
 }
 
 export async function repositoryStatus(
   { metadata, pool }: ImportParts,
   journal: Journal,
+  differences: number,
 ): Promise<ImportStatus['repositories'][number]> {
   const counts = await journal.counts()
   const sum = (what: 'files' | 'bytes', ...states: ItemState[]) =>
@@ -63,10 +72,11 @@ export async function repositoryStatus(
   return {
     from: journal.head.source,
     key: metadata.scope(journal.head.scope)?.key ?? '',
-    copied: { files: sum('files', 'done'), bytes: sum('bytes', 'done') },
+    copied: { files: sum('files', 'done', 'diverged'), bytes: sum('bytes', 'done', 'diverged') },
     waiting: sum('files', 'pending', 'early'),
     failed: sum('files', 'failed', 'refused'),
     quarantined: await countUnderReview(pool, { scope: journal.head.scope, state: 'held' }),
     problem: journal.head.problem,
+    differences,
   }
 }

@@ -14,8 +14,11 @@ export interface StateChange {
   now: SourceItem
 }
 
-/** Returns what the report should say. */
-export async function followState(destination: Destination, change: StateChange): Promise<string[]> {
+/** `notes`: what the report should say. `lacksTag`: one of the version's tags at the source names another version here. */
+export async function followState(
+  destination: Destination,
+  change: StateChange,
+): Promise<{ notes: string[]; lacksTag: boolean }> {
   const { file, before, now } = change
   const { support } = destination
   const session = destination.session()
@@ -26,7 +29,8 @@ export async function followState(destination: Destination, change: StateChange)
     await session.send(support.deprecate(file, now.deprecated))
   const yank = now.yanked === before?.yanked ? undefined : support.yank?.(file, now.yanked)
   if (yank) await session.send(yank)
-  return [...waivedFor(meta, fileNameOf(now.path)), ...propertiesLost(now), ...session.ledger.notes]
+  const notes = [...waivedFor(meta, fileNameOf(now.path)), ...propertiesLost(now), ...session.ledger.notes]
+  return { notes, lacksTag: session.ledger.hasKeptTag }
 }
 
 async function followProperties(

@@ -75,4 +75,5 @@ export interface InventoryFile {
   deprecated?: string | undefined
   yanked?: string | undefined
   refusal?: string | undefined
+  hides?: string | undefined
 }

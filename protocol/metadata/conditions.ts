@@ -14,10 +14,14 @@ import type { ChangeBatch } from './batch.js'
 import { changedPackage, type OverwriteRules } from './reduce.js'
 import { type RowKey, type Rows, rowKey } from './rows.js'
 
-export function overwriteRulesOf({ redeploy }: Proposal, repository: RepositoryRecord | undefined): OverwriteRules {
+/** An import moves only tags that it has set itself, and those follow its source even if clients may not move them. */
+export function overwriteRulesOf(
+  { redeploy, imported }: Proposal,
+  repository: RepositoryRecord | undefined,
+): OverwriteRules {
   return {
     redeploy: redeploy ?? repository?.redeploy ?? true,
-    immutableTags: repository?.immutableTags ?? [],
+    immutableTags: imported ? [] : (repository?.immutableTags ?? []),
   }
 }
 

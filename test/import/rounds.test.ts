@@ -352,6 +352,12 @@ it('the console leads from the source to the report', async () => {
     (await post('/shown/report', { do: 'retry', repository: 'shown', path: '<b>lost' })).rounds[0]?.failed,
     1,
   )
+  assert.equal((await post('/shown', { do: 'round', of: 'last' })).state, 'copied')
+  assert.match(await page('/shown'), /Do not switch yet.*1 open difference.*shown\/&#60;b&#62;lost/s)
+  assert.equal((await post('/shown', { do: 'plan' })).state, 'planned')
+  await post('/shown/report', { do: 'accept', difference: 'shown/<b>lost' })
+  assert.match(await page('/shown/report'), /No longer accept/)
+  assert.match((await moving.apply()).plan ?? '', /a: b/)
   assert.equal((await post('/shown', { do: 'round', of: 'last' })).state, 'finished')
   assert.match(await page('/shown/since'), /cairn export back --since/)
   assert.match(await page(''), /shown[\s\S]*finished/)

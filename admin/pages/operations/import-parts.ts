@@ -5,7 +5,7 @@ import { type Content, html } from '../../html.js'
 import { ago, numbers, row, table } from '../../table.js'
 import { bytes, count, duration, grouped } from '../../units.js'
 import { address } from '../address.js'
-import type { LiveContext } from '../page.js'
+import { adminPath, type LiveContext } from '../page.js'
 
 export type ImportSummaryJson = z.output<typeof importSummary>
 
@@ -36,6 +36,18 @@ export function skippedBy({ skipped_validators: skipped }: ImportSummaryJson): C
     lines.length > 0 &&
     html`<ul class="notice troubles"><li>The plan says <code>validate: false</code>.</li>${lines}</ul>`
   )
+}
+
+export function openDifferences({ name, rounds: [round], differences }: ImportStatus): Content {
+  const { open, first } = differences
+  const isRefused = round?.is_last === true && Boolean(round.differences)
+  const lines = first.map(({ difference, reason }) => html`<li class="subject">${difference?.name}: ${reason}</li>`)
+  return [
+    isRefused &&
+      html`<p class="problem" role="alert">Do not switch yet. Resolve or accept each difference, and repeat the last round.</p>`,
+    open > 0 &&
+      html`<ul class="notice troubles"><li>The <a href="${adminPath`/imports/${name}/report`}">report</a> has ${count(open, 'open difference')} from the source.</li>${lines}</ul>`,
+  ]
 }
 
 export function progressOf({ progress }: ImportSummaryJson): Content {
@@ -86,9 +98,10 @@ export function endedRounds({ rounds }: ImportSummaryJson, nowMs: number): Conte
       ago(one.ended_at, nowMs),
       duration(Math.max(1, one.seconds) * 1000),
       ...[one.files, one.removed, one.failed].map(grouped),
+      one.differences === undefined ? '' : grouped(one.differences),
     ),
   )
-  const columns = ['Round', 'Ended', ...['Took', 'Copied', 'Removed', 'Failed'].map(numbers)]
+  const columns = ['Round', 'Ended', ...['Took', 'Copied', 'Removed', 'Failed', 'Differences'].map(numbers)]
   // A note that several rounds repeat is shown with the oldest of them.
   const rounded = new Map(rounds.flatMap(({ round, notes = [] }) => notes.map((note) => [note, round] as const)))
   const notes = [...rounded].map(([note, round]) => html`<p>Round ${round}: ${note}</p>`)

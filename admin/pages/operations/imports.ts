@@ -9,7 +9,6 @@ import {
   importSummary,
   publishedSince,
 } from '../../../protocol/api/shapes/imports.js'
-import { command } from '../../../protocol/runtime/shell-command.js'
 import { copyable } from '../../copy.js'
 import { buttonOf } from '../../form.js'
 import { html } from '../../html.js'
@@ -22,6 +21,7 @@ import {
   endedRounds,
   importState,
   isAtWork,
+  openDifferences,
   progressOf,
   skippedBy,
   surveyOf,
@@ -76,7 +76,7 @@ const one: AdminPage = {
       title: params.name ?? '',
       content: [
         live(path, await importNow(context)),
-        [forms.buttonTarget('round'), forms.buttonTarget('stop'), forget()],
+        [forms.buttonTarget('round'), forms.buttonTarget('plan'), forms.buttonTarget('stop'), forget()],
       ],
     }
   },
@@ -84,6 +84,11 @@ const one: AdminPage = {
   handlers: {
     round: ({ rest, params: { name = '' }, of }) =>
       sent(name, rest.send('POST', api`/imports/${name}/rounds`, { last: of === 'last' }), 'A round has begun.'),
+    plan: async ({ rest, params: { name = '' } }) => {
+      const { address } = await rest.get(api`/imports/${name}/progress`, importSummary)
+      const notice = 'Reading the source. The applied plan stays in force until you apply the new one.'
+      return sent(name, rest.send('POST', api`/imports`, { name, source: { address } }), notice)
+    },
     stop: ({ rest, params: { name = '' } }) =>
       sent(name, rest.send('POST', api`/imports/${name}/stop`), 'Asked the import to stop.'),
     forget: async ({ rest, params: { name = '' } }) => {
@@ -134,26 +139,51 @@ const report: AdminPage = {
   show: async ({ rest, params: { name = '' }, query, path, forms }) => {
     const after = query.get('after')
     const page = await rest.get(api`/imports/${name}/report`, importReport, { after: after ?? undefined })
-    const rows = page.items.map(({ repository, path: file, outcome, reason, retry }) =>
+    const accepting = ({ name: difference, is_accepted: isAccepted }: { name: string; is_accepted: boolean }) => {
+      const button = isAccepted ? 'No longer accept' : 'Accept'
+      const hidden = { difference, undo: String(isAccepted), after: after ?? '' }
+      return forms.form('accept', { button, of: difference, hidden, label: `${button}: ${difference}` })
+    }
+    const rows = page.items.map(({ repository, path: file, outcome, reason, retry, difference }) =>
       row(
-        html`<div class="subject">${file}</div><small>${repository}</small>`,
-        OUTCOMES[outcome],
+        html`<div class="subject">${file || repository}</div><small>${file ? repository : 'the whole repository'}</small>`,
+        html`${difference && (outcome === 'marked' || /^(?:$|:)/.test(file)) ? 'differs' : OUTCOMES[outcome]}${difference?.is_accepted && html` <span class="tag">accepted</span>`}`,
         html`<div class="subject">${reason}</div>`,
-        retry !== null &&
-          forms.form('retry', { button: 'Try again', hidden: { repository, path: file }, label: `Try again: ${file}` }),
+        [
+          retry !== null &&
+            forms.form('retry', {
+              button: 'Try again',
+              hidden: { repository, path: file },
+              label: `Try again: ${file}`,
+            }),
+          difference !== null && accepting(difference),
+        ],
       ),
     )
     const hasFailed = page.items.some(({ retry }) => retry !== null)
+    const empty =
+      page.incomplete === null
+        ? 'No file has failed or was marked, and no repository differs.'
+        : 'Nothing is known yet.'
     return {
       title: 'Report',
       content: [
+        page.incomplete !== null && html`<p class="problem">${page.incomplete}.</p>`,
         hasFailed && html`<div class="actions">${forms.form('retry', { button: 'Try all again' })}</div>`,
-        table(['File', 'Outcome', 'Reason', ''], rows, 'No file has failed or was marked.'),
+        table(['Name', 'Outcome', 'Reason', ''], rows, empty),
         pager(path, {}, page, after),
       ],
     }
   },
   handlers: {
+    accept: async ({ rest, params: { name = '' }, form }) => {
+      const [difference, undo, after] = [form.get('difference'), form.get('undo') === 'true', form.get('after')]
+      await rest.send('POST', api`/imports/${name}/accept`, { names: [difference], undo })
+      return {
+        redirect: adminPath`/imports/${name}/report` + (after ? `?${queryOf({ after })}` : ''),
+        notice: undo ? 'The difference is open again.' : 'Accepted the difference.',
+      }
+    },
     retry: ({ rest, params: { name = '' }, form }) => {
       const retry = { repository: form.get('repository') ?? undefined, path: form.get('path') ?? undefined }
       return sent(name, rest.send('POST', api`/imports/${name}/rounds`, { retry }), 'Trying again.')
@@ -173,7 +203,7 @@ const since: AdminPage = {
       title: 'The way back',
       content: [
         html`<p>These files were published here since the import began, so the source lacks them.</p>`,
-        page.since !== null && copyable(command`cairn export back --since ${page.since}`, 'Command that exports them'),
+        page.export !== null && copyable(page.export, 'Command that exports them'),
         table(['File', 'Repository', 'Published'], rows, 'Nothing was published here since.'),
         pager(path, {}, page, after),
       ],
@@ -199,6 +229,7 @@ async function importNow({ rest, params: { name = '' }, nowMs }: LiveContext): P
     ? began !== null && [
         buttonOf('round', { button: 'Copy what has changed', isMain: state !== 'planned' }),
         buttonOf('round', { button: 'Last round', of: 'last' }),
+        buttonOf('plan', { button: 'Plan again' }),
       ]
     : buttonOf('stop', { button: 'Stop' })
   const wanted = began === null ? 0 : (status?.secrets.length ?? 0)
@@ -208,6 +239,7 @@ async function importNow({ rest, params: { name = '' }, nowMs }: LiveContext): P
       error !== null && html`<p class="problem" role="alert">${error}</p>`,
       properties(['Status', importState(summary)], ['Source', address]),
       skippedBy(summary),
+      status && openDifferences(status),
       !status && progressOf(summary),
       next !== null && html`<p>The next round begins ${ago(next, nowMs)}.</p>`,
       wanted > 0 && html`<p>The plan still asks for the secrets of ${count(wanted, 'upstream')}.</p>`,

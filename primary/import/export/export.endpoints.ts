@@ -45,6 +45,10 @@ export function exportEndpoint(parts: ExportEndpointParts): ApiEndpoint {
         .union([time, earlier])
         .optional()
         .meta({ description: 'Only changes after a moment, or after the export whose first line has these fields' }),
+      without_imported: z
+        .boolean()
+        .default(false)
+        .meta({ description: 'Leave out versions that imports have brought' }),
     }),
     reply: 'raw',
     handle: async ({ body, principal, request, note }) => {
@@ -71,7 +75,14 @@ export function exportEndpoint(parts: ExportEndpointParts): ApiEndpoint {
       return {
         status: 200,
         headers: { 'content-type': 'application/jsonl', 'cache-control': 'no-store' },
-        body: manifestBytes(parts, { head, since, repositories, principal, signal: request.signal }),
+        body: manifestBytes(parts, {
+          head,
+          since,
+          repositories,
+          principal,
+          withoutImported: body.without_imported,
+          signal: request.signal,
+        }),
       }
     },
   })

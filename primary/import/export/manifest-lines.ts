@@ -25,6 +25,7 @@ import type { RepositoryMember } from '../../../protocol/repository.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import { signed } from '../../../protocol/trust/signed.js'
 import type { SigningKeys } from '../../database/log/signing.js'
+import { ImportedRecords } from '../imported-records.js'
 import { changedPackages, changesIn } from './changes.js'
 
 export interface ExportParts {
@@ -41,6 +42,8 @@ export interface ExportOrder {
   since: number
   repositories: readonly RepositoryRecord[]
   principal: Principal
+  /** Leaves out the versions whose files were all written by imports. */
+  withoutImported: boolean
   signal: AbortSignal
 }
 
@@ -112,8 +115,10 @@ class RepositoryExport {
     const changes = await changesIn(this.#parts.pool, { scope, name }, { since, until: head.number })
     const versions: VersionRecord[] = []
     const judge = await judgeOf(this.#repository, name)
+    const imported = this.#order.withoutImported ? new ImportedRecords(this.#parts.pool, scope) : undefined
     for (const version of changes.versions) {
       if (!this.#mayRead(version) || this.#isBackdated(version)) continue
+      if (await imported?.hasFiles(version.files.map(({ path }) => path))) continue
       if (version.removedAt !== undefined) {
         const sha256 = recordedFiles(version)[0]?.digest
         if (since > 0) yield { kind: 'removed', ...of, version: version.version, sha256 }
@@ -124,6 +129,7 @@ class RepositoryExport {
       }
     }
     if (versions.length === 0 && (since === 0 || !this.#mayRead({ package: name, files: [] }))) return
+    if (versions.length === 0 && (await imported?.hasPackage(name))) return
     const tags = await this.#usableTags(name, changes.tags, new Set(versions.map(({ version }) => version)))
     if (known.meta !== '' || Object.keys(tags).length > 0) yield { kind: 'package', ...of, tags, notes: known.meta }
     if (versions.length === 0) return

@@ -37,6 +37,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'imports.apply': 'apply the plan of the import $2',
   'imports.plan': 'plan the import {name}',
   'imports.round': 'start a round of the import $2',
+  'imports.accept': 'change the accepted differences of the import $2',
   'imports.secrets': 'take over passwords and tokens for the import $2',
   'imports.stop': 'stop the import $2',
   'job_schedules.update': 'change the schedule of $2',

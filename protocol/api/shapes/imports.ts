@@ -13,6 +13,34 @@ export const importSource = z.strictObject({
   options: z.record(z.string().max(64), z.string().max(4096)).optional(),
 })
 
+export const differenceName = z
+  .string()
+  .min(1)
+  .max(4608)
+  .regex(/^[^\0]*$/)
+  .meta({ description: 'REPOSITORY or REPOSITORY/path, with the name of the repository at the source' })
+
+const reportLine = z.object({
+  repository: z.string().meta({ description: 'Its name at the source' }),
+  path: z
+    .string()
+    .meta({ description: 'Empty for the whole repository. A word such as `:public` for one aspect of it' }),
+  outcome: z.enum(['failed', 'marked', 'kept']),
+  reason: z.string(),
+  retry: z.string().nullable().meta({ description: 'A command that tries the file again' }),
+  difference: z
+    .object({ name: z.string(), is_accepted: z.boolean() })
+    .nullable()
+    .default(null)
+    .meta({ description: 'null: the line is only a remark, and does not stand in the way of the last round' }),
+})
+export type ImportReportLine = z.output<typeof reportLine>
+
+const openDifferences = z
+  .number()
+  .optional()
+  .meta({ description: 'Differences from the source that nobody has accepted' })
+
 const amounts = z.object({ files: z.number(), bytes: z.number() })
 
 /** What the source held when the plan was made. */
@@ -53,10 +81,11 @@ const importRound = z.object({
   ...amounts.shape,
   removed: z.number(),
   failed: z.number(),
+  differences: openDifferences,
   notes: z
     .array(z.string())
     .optional()
-    .meta({ description: 'Repositories that were closed, and rights that were withdrawn' }),
+    .meta({ description: 'Repositories that were closed, and rights that were withdrawn or cannot come' }),
 })
 export type ImportRound = z.output<typeof importRound>
 
@@ -108,21 +137,27 @@ export const importShape = importSummary.extend({
         .default(0)
         .meta({ description: 'Versions that wait in the quarantine of the repository' }),
       problem: z.string().nullable(),
+      differences: openDifferences,
     }),
   ),
+  differences: z
+    .object({
+      open: z.number(),
+      accepted: z.number(),
+      first: z.array(reportLine).meta({ description: 'Some of the open ones. The report has all' }),
+    })
+    .default({ open: 0, accepted: 0, first: [] })
+    .meta({ description: 'What differs from the source, as far as rounds have seen' }),
 })
 export type ImportStatus = z.output<typeof importShape>
 
-export const importReport = pageOf(
-  z.object({
-    repository: z.string().meta({ description: 'Its name at the source' }),
-    path: z.string(),
-    outcome: z.enum(['failed', 'marked', 'kept']),
-    reason: z.string(),
-    retry: z.string().nullable().meta({ description: 'A command that tries the file again' }),
-  }),
-)
+export const importReport = pageOf(reportLine).extend({
+  incomplete: z.string().nullable().default(null).meta({ description: 'Why more may differ than the report says' }),
+})
 
 export const publishedSince = pageOf(
   z.object({ repository: z.string(), path: z.string(), package: z.string(), version: z.string(), at: time }),
-).extend({ since: time.nullable() })
+).extend({
+  since: time.nullable(),
+  export: z.string().nullable().default(null).meta({ description: 'A command that exports these files' }),
+})

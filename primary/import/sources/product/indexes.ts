@@ -4,7 +4,7 @@ import { LRUCache } from 'lru-cache'
 import { z } from 'zod'
 import { indexPath } from '../../../../formats/cargo/name.js'
 import { formats } from '../../../../formats/index.js'
-import { eachOf } from '../../../../formats/text/inventory.js'
+import { eachOf, unreadFile } from '../../../../formats/text/inventory.js'
 import { pace } from '../../../../protocol/reading/pace.js'
 import { jsonIn, longJsonIn } from '../../../../protocol/runtime/json-in.js'
 import type { SourceAddress, SourceItem } from '../../source.js'
@@ -48,20 +48,30 @@ export function withIndexFacts(
 ): AsyncIterable<SourceItem> {
   const index = INDEXES[format]
   if (!index) return items
-  const known = new LRUCache<string, { facts: PackageFacts; bytes: number }>({
+  const known = new LRUCache<string, { facts?: PackageFacts; refusal?: string | undefined; bytes: number }>({
     maxSize: KEPT_BYTES,
     sizeCalculation: ({ bytes }) => Math.min(bytes + 1024, KEPT_BYTES),
     ignoreFetchAbort: true,
     fetchMethod: async (name) => {
-      const reply = await http.get(root + index.at(name))
-      if (reply.status !== 200 && reply.status !== 404) throw refusalOf(reply)
-      return { facts: reply.status === 200 ? await index.read(reply.body, name) : new Map(), bytes: reply.body.length }
+      try {
+        const reply = await http.get(root + index.at(name))
+        if (reply.status !== 200 && reply.status !== 404) throw refusalOf(reply)
+        return {
+          facts: reply.status === 200 ? await index.read(reply.body, name) : new Map(),
+          bytes: reply.body.length,
+        }
+      } catch (error) {
+        return { refusal: unreadFile(error, name).refusal, bytes: 0 }
+      }
     },
   })
-  return eachOf(http, items, async (item) => {
+  return eachOf(http, items, async (item): Promise<SourceItem[]> => {
     const name = item.refusal === undefined ? index.nameIn.exec(item.path)?.[1] : undefined
     const file = item.path.slice(item.path.lastIndexOf('/') + 1).toLowerCase()
-    const facts = name === undefined ? undefined : (await known.fetch(name))?.facts.get(file)
+    const read = name === undefined ? undefined : await known.fetch(name)
+    // Without its index, a version would come without its tags, or although it is yanked.
+    if (read?.refusal !== undefined) return [{ ...item, refusal: read.refusal, hides: item.path }]
+    const facts = read?.facts?.get(file)
     // The product's own digests describe the bytes that it has; a packument repeats what the publisher claimed.
     return [
       {

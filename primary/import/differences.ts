@@ -1,0 +1,74 @@
+/**
+ * Names the ways in which whole repositories differ from the source after a round. A round never creates a repository or widens access to
+ * one, so these wait for an administrator. Files that differ are in the journals.
+ */
+import type { ImportReportLine } from '../../protocol/api/shapes/imports.js'
+import { command } from '../../protocol/runtime/shell-command.js'
+import { countUnderReview } from '../packages/admission/review-list.js'
+import { wantedSecrets } from './apply.js'
+import type { Journal } from './journal.js'
+import type { ImportParts } from './parts.js'
+import { type ImportPlan, wantedIn } from './plan.js'
+import type { SourceRepository } from './source.js'
+import { AgreedSettings } from './source-settings.js'
+
+/** The path is empty, or a word such as `:public`, by which one aspect can be accepted without all files of the repository. */
+export type RepositoryDifference = Pick<ImportReportLine, 'repository' | 'path' | 'outcome' | 'reason'>
+
+/** `journals`: those of the plan's local repositories, which have their own problems. */
+export async function compareRepositories(
+  parts: ImportParts,
+  plan: ImportPlan,
+  offered: ReadonlyMap<string, SourceRepository>,
+  journals: readonly Journal[],
+): Promise<RepositoryDifference[]> {
+  const found: RepositoryDifference[] = []
+  const lacks = (repository: string, reason: string) => found.push({ repository, path: '', outcome: 'failed', reason })
+  const keeps = (repository: string, path: string, reason: string) =>
+    found.push({ repository, path, outcome: 'kept', reason })
+  const planning = command`cairn import plan ${plan.source.address} --name ${plan.name}`
+  const planned = new Set(plan.repositories.map(({ from }) => from))
+  for (const { name, refusal } of offered.values()) {
+    const advice = refusal ?? `To bring it, make and apply a new plan: ${planning}`
+    if (!planned.has(name)) lacks(name, `The source has this repository, and the plan does not. ${advice}`)
+  }
+  const agreed = await AgreedSettings.of(parts, plan.name, plan.repositories)
+  const journaled = new Set(journals.map(({ head }) => head.source))
+  for (const { from, key, type } of wantedIn(plan)) {
+    const source = offered.get(from)
+    const isHere = type === 'local' ? journaled.has(from) : parts.metadata.repository(key) !== undefined
+    if (!source) {
+      agreed.noteVanished(from)
+      if (isHere && type !== 'local')
+        keeps(from, '', `The source no longer has this repository, and ${key} is still here`)
+    } else if (!isHere) lacks(from, `${key} was deleted here. To bring it back, apply the plan again`)
+    else if (source.type === 'local' && type !== 'local')
+      lacks(from, `It has files of its own at the source, and ${key} is a ${type} repository`)
+    else
+      for (const [field, value] of Object.entries(agreed.compare(source))) {
+        const reason =
+          field === 'public' && value
+            ? `It has become public at the source. To open it here: ${command`cairn repo update ${key} --public`}`
+            : `The source has changed ${field}. Change it in ${key}, or make and apply a new plan: ${planning}`
+        keeps(from, `:${field}`, reason)
+      }
+  }
+  await agreed.save()
+  return found
+}
+
+/** Finds what is normal during the days of copying, and would make installs fail after the switch. */
+export async function obstaclesToSwitch(parts: ImportParts, plan: ImportPlan): Promise<RepositoryDifference[]> {
+  const found: RepositoryDifference[] = []
+  const withoutSecret = new Set((await wantedSecrets(parts, plan)).map(({ key }) => key))
+  for (const { from: repository, key, type } of wantedIn(plan)) {
+    const add = (path: string, reason: string) => found.push({ repository, path, outcome: 'failed', reason })
+    const scope = parts.metadata.repository(key)?.scope
+    if (scope === undefined) continue
+    if (withoutSecret.has(key))
+      add(':secret', `${key} lacks the secret for its upstream. Apply the plan again to give it`)
+    if (type === 'local' && (await countUnderReview(parts.pool, { scope, state: 'held' })) > 0)
+      add(':quarantine', `Clients cannot install the versions that wait in quarantine: cairn quarantine list ${key}`)
+  }
+  return found
+}
