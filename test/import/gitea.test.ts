@@ -57,13 +57,19 @@ describe('importing from Gitea', { skip }, () => {
     const home = await newHome(fleet.dir)
     where = { cwd: home, home }
     for (const hashes of HASHES) await gitea.addUser(`${hashes}-user`, hashes)
+    await gitea.addUser('coder', 'pbkdf2')
     await send('POST', 'v1/orgs', { username: 'Acme', visibility: 'private' })
     for (const [name, level, user] of [
       ['readers', 'read', 'argon2-user'],
       ['writers', 'write', 'bcrypt-user'],
+      ['coders', 'none', 'coder'],
     ]) {
       const team = JSON.parse(
-        await send('POST', 'v1/orgs/Acme/teams', { name, permission: 'read', units_map: { 'repo.packages': level } }),
+        await send('POST', 'v1/orgs/Acme/teams', {
+          name,
+          permission: 'read',
+          units_map: { 'repo.code': 'read', 'repo.packages': level },
+        }),
       )
       await send('PUT', `v1/teams/${team.id}/members/${user}`)
     }
@@ -80,6 +86,11 @@ describe('importing from Gitea', { skip }, () => {
       '<project><groupId>com.acme</groupId><artifactId>my-lib</artifactId><version>1.0</version></project>',
     )
     await upload('maven/com/acme/my-lib/1.0/my-lib-1.0.jar', 'jar')
+    await upload('maven/com/my-acme/old-lib/1.0/old-lib-1.0.jar', 'old jar')
+    // Gitea 1.22 joined group and artifact with a hyphen.
+    const renaming =
+      "update package set name = 'com.my-acme-old-lib', lower_name = 'com.my-acme-old-lib' where name like '%:old-lib'"
+    await succeeds(SQLITE, ['-cmd', '.timeout 60000', gitea.database, renaming], where)
     await upload('pypi', uploadForm(wheel({ name: 'left', version: '1.0' })), 'POST', FORM_TYPE)
     await upload('cargo/api/v1/crates/new', publishBody({ name: 'leaf', vers: '1.0.0' }))
     await send('DELETE', 'packages/Acme/cargo/api/v1/crates/leaf/1.0.0/yank')
@@ -87,7 +98,8 @@ describe('importing from Gitea', { skip }, () => {
     await upload('rubygems/api/v1/gems/', gemOf({ name: 'leaf', version: '1.0' }), 'POST')
     await upload('helm/api/charts', chart({ name: 'sail', version: '1.0.0' }), 'POST')
     await upload('go/upload', moduleZip({ module: 'example.com/Leaf', version: 'v1.0.0' }))
-    await upload('debian/pool/bookworm/main/upload', debOf({ package: 'leaf' }))
+    const leaf = debOf({ package: 'leaf' })
+    for (const suite of ['bookworm', 'internal']) await upload(`debian/pool/${suite}/main/upload`, leaf)
     await upload('debian/pool/inhouse/extra/upload', debOf({ package: 'root' }))
     await upload('rpm/upload', rpmPackage({ name: 'leaf' }))
     await upload('vagrant/box/1.0.0/qemu.box', chart({ name: 'box', version: '1.0.0' }))
@@ -108,6 +120,7 @@ describe('importing from Gitea', { skip }, () => {
       'generic/docs/3/a+b.txt',
       'npm/@acme%2fui/-/1.0.0/ui-1.0.0.tgz',
       'maven/com/acme/my-lib/1.0/my-lib-1.0.jar',
+      'maven/com/my-acme/old-lib/1.0/old-lib-1.0.jar',
       'pypi/files/left/1.0/left-1.0-py3-none-any.whl',
       'cargo/api/v1/crates/leaf/1.0.0/download',
       'rubygems/gems/leaf-1.0.gem',
@@ -130,12 +143,21 @@ describe('importing from Gitea', { skip }, () => {
   })
 
   it('a Debian package in an unusual suite is reported, and comes once the suite is named', async () => {
-    const [line, ...others] = await job.report()
-    assert.deepEqual([line?.path, others], ['root_1.0_amd64.deb', []])
-    assert.match(line?.reason ?? '', /suites=/)
-    await job.run({ address: gitea.url, options: { suites: 'inhouse' } })
+    const lines = (await job.report()).map(({ path, reason }) => `${path}: ${reason}`).sort()
+    assert.match(lines.join('\n'), /^leaf_1.0_amd64.deb: .* in 2 places.*suites=.*\nroot_1.0_amd64.deb: .*suites=.*$/)
+    await job.run({ address: gitea.url, options: { suites: 'inhouse, internal' } })
+    assert.match(await here.text('acme-debian/dists/internal/Release'), /main\/binary-amd64/)
     assert.match(await here.text('acme-debian/dists/inhouse/Release'), /extra\/binary-amd64/)
     assert.deepEqual(await job.report(), [])
+  })
+
+  it('RPM packages in unknown groups, and other bytes under one name in a second group, are reported', async () => {
+    await upload('rpm/inhouse/upload', rpmPackage({ name: 'leaf', summary: 'Another build' }))
+    const reasons = async () => (await job.report()).map(({ reason }) => reason).join('\n')
+    await job.round()
+    assert.match(await reasons(), /^Gitea does not tell .*groups=.*$/)
+    await job.run({ address: gitea.url, options: { suites: 'inhouse,internal', groups: 'inhouse' } })
+    assert.match(await reasons(), /^Another group has this version with other bytes.*$/)
   })
 
   it("the queries in the command's help bring Gitea's passwords and tokens, with the rights of each team", async () => {
@@ -154,6 +176,7 @@ describe('importing from Gitea', { skip }, () => {
       'argon2-user': [200, 403],
       'bcrypt-user': [200, 201],
       'scrypt-user': [404, 404],
+      coder: [200, 403],
       boss: [200, 201],
     }
     for (const [user, statuses] of Object.entries(expected)) assert.deepEqual(await tries(user), statuses, user)

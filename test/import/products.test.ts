@@ -95,6 +95,24 @@ describe('importing from Nexus', () => {
     )
   })
 
+  it('a group of Nexus publishes to its writable member', async () => {
+    assert.equal((await here.json('repositories/nx-npm-all')).publish_to, 'nx-npm')
+  })
+
+  it('a strict Maven repository of Nexus is listed by its components', () => {
+    const lists = servers[0]?.asked.flatMap(({ path }) => /(\w+)\?repository=Releases/.exec(path)?.[1] ?? [])
+    assert.deepEqual([...new Set(lists)], ['components'])
+  })
+
+  it('the tag latest stays movable where Nexus forbids redeploying all others', async () => {
+    const image = JSON.parse(await here.text('/v2/nx-docker/team/app/manifests/1.0'))
+    const push = (tag: string, build: string) => {
+      const body = new Blob([JSON.stringify({ ...image, annotations: { build } })], { type: IMAGE })
+      return here.status(`/v2/nx-docker/team/app/manifests/${tag}`, undefined, { method: 'PUT', body })
+    }
+    assert.deepEqual([await push('latest', '1'), await push('latest', '2'), await push('1.0', '2')], [201, 201, 409])
+  })
+
   it('a right to a group of Nexus reaches its members only by an option', async () => {
     const builder = await here.as('builder')
     assertSays(done, /the role through-group no longer reaches Releases, central.*members=read/)
@@ -137,7 +155,9 @@ for (const edition of ['pro', 'free'] as const)
       server = await serve(artifactoryAnswers(files, images, edition))
       job = new TestImport(fleet, edition)
       const { plan, error } = await job.plan({ address: server.url, auth, limits: { requests: 1 } })
-      done = await job.apply({ plan: (plan ?? assert.fail(`${error}`)).replace(/(key: |^ {6}- )/gm, `$1${edition}-`) })
+      done = await job.apply({
+        plan: (plan ?? assert.fail(`${error}`)).replace(/(key: |publish_to: |^ {6}- )/gm, `$1${edition}-`),
+      })
     })
 
     it(`the ${edition} edition's repositories come with their settings`, async () => {
@@ -147,7 +167,7 @@ for (const edition of ['pro', 'free'] as const)
         /^https:\/\/python\.example\/simple/,
       )
       assert.equal(await here.text(at('all/com/acme/lib/1.0/lib-1.0.jar')), 'jar')
-      assertSays(done, /members ivy have another format/, /not com\/acme\/\*\*/, /must publish to libs/)
+      assertSays(done, /members ivy have another format/, /not com\/acme\/\*\*/)
     })
 
     it(`the ${edition} edition's files come with dates, properties, tags, yanks and suites`, async () => {
@@ -164,11 +184,7 @@ for (const edition of ['pro', 'free'] as const)
       await here.text(`/v2/${at('docker-local')}/team/app/manifests/1.0`)
     })
 
-    if (edition === 'free')
-      return void it('the plan says that the free edition gives no users', () =>
-        assertSays(done, /do not give their users/))
-
-    it('a quick round asks AQL for what has changed', async () => {
+    it(`a quick round asks the ${edition} edition's AQL for what has changed`, async () => {
       files.push(
         { repo: 'files', file: 'new.txt', bytes: 'new', updated: new Date().toISOString() },
         { repo: 'files', file: 'backdated.txt', bytes: 'old' },
@@ -178,6 +194,33 @@ for (const edition of ['pro', 'free'] as const)
         [await here.status(at('files/new.txt')), await here.status(at('files/backdated.txt'))],
         [200, 404],
       )
+    })
+
+    if (edition === 'free')
+      return void it('the plan says that the free edition gives no users', () =>
+        assertSays(done, /do not give their users/))
+
+    it("a virtual repository publishes to Artifactory's default deployment repository, and overwrites as it did", async () => {
+      const deployer = await here.as('deployer')
+      const put = (path: string, body: string) => here.status(at(path), deployer, { method: 'PUT', body })
+      const jar = 'com/acme/lib/2.0/lib-2.0.jar'
+      for (const body of ['first', 'second']) assert.equal(await put(`libs/${jar}`, body), 201)
+      assert.equal(await here.text(at(`libs/${jar}`)), 'second')
+      // Another publisher of this repository may not delete.
+      assert.equal(await put('files/top.txt', 'other'), 409)
+      assertSays(done, /set redeploy: true/)
+    })
+
+    it('a role in a project of Artifactory applies in its environments, and an unreadable project is named', async () => {
+      const writes = async (user: string) => {
+        const who = await here.as(user)
+        return Promise.all(
+          ['dev', 'prod'].map((one) => here.status(at(`shop-${one}/${user}`), who, { method: 'PUT', body: 'x' })),
+        )
+      }
+      assert.deepEqual(await writes('rita'), [201, 403])
+      assert.deepEqual(await writes('sam'), [403, 201])
+      assertSays(done, /roles of the project closed stay behind/)
     })
 
     it("Artifactory's include and exclude patterns hold for each user as they did there", async () => {
@@ -203,6 +246,31 @@ for (const edition of ['pro', 'free'] as const)
       )
     })
   })
+
+describe('planning an import from an Artifactory that tells little', () => {
+  it('a virtual repository is not applied until its hidden members are filled in', async () => {
+    const answer = artifactoryAnswers([], images, 'free')
+    const { url } = await serve((request) =>
+      request.path.endsWith('/configuration') ? Buffer.from('<config/>') : answer(request),
+    )
+    const job = new TestImport(fleet, 'current-free')
+    const planned = await job.plan({ address: url, auth })
+    assertSays(planned, /Since version 7\.49.*Fill in members/)
+    await assert.rejects(job.apply(), /wrong at all: It has no members/)
+    await job.apply({ plan: `${planned.plan}`.replace('members: []', 'members: [pro-libs]') })
+  })
+
+  for (const way of ['unsorted queries', 'a walk of the folders'])
+    it(`each file is listed once by ${way}`, async () => {
+      const files = Array.from({ length: 40 }, (_, i) => ({ repo: 'files', file: `${i % 3}/${i}.txt`, bytes: `${i}` }))
+      const [answer, isWalk] = [artifactoryAnswers(files, images, 'free'), way.includes('walk')]
+      const { url, asked } = await serve((request) =>
+        isWalk && request.path.endsWith('/aql') ? undefined : answer(request),
+      )
+      const { survey } = await new TestImport(fleet, isWalk ? 'walked' : 'queried').plan({ address: url, auth })
+      assert.deepEqual([survey?.files, asked.some(({ path }) => path.includes('/storage/'))], [40, isWalk])
+    })
+})
 
 describe('importing from Harbor', () => {
   const artifacts: object[] = []
@@ -248,7 +316,7 @@ describe('importing from Harbor', () => {
       done.secrets.map(({ key, username }) => [key, username]),
       [['hub', 'mirror']],
     )
-    assertSays(done, /vulnerable images/)
+    assertSays(done, /vulnerable images.*Switch that off/)
   })
 
   it('a quick round reads only the images of Harbor that were pushed to', async () => {

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import type { SourceAddress, SourceItem, SourceKind, SourceRepository } from '../source.js'
 import { type ArtifactoryFile, filesOf } from './artifactory/files.js'
 import { artifactoryPeople } from './artifactory/people.js'
+import { withRedeploy } from './artifactory/redeploy.js'
 import { readRepositories } from './artifactory/repositories.js'
 import { markOf, probe, urlPath } from './product/api.js'
 import { imageItems, imagesIn, readItem } from './product/images.js'
@@ -24,7 +25,7 @@ export const artifactory: SourceKind = {
       if (!found) continue
       return {
         product: `Artifactory ${found.value.version}`,
-        repositories: () => readRepositories(place.http, root),
+        repositories: async () => withRedeploy(place.http, root, await readRepositories(place.http, root)),
         items: (repository) => itemsOf(place, root, repository),
         changes: {
           mark: () => markOf(place.http, `${root}api/system/ping`),

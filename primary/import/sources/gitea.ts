@@ -6,7 +6,7 @@ import { refusalOf, type SourceHttp } from '../source-http.js'
 import { giteaItems } from './gitea/files.js'
 import { API, type GiteaOwner, readOwners } from './gitea/owners.js'
 import { giteaPeople } from './gitea/people.js'
-import { allOf, probe, sentences } from './product/api.js'
+import { allOf, probe } from './product/api.js'
 import { readItem } from './product/images.js'
 
 /** Images come first, since the first repository with the owner's name gets the addresses below /v2/. */
@@ -25,6 +25,14 @@ const TYPES = [
   'rpm',
   'rubygems',
 ]
+const NOTES: Record<string, string[]> = {
+  cargo: ['Clients that use the Git index (_cargo-index.git) must change to the sparse one'],
+  generic: ['Everybody who publishes at Gitea may delete a file and upload another, so the plan allows redeploying'],
+  rpm: [
+    'Groups of packages become one repository with one index, so clients must leave the group out of their URL',
+    "If Gitea has signed packages, save its repository.key for your clients: that address gives Cairn's key after the switch",
+  ],
+}
 
 export const gitea: SourceKind = {
   name: 'gitea',
@@ -75,9 +83,10 @@ async function repositoriesOf(
       format: type === 'container' ? 'oci' : type,
       settings: {
         public: isOpen && visibility === 'public',
+        redeploy: type === 'generic' || undefined,
         formerNames: /^[a-z0-9]/i.test(owner) ? [...new Set([owner, owner.toLowerCase()])] : [],
       },
-      losses: sentences(type === 'rpm' && 'Groups of packages become one repository with one index'),
+      losses: NOTES[type],
     })
   }
   const refusal = `Versions in formats that Cairn does not have: ${left}`

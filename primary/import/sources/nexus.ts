@@ -1,27 +1,13 @@
 /** Sonatype Nexus Repository 3, by its REST interface. Nexus cannot list what has changed, so every round lists all assets. */
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
 import type { SourceAddress, SourceItem, SourceKind, SourceRepository } from '../source.js'
+import { assetsOf } from './nexus/assets.js'
 import { nexusPeople } from './nexus/people.js'
 import { type NexusRepository, REST, readRepositories, repositoryOf } from './nexus/repositories.js'
-import { ask, maybe, probe, text, urlPath } from './product/api.js'
+import { probe } from './product/api.js'
 import { imageItems, imagesIn, readItem } from './product/images.js'
 import { protocolItems, withIndexFacts } from './product/indexes.js'
 import { packagesIn } from './product/trees.js'
-
-const assetPage = z.object({
-  items: z.array(
-    z.object({
-      path: z.string(),
-      checksum: maybe(z.record(z.string(), z.string().catch(''))),
-      fileSize: maybe(z.number()),
-      blobCreated: text,
-      lastModified: text,
-      uploader: text,
-    }),
-  ),
-  continuationToken: text,
-})
 
 export const nexus: SourceKind = {
   name: 'nexus',
@@ -58,33 +44,9 @@ async function itemsOf(
   // Nexus does not document where Conan's revisions lie among its assets.
   if (format === 'conan') return protocolItems(place, format, root)
   const suite = settings?.apt?.distribution
-  const assets = assetsOf(place, name, root)
+  const assets = assetsOf(place.http, name, root, settings)
   if (format === 'oci') return imageItems(place, root, await imagesIn(manifestsIn(assets)))
   return withIndexFacts(place, format, root, packagesIn(format, named(assets, format, suite)))
-}
-
-async function* assetsOf({ http }: SourceAddress, repository: string, root: string): AsyncIterable<SourceItem> {
-  const query = new URLSearchParams({ repository })
-  for (;;) {
-    const { items, continuationToken } = await ask(http, `${REST}assets?${query}`, assetPage)
-    for (const { path: given, checksum, fileSize, blobCreated, lastModified, uploader } of items) {
-      const path = given.replace(/^\//, '')
-      yield {
-        path,
-        location: root + urlPath(path),
-        // Nexus writes 0 for a size that it does not know.
-        size: fileSize || undefined,
-        digests: checksum,
-        revision: lastModified,
-        publishedAt: blobCreated ?? lastModified,
-        properties: uploader ? { uploader } : undefined,
-      }
-    }
-    if (!continuationToken) return
-    if (continuationToken === query.get('continuationToken'))
-      throw new RegistryError('upstream', `The pages of the assets of ${repository} do not end`)
-    query.set('continuationToken', continuationToken)
-  }
 }
 
 /** Gives file names to the assets that Nexus keeps under coordinates. */

@@ -1,12 +1,12 @@
 /** Any registry that speaks a format's own protocol and can list itself. The format says how (`Format.inventory`). */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { OtherRegistry, OtherRepository } from '../../../protocol/format/inventory.js'
+import type { Inventory, OtherRegistry, OtherRepository } from '../../../protocol/format/inventory.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Source, SourceAddress, SourceKind, SourceRepository } from '../source.js'
 import { refusalOf, type SourceRequest } from '../source-http.js'
 
 /** Returns the credentials that every request carries. */
-type SignedIn = () => Promise<Pick<SourceRequest, 'bearer'>>
+type SignedIn = () => Promise<Pick<SourceRequest, 'bearer' | 'isAnonymous'>>
 
 /** The index of a large chart repository. */
 const DOCUMENT_BYTES = 256 * 1024 * 1024
@@ -14,6 +14,8 @@ const DOCUMENT_BYTES = 256 * 1024 * 1024
 const ABSENT = [400, 404, 405, 406, 410]
 /** Registries do not say how long their tokens last. */
 const TOKEN_MS = 60_000
+const OPEN =
+  'Everybody can read it at the source without credentials. Anonymous clients keep working only if the plan says public: true'
 
 /** One kind for each format that has an inventory, with the format's name. */
 export function ownProtocolKinds(formats: readonly Format[]): SourceKind[] {
@@ -53,7 +55,10 @@ async function detect(format: Format, place: SourceAddress): Promise<Source | un
   const signedIn = signingIn(place, inventory.signIn)
   const byName = new Map(found.map((one) => [one.name ?? nameOf(one, format), one]))
   return {
-    repositories: async () => [...byName].map(([name, one]) => describe(name, one, format)),
+    repositories: () =>
+      Promise.all(
+        [...byName].map(async ([name, one]) => describe(name, one, format, await isOpen(place, inventory, one))),
+      ),
     items({ name }) {
       const url = byName.get(name)?.url
       if (!url) throw new RegistryError('missing', `The source has no repository ${name}`)
@@ -83,11 +88,35 @@ function signingIn({ http }: SourceAddress, path: string | undefined): SignedIn 
   }
 }
 
-function describe(name: string, { url, upstream, refusal, losses }: OtherRepository, format: Format): SourceRepository {
+/** Whether a client without credentials finds a file. Many registries greet everybody, so detecting one proves nothing. undefined: unknown. */
+async function isOpen(
+  place: SourceAddress,
+  inventory: Inventory,
+  { url, upstream }: OtherRepository,
+): Promise<boolean | undefined> {
+  if (upstream !== undefined) return undefined
+  const anonymous = { ...otherRegistry(place, url, async () => ({ isAnonymous: true })), requests: 1 }
+  try {
+    for await (const { refusal } of inventory.files(anonymous)) return refusal === undefined || undefined
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error
+    if (error.kind === 'forbidden') return false
+  }
+  return undefined
+}
+
+function describe(
+  name: string,
+  { url, upstream, refusal, losses = [] }: OtherRepository,
+  format: Format,
+  isReadable: boolean | undefined,
+): SourceRepository {
   const type = upstream === undefined ? 'local' : 'remote'
   // Clients of a registry that is the root of its host, as those for images are, name no repository.
   const hosts = format.root !== undefined && ['/', `/${format.root}/`].includes(url.pathname) ? ['*'] : undefined
-  return { name, type, format: format.name, settings: { upstream, hosts }, refusal, losses }
+  // An open server may rely on its network for protection, so only the administrator makes its repository public.
+  const settings = { upstream, hosts, public: isReadable ? undefined : isReadable }
+  return { name, type, format: format.name, settings, refusal, losses: isReadable ? [OPEN, ...losses] : losses }
 }
 
 /** The last meaningful segment of the address, or else a name that is derived from the format. */

@@ -31,6 +31,8 @@ const REPOSITORIES: ({ key: string; rclass: string; packageType: string } & Reco
   local('files', 'Generic'),
   local('libs', 'Gradle', { repoLayoutRef: 'maven-2-default', handleSnapshots: false }),
   local('ivy', 'Ivy', { repoLayoutRef: 'ivy-default' }),
+  local('shop-dev', 'Generic', { projectKey: 'shop', environments: ['DEV'] }),
+  local('shop-prod', 'Generic', { projectKey: 'shop', environments: ['PROD'] }),
   {
     key: 'jcenter',
     rclass: 'remote',
@@ -63,6 +65,7 @@ const SECURITY: Record<string, Record<string, object>> = {
     anonymous: { groups: [] },
     rita: { realm: 'internal', groups: ['readers'] },
     sam: { realm: 'internal', groups: ['readers', 'secret-team'] },
+    deployer: { realm: 'internal', groups: [] },
     lars: { realm: 'ldap', groups: ['readers'] },
   },
   groups: { readers: { realm: 'internal' }, 'secret-team': { realm: 'internal' } },
@@ -74,8 +77,18 @@ const SECURITY: Record<string, Record<string, object>> = {
       { 'include-patterns': ['secret/**', '**/*.key'] },
     ),
     open: target(['libs', 'jcenter-cache'], { users: { anonymous: ['read'] } }),
+    deploy: target(['libs', 'files'], { users: { deployer: ['read', 'write', 'delete'] } }),
     builds: { build: {} },
   },
+}
+const PROJECTS: Record<string, object> = {
+  '': [{ project_key: 'shop' }, { project_key: 'closed' }],
+  '/shop/roles': [
+    { name: 'Developer', environments: ['DEV'], actions: ['READ_REPOSITORY', 'DEPLOY_CACHE_REPOSITORY', 'READ_BUILD'] },
+    { name: 'Release Manager', environments: ['PROD'], actions: ['READ_REPOSITORY', 'DEPLOY_CACHE_REPOSITORY'] },
+  ],
+  '/shop/users': { members: [{ name: 'rita', roles: ['Developer'] }] },
+  '/shop/groups': { members: [{ name: 'secret-team', roles: ['Release Manager'] }] },
 }
 
 export function artifactoryFiles(): StoredArtifact[] {
@@ -128,6 +141,8 @@ export function artifactoryAnswers(
   edition: 'pro' | 'free',
 ): ProductAnswer {
   return ({ path, query, body, isAdministrator }) => {
+    if (edition === 'pro' && path.startsWith('access/'))
+      return PROJECTS[path.replace('access/api/v1/projects', '')] ?? status(403)
     if (!path.startsWith('artifactory/')) return undefined
     const [, first = '', kind = '', ...rest] = path.replace('api/v2/', 'api/').split('/')
     const name = rest.join('/')
@@ -211,6 +226,7 @@ function search(files: StoredArtifact[], query: string): object {
   const found = rows.filter(({ fields }) => holds(criteria, fields)).sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
   if (query.includes('property'))
     return { results: found.reverse().map(({ fields, properties }) => ({ ...fields, properties })) }
+  if (!query.includes('.sort(')) found.sort((a, b) => (a.actual_sha1 < b.actual_sha1 ? -1 : 1))
   return {
     results: found.slice(0, MOST_ROWS).map(({ fields, size, actual_sha1 }) => ({ ...fields, size, actual_sha1 })),
   }

@@ -21,7 +21,10 @@ const hosted = (name: string, format: string, more = {}) => ({
   ...more,
 })
 const REPOSITORIES = [
-  hosted('Releases', 'maven2', { maven: { versionPolicy: 'RELEASE' }, cleanup: { policyNames: ['old'] } }),
+  hosted('Releases', 'maven2', {
+    maven: { versionPolicy: 'RELEASE', layoutPolicy: 'STRICT' },
+    cleanup: { policyNames: ['old'] },
+  }),
   {
     name: 'central',
     format: 'maven2',
@@ -41,7 +44,11 @@ const REPOSITORIES = [
   hosted('nx-apt', 'apt', { apt: { distribution: 'bookworm' } }),
   hosted('nx-yum', 'yum'),
   hosted('nx-raw', 'raw', { storage: { writePolicy: 'allow' } }),
-  hosted('nx-docker', 'docker', { docker: { forceBasicAuth: true, httpPort: 18_443, httpsPort: null } }),
+  hosted('nx-docker', 'docker', {
+    docker: { forceBasicAuth: true, httpPort: 18_443, httpsPort: null },
+    storage: { writePolicy: 'ALLOW_ONCE', latestPolicy: true },
+  }),
+  { name: 'nx-npm-all', format: 'npm', type: 'group', group: { memberNames: ['nx-npm'], writableMember: 'nx-npm' } },
   hosted('nx-conda', 'conda'),
 ]
 
@@ -85,7 +92,7 @@ const SECURITY: Record<string, unknown> = {
     view('read-docker', 'nx-docker', ['READ']),
     view('browse-raw', 'nx-raw', ['BROWSE']),
     view('read-public', 'maven-public', ['READ']),
-    selector('acme', 'Releases'),
+    selector('acme', '*-maven2'),
     selector('jars', 'Releases'),
   ],
   'content-selectors': [
@@ -151,6 +158,8 @@ export function nexusAnswers(assets: Record<string, Assets>, images: OciRegistry
       return REPOSITORIES.map(({ name, format, type }) => ({ name, format, type, attributes: {} }))
     if (rest === 'assets')
       return pageOf(assets[query.get('repository') ?? ''] ?? {}, Number(query.get('continuationToken')))
+    if (rest === 'components')
+      return componentOf(assets[query.get('repository') ?? ''] ?? {}, Number(query.get('continuationToken')))
     if (rest !== undefined && !isAdministrator) return status(403)
     if (rest === 'repositorySettings') return REPOSITORIES
     if (rest !== undefined) return SECURITY[rest.replace('security/', '')]
@@ -161,7 +170,17 @@ export function nexusAnswers(assets: Record<string, Assets>, images: OciRegistry
   }
 }
 
-function pageOf(assets: Assets, from: number): object {
+/** One component on a page: the files in the folder of a Maven version. */
+function componentOf(assets: Assets, at: number): object {
+  const folders = [...new Set(Object.keys(assets).flatMap((path) => /.+\/\d[^/]*\//.exec(path) ?? []))]
+  const own = Object.entries(assets).filter(([path]) => path.startsWith(folders[at] ?? '/'))
+  return {
+    items: [{ assets: own.flatMap(([path, bytes]) => pageOf({ [path]: bytes }, 0).items) }],
+    continuationToken: at + 1 < folders.length ? String(at + 1) : null,
+  }
+}
+
+function pageOf(assets: Assets, from: number): { items: object[]; continuationToken: string | null } {
   const all = Object.entries(assets)
   const items = all.slice(from, from + 2).map(([path, bytes], i) => ({
     downloadUrl: 'http://inner.example:8081/elsewhere',

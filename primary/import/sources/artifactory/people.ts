@@ -7,6 +7,8 @@ import type { RightHolder, SourcePeople, SourceRight, SourceUser } from '../../p
 import type { SourceRepository } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
 import { allOf, ask, askIfOffered, flag, maybe, membersBelow, text, texts } from '../product/api.js'
+import { projectRights } from './projects.js'
+import type { ArtifactoryRepository } from './repositories.js'
 
 const names = z.array(z.object({ name: z.string() }))
 const user = z.object({
@@ -47,7 +49,7 @@ const BUILT_IN = ['anonymous', 'access-admin', '_internal']
 export async function artifactoryPeople(
   http: SourceHttp,
   root: string,
-  repositories: readonly SourceRepository[],
+  repositories: readonly ArtifactoryRepository[],
 ): Promise<SourcePeople> {
   if ((await http.get(`${root}api/security/groups`)).status === 400)
     return {
@@ -56,19 +58,17 @@ export async function artifactoryPeople(
       rights: [],
       losses: ['The free editions of Artifactory do not give their users and rights.'],
     }
-  const read = async <T>(path: string, shape: z.ZodType<T>) =>
-    allOf(
-      eachOf(http, await ask(http, root + path, names), async ({ name }) => [
-        await ask(http, `${root}${path}/${encodeURIComponent(name)}`, shape),
-      ]),
-    )
-  const [accounts, groups] = [await read('api/security/users', user), await read('api/security/groups', group)]
-  const isSecond = await askIfOffered(http, `${root}api/v2/security/permissions`, names)
-  const targets = await read(isSecond ? 'api/v2/security/permissions' : 'api/security/permissions', target)
-  const losses = new Set([
-    'In Artifactory, the right to delete allows overwriting. Here that is the setting redeploy, which is off.',
-  ])
-  const given = targets.flatMap((one) => rightsOf(one, repositories, losses))
+  const accounts = await readEach(http, `${root}api/security/users`, user)
+  const groups = await readEach(http, `${root}api/security/groups`, group)
+  const losses = new Set<string>()
+  const remote = new Set(repositories.filter(({ type }) => type === 'remote').map(({ name }) => name))
+  const given = [
+    ...(await targetRights(http, root, repositories, losses)),
+    ...(await projectRights(http, root, repositories, losses)),
+  ].map((right) =>
+    // In a remote repository, the right to deploy only allows filling the cache.
+    remote.has(right.repository) ? { ...right, actions: right.actions.filter((action) => action !== 'write') } : right,
+  )
   const isOpen = (await http.get(`${root}api/repositories`, { isAnonymous: true })).status === 200
   const openGroups = accounts.find(({ name }) => name === 'anonymous')?.groups ?? []
   const isAnonymous = ({ holder }: SourceRight) =>
@@ -85,6 +85,25 @@ export async function artifactoryPeople(
     rights: [...rights, ...toVirtual(rights, repositories, losses)],
     losses: [...losses],
   }
+}
+
+/** The rights that permission targets give. Throws if this edition or account does not get them. */
+export async function targetRights(
+  http: SourceHttp,
+  root: string,
+  repositories: readonly SourceRepository[],
+  losses: Set<string> = new Set(),
+): Promise<SourceRight[]> {
+  const isSecond = await askIfOffered(http, `${root}api/v2/security/permissions`, names)
+  const targets = await readEach(http, `${root}api/${isSecond ? 'v2/' : ''}security/permissions`, target)
+  return targets.flatMap((one) => rightsOf(one, repositories, losses))
+}
+
+async function readEach<T>(http: SourceHttp, list: string, shape: z.ZodType<T>): Promise<T[]> {
+  const listed = await ask(http, list, names)
+  return allOf(
+    eachOf(http, listed, async ({ name }) => [await ask(http, `${list}/${encodeURIComponent(name)}`, shape)]),
+  )
 }
 
 function isExternal(realm = 'internal'): boolean {
@@ -138,10 +157,7 @@ function rightsOf(
       )
     if (isLeftOut) return []
     return held.map(([holder, actions]) => {
-      // In a remote repository, the right to deploy only allows filling the cache.
-      const kept = actions
-        .flatMap((action) => ACTIONS[action] ?? [])
-        .filter((action) => type === 'local' || action !== 'write')
+      const kept = actions.flatMap((action) => ACTIONS[action] ?? [])
       return { holder, repository, actions: kept, paths, except, origin }
     })
   })

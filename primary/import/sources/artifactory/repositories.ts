@@ -1,4 +1,4 @@
-/** The repositories of Artifactory with their settings. The free editions give these only in their configuration file. */
+/** The repositories of Artifactory with their settings. The free editions give these only in their configuration file, and only before 7.49. */
 import { z } from 'zod'
 import { eachOf } from '../../../../formats/text/inventory.js'
 import { parseXml, type XmlNode } from '../../../../formats/text/xml.js'
@@ -27,9 +27,15 @@ const details = z.object({
   yumRootDepth: count,
   pyPIRegistryUrl: text,
   v3FeedUrl: text,
+  projectKey: text,
+  environments: texts.catch([]),
 })
 
 type Details = z.output<typeof details>
+
+export interface ArtifactoryRepository extends SourceRepository {
+  project: { key: string; environments: string[] } | undefined
+}
 
 const TYPES: Record<string, RepositoryType> = {
   local: 'local',
@@ -39,13 +45,27 @@ const TYPES: Record<string, RepositoryType> = {
 }
 const FORMATS: Record<string, string> = { docker: 'oci', helmoci: 'oci', gems: 'rubygems', yum: 'rpm' }
 const JAVA = ['maven', 'gradle', 'ivy', 'sbt']
+/** What an administrator must add to the plan if a repository's settings cannot be read. */
+const TO_FILL_IN: Record<RepositoryType, string> = {
+  local: 'Check them in the plan',
+  remote: 'Check upstream_url in the plan, and add upstream_auth if the upstream needs credentials',
+  virtual: 'Fill in members in the plan, and publish_to if it has a default deployment repository',
+}
 
-export async function readRepositories(http: SourceHttp, root: string): Promise<SourceRepository[]> {
-  let configured: Promise<Map<string, Details>> | undefined
+export async function readRepositories(http: SourceHttp, root: string): Promise<ArtifactoryRepository[]> {
+  let configured: ReturnType<typeof readConfiguration> | undefined
   const described = eachOf(http, await ask(http, `${root}api/repositories`, z.array(listed)), async (one) => {
     const own = await askIfOffered(http, `${root}api/repositories/${encodeURIComponent(one.key)}`, details)
-    if (!own) configured ??= readConfiguration(http, root)
-    return [repositoryOf(one, own ?? (await configured)?.get(one.key))]
+    if (own) return [repositoryOf(one, own)]
+    configured ??= readConfiguration(http, root)
+    const configuration = await configured
+    const known = configuration?.get(one.key)
+    const repository = repositoryOf(one, known)
+    const cause = configuration
+      ? "Since version 7.49, the free editions of Artifactory do not give a repository's settings"
+      : 'Artifactory shows its settings to administrators only'
+    if (!known) repository.losses?.unshift(`${cause}. ${TO_FILL_IN[repository.type]}`)
+    return [repository]
   })
   const all = await allOf(described)
   // Artifactory mixes layouts in one virtual repository.
@@ -55,20 +75,17 @@ export async function readRepositories(http: SourceHttp, root: string): Promise<
       .map(({ name }) => name)
     if (!settings || others.length === 0) continue
     settings.members = settings.members?.filter((member) => !others.includes(member))
+    if (others.includes(settings.publishTo ?? '')) {
+      losses?.push(`Clients that publish to it must publish to ${settings.publishTo}`)
+      settings.publishTo = undefined
+    }
     losses?.push(`Its members ${others.join(', ')} have another format here, and are no longer members`)
   }
   return all
 }
 
-function repositoryOf(one: z.output<typeof listed>, known: Details | undefined): SourceRepository {
-  const {
-    includesPattern = '**/*',
-    excludesPattern,
-    defaultDeploymentRepo,
-    yumRootDepth,
-    blackedOut,
-    repoLayoutRef,
-  } = known ?? {}
+function repositoryOf(one: z.output<typeof listed>, known: Details | undefined): ArtifactoryRepository {
+  const { includesPattern = '**/*', excludesPattern, yumRootDepth, blackedOut, repoLayoutRef } = known ?? {}
   const kind = one.packageType?.toLowerCase() ?? 'generic'
   const isMaven = repoLayoutRef?.startsWith('maven-2') ?? (kind === 'maven' || kind === 'gradle')
   const format = JAVA.includes(kind) ? (isMaven ? 'maven' : 'generic') : (FORMATS[kind] ?? kind)
@@ -82,18 +99,17 @@ function repositoryOf(one: z.output<typeof listed>, known: Details | undefined):
     type: type ?? 'local',
     format,
     settings: { description: one.description, upstream: one.url, ...(known && settingsOf(known, format)) },
+    project: known?.projectKey ? { key: known.projectKey, environments: known.environments } : undefined,
     refusal: sentences(
       !type && `Cairn has no repositories of the type ${one.type}`,
       blackedOut && 'It is blacked out in Artifactory',
     )[0],
     losses: sentences(
-      !known && 'Artifactory shows its settings to administrators only',
       JAVA.includes(kind) &&
         !isMaven &&
         "Its layout is not Maven's, so it becomes a generic repository with the same paths",
       patterns.length > 0 &&
         `Its patterns (${patterns.join('; ')}) stay behind; reserve or block those names before the switch`,
-      defaultDeploymentRepo && `Clients that publish to it must publish to ${defaultDeploymentRepo}`,
       yumRootDepth && 'Its folders become one repository with one index',
     ),
   }
@@ -115,13 +131,14 @@ function settingsOf(known: Details, format: string): SourceSettings {
     metadataTtlSeconds: known.retrievalCachePeriodSecs,
     credential: username ? { kind: 'basic', username } : undefined,
     members: known.repositories,
+    publishTo: known.defaultDeploymentRepo || undefined,
   }
 }
 
-/** Empty unless the account is an administrator's. */
-async function readConfiguration(http: SourceHttp, root: string): Promise<Map<string, Details>> {
+/** undefined: the account is no administrator's. */
+async function readConfiguration(http: SourceHttp, root: string): Promise<Map<string, Details> | undefined> {
   const { status, body } = await http.get(`${root}api/system/configuration`)
-  if (status !== 200) return new Map()
+  if (status !== 200) return undefined
   const lists = parseXml(body, { elements: 1_000_000, depth: 32 }, "Artifactory's configuration").children
   const contentOf = ({ name, text, children }: XmlNode) =>
     name === 'repositories' ? children.map((one) => one.text.trim()) : text.trim() || undefined

@@ -7,6 +7,7 @@ import { ask, listOf, maybe, text, urlPath } from '../product/api.js'
 import { imageItems, imagesIn } from '../product/images.js'
 import { protocolItems, withIndexFacts } from '../product/indexes.js'
 import { API, giteaList } from './owners.js'
+import { locatedByIndexes } from './places.js'
 
 const packageVersion = z.object({
   name: z.string(),
@@ -35,9 +36,6 @@ const LAYOUTS: Record<string, Layout> = {
   pypi: (name, version, file) => [file, `files/${name}/${version}/${file}`],
   rubygems: (_, __, file) => [`gems/${file}`],
 }
-/** Gitea tells neither the suites of Debian packages nor the groups of RPM packages, so the usual ones are tried. */
-const SUITES = 'stable testing unstable sid bullseye bookworm trixie forky focal jammy noble resolute'.split(' ')
-const GROUPS = ['', 'el8', 'el9', 'el10']
 
 export async function* giteaItems(place: SourceAddress, owner: string, type: string): AsyncIterable<SourceItem> {
   const root = `api/packages/${encodeURIComponent(owner)}/${type}/`
@@ -47,8 +45,11 @@ export async function* giteaItems(place: SourceAddress, owner: string, type: str
   const files = eachOf(place.http, versions, async (one) => {
     const coordinates = [owner, type, one.name, one.version].map(encodeURIComponent).join('/')
     const listed = await ask(place.http, `${API}packages/${coordinates}/files`, listOf(packageFile))
+    const own = type === 'maven' ? mavenName(one, listed) : one.name
     return listed.flatMap(({ name, size, Size, sha256 }): SourceItem[] => {
-      const [path, address = path] = LAYOUTS[type] ? (LAYOUTS[type](one.name, one.version, name) ?? []) : [name]
+      if (own === undefined)
+        return [{ path: `${one.name}/${one.version}/${name}`, refusal: 'Gitea does not tell its group and artifact' }]
+      const [path, address = path] = LAYOUTS[type] ? (LAYOUTS[type](own, one.version, name) ?? []) : [name]
       if (path === undefined || address === undefined) return []
       return [{ path, location: root + urlPath(address), size: size ?? Size, digests: { sha256 }, ...factsOf(one) }]
     })
@@ -69,28 +70,16 @@ async function* referencesIn(versions: AsyncIterable<PackageVersion>, owner: str
     yield { name: `${owner.toLowerCase()}/${one.name}`, as: one.name, reference: one.version, ...factsOf(one) }
 }
 
-/** Finds Debian and RPM packages in the indexes that exist. A file that none of them has is refused, with the option that would find it. */
-async function* locatedByIndexes(
-  place: SourceAddress,
-  type: string,
-  root: string,
-  files: AsyncIterable<SourceItem>,
-): AsyncIterable<SourceItem> {
-  const known = new Map<string | undefined, SourceItem>()
-  for await (const file of files) known.set(file.digests?.sha256, file)
-  const unseen = new Map(known)
-  const [option, usual] = type === 'debian' ? ['suites', SUITES] : ['groups', GROUPS]
-  for (const name of new Set([...usual, ...(place.options[option]?.split(',') ?? [])])) {
-    const folder =
-      type === 'debian' ? `${root}dists/${encodeURIComponent(name)}/` : `${root}${urlPath(name)}/`.replace(/\/\/$/, '/')
-    if ((await place.http.get(folder + (type === 'debian' ? 'Release' : 'repodata/repomd.xml'))).status !== 200)
-      continue
-    for await (const item of protocolItems({ ...place, options: {} }, type, folder)) {
-      const file = known.get(item.digests?.sha256)
-      unseen.delete(item.digests?.sha256)
-      yield file ? { ...file, location: item.location, fields: item.fields } : item
-    }
+/**
+ * Returns `GROUP:ARTIFACT`. Until version 1.22, Gitea joined the two with a hyphen, which both may contain. It serves such a package under
+ * every possible split, so only the names of the files tell the artifact. undefined: none of them does.
+ */
+function mavenName({ name, version }: PackageVersion, files: readonly { name: string }[]): string | undefined {
+  if (name.includes(':')) return name
+  for (let at = name.indexOf('-'); at > 0; at = name.indexOf('-', at + 1)) {
+    const artifact = name.slice(at + 1)
+    const stem = `${artifact}-${version.replace(/SNAPSHOT$/, '')}`
+    if (files.some((file) => file.name.startsWith(stem))) return `${name.slice(0, at)}:${artifact}`
   }
-  const refusal = `Gitea does not tell where it lies; the option ${option}=A,B names further places to look`
-  for (const { path } of unseen.values()) yield { path, refusal }
+  return undefined
 }

@@ -16,11 +16,12 @@ const team = z.object({
 })
 
 const ALL: Action[] = ['read', 'write', 'delete']
-const LEVELS: Record<string, Action[]> = { read: ['read'], write: ALL, admin: ALL, owner: ALL }
+const WRITING = ['write', 'admin', 'owner']
 /** Restricted users see only what their teams allow. */
 const UNRESTRICTED = { name: 'gitea-users', description: 'Everybody with an account at Gitea that is not restricted' }
 const LOSSES = [
   'Second factors stay behind.',
+  'Gitea lets a deleted version be published again with other bytes; here that takes the setting redeploy.',
   'Gitea lets an owner begin a new format at any time; here an administrator creates the repository.',
 ]
 
@@ -52,8 +53,9 @@ export async function giteaPeople(
         (await allOf(giteaList(http, `teams/${id}/members`, giteaUser))).map(({ login }) => login),
       )
       for (const user of users) if (members.has(user.name)) user.groups.push(name)
-      const level = permission === 'owner' || permission === 'admin' ? permission : units_map?.['repo.packages']
-      allow({ kind: 'group', name }, LEVELS[level ?? ''] ?? [])
+      // Every member of an organisation reads its packages, even if the team has no right to packages.
+      const writes = [permission, units_map?.['repo.packages']].some((level = '') => WRITING.includes(level))
+      allow({ kind: 'group', name }, writes ? ALL : ['read'])
     }
   }
   return people

@@ -6,6 +6,8 @@ import type { SourceHttp } from '../../source-http.js'
 import { allOf, askIfOffered, flag, listOf, maybe, numberedPages, sentences, text } from '../product/api.js'
 
 export const API = 'api/v2.0/'
+const SWITCH_OFF =
+  "by an import too. Switch that off in the project's configuration first, or they cannot come. The setting itself stays behind"
 
 const project = z.object({
   project_id: z.number(),
@@ -60,9 +62,9 @@ async function repositoryOf(
     refusal: registry_id && !upstream ? "Harbor shows a proxy cache's upstream to administrators only" : undefined,
     losses: sentences(
       metadata.retention_id && 'Its retention policy stays behind; set retention rules',
-      metadata.prevent_vul === 'true' && 'Harbor keeps vulnerable images from being pulled; that setting stays behind',
+      metadata.prevent_vul === 'true' && `Harbor keeps vulnerable images from being pulled, ${SWITCH_OFF}`,
       [metadata.enable_content_trust, metadata.enable_content_trust_cosign].includes('true') &&
-        'Harbor demands signatures; that setting stays behind',
+        `Harbor keeps images without signatures from being pulled, ${SWITCH_OFF}`,
       patterns.includes(undefined) &&
         'A rule for immutable tags that excludes tags or names single images stays behind',
       chart_count && `Its charts in ChartMuseum come by an import of their own, from /chartrepo/${name}`,

@@ -108,7 +108,9 @@ function rightsOf(holder: RightHolder, held: readonly Privilege[], reader: Right
     if (!view) continue
     for (const repository of reader.repositories) {
       const isMeant = (pattern = '*', value = '') => pattern === '*' || pattern.split(',').includes(value)
-      if (!isMeant(view.format, repository.format) || !isMeant(view.repository, repository.name)) continue
+      // Nexus stores "all repositories of a format" as the name *-FORMAT.
+      const isNamed = [repository.name, `*-${repository.format}`].some((name) => isMeant(view.repository, name))
+      if (!isMeant(view.format, repository.format) || !isNamed) continue
       if (holder.kind === 'everybody' && repository.docker?.forceBasicAuth) continue
       const paths =
         view.type === 'repository-content-selector'

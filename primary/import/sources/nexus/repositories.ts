@@ -12,14 +12,14 @@ const repository = z.object({
   format: z.string(),
   type: z.enum(['hosted', 'proxy', 'group']),
   online: flag,
-  storage: maybe(z.object({ writePolicy: text })),
+  storage: maybe(z.object({ writePolicy: text, latestPolicy: flag })),
   cleanup: maybe(z.object({ policyNames: texts })),
   routingRuleName: text,
   proxy,
   attributes: maybe(z.object({ proxy })),
   httpClient: maybe(z.object({ authentication: maybe(z.object({ type: text, username: text })) })),
   group: maybe(z.object({ memberNames: texts, writableMember: text })),
-  maven: maybe(z.object({ versionPolicy: text })),
+  maven: maybe(z.object({ versionPolicy: text, layoutPolicy: text })),
   docker: maybe(
     z.object({ forceBasicAuth: flag, httpPort: maybe(z.number()), httpsPort: maybe(z.number()), subdomain: text }),
   ),
@@ -57,7 +57,6 @@ export function repositoryOf(one: NexusRepository, url: URL): SourceRepository {
       routingRuleName &&
         `Its routing rule ${routingRuleName} stays behind; reserve or block those names before the switch`,
       storage?.writePolicy?.toUpperCase() === 'DENY' && 'It is read-only in Nexus, so no right to write comes along',
-      group?.writableMember && `Clients that publish to it must publish to ${group.writableMember}`,
       httpClient?.authentication?.type === 'ntlm' && 'Cairn does not log in to upstreams with NTLM',
       yum?.repodataDepth && 'Its folders become one repository with one index',
     ),
@@ -69,6 +68,7 @@ function settingsOf(one: NexusRepository, { hostname }: URL): SourceSettings {
   const { type, username = '' } = one.httpClient?.authentication ?? {}
   const { httpPort, httpsPort, subdomain } = one.docker ?? {}
   const policy = one.storage?.writePolicy?.toUpperCase()
+  const fixedTags = one.storage?.latestPolicy ? ['*', '!latest'] : ['*']
   const versions = one.maven?.versionPolicy?.toLowerCase()
   const hosts = sentences(
     httpPort && `${hostname}:${httpPort}`,
@@ -77,13 +77,14 @@ function settingsOf(one: NexusRepository, { hostname }: URL): SourceSettings {
   )
   return {
     redeploy: policy === 'ALLOW',
-    immutableTags: one.format === 'docker' && policy === 'ALLOW_ONCE' ? ['*'] : undefined,
+    immutableTags: one.format === 'docker' && policy === 'ALLOW_ONCE' ? fixedTags : undefined,
     format: versions ? { version_policy: versions } : undefined,
     upstream: upstreamFor(one.format, remoteUrl),
     metadataTtlSeconds: metadataMaxAge < 0 ? undefined : metadataMaxAge * 60,
     credential:
       type === 'username' ? { kind: 'basic', username } : type === 'bearerToken' ? { kind: 'bearer' } : undefined,
     members: one.group?.memberNames,
+    publishTo: one.group?.writableMember || undefined,
     hosts: hosts.length > 0 ? hosts : undefined,
   }
 }
