@@ -17,6 +17,7 @@ import { installed } from './nuget/installed.js'
 import { relist, unlist } from './nuget/listed.js'
 import { lock } from './nuget/lock.js'
 import { idOf } from './nuget/name.js'
+import { ownPath } from './nuget/other-paths.js'
 import { promotion } from './nuget/promotion.js'
 import { push } from './nuget/push.js'
 import { autocomplete, search } from './nuget/query.js'
@@ -59,6 +60,7 @@ export const nuget: Format = {
   title: '.NET',
   sign: { letters: 'C#', colour: '#512bd4' },
   hashes: ['sha512'],
+  ownPath,
   routes: [
     read('/v3/index.json', readServiceIndex),
     read('/index.json', readServiceIndex),
