@@ -13,6 +13,7 @@ import { ownFormatName } from '../protocol/format/own-name.js'
 import { parsePath } from '../protocol/http/path.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../protocol/http/request.js'
+import { publishMemberOf } from '../protocol/kinds/nested.js'
 import { clientOf } from '../protocol/reading/reader.js'
 import { hasReviews } from '../protocol/rules/review.js'
 import { questionBefore } from './confirmation.js'
@@ -219,7 +220,9 @@ async function renderPage(
   const context = liveContext({ source, page, params }, request, visitor)
   const isLoggedIn = visitor.session !== undefined
   const changes = (key: string, action: 'write' | 'delete') => {
-    const record = source.metadata.repository(key)
+    const named = source.metadata.repository(key)
+    const record =
+      (named && action === 'write' && publishMemberOf(named, (one) => source.metadata.repository(one))) || named
     const isOwn = isLoggedIn && record?.type === 'local'
     return isOwn && source.gate.allowedPrefixes(visitor.principal, record, [action]).length > 0
   }

@@ -28,7 +28,7 @@ import { lock } from './npm/lock.js'
 import { readLocked } from './npm/locked.js'
 import { NAME } from './npm/name.js'
 import { ownPath } from './npm/other-paths.js'
-import { readPackument, readVersion } from './npm/packument.js'
+import { isForWriting, readPackument, readVersion } from './npm/packument.js'
 import { parseSpec, readAttestations } from './npm/provenance.js'
 import { putPackage } from './npm/publish.js'
 import { refusedRoutes } from './npm/refused.js'
@@ -98,7 +98,7 @@ export const npm: Format = {
       params: { package: NAME, registry: REGISTRY },
       subject: ({ package: name, file }) => `${name}/-/${file}`,
     }),
-    read('/:package', readPackument, OF_PACKAGE),
+    read('/:package', readPackument, { ...OF_PACKAGE, preparesWrite: ({ query }) => isForWriting(query) }),
     read('/:package/:version', readVersion, OF_PACKAGE),
     write('PUT', '/:package', putPackage, OF_PACKAGE),
     write('PUT', '/:package/-rev/:rev', putRevision, { ...OF_PACKAGE, seesAsReader: true }),

@@ -83,6 +83,10 @@ export interface Repository {
   open(file: RecordedFile): Promise<Bytes>
   /** The members that the principal may read, in order of priority. Virtual repositories only. */
   readonly members?: readonly Repository[]
+  /** Set in a member of a virtual repository of which the principal may read only some paths. */
+  readonly restriction?: MemberRestriction | undefined
+  /** Such a member with all its paths, unless it is stale. Replies with its files are shared with the readers of that. */
+  readonly whole?: Repository
   /** Whether a member is a remote repository. Virtual repositories only. */
   readonly hasRemoteMember?: boolean
   /** The members that provide a package, in order. Virtual repositories only. */
@@ -103,7 +107,7 @@ export interface Repository {
   providerOf?(file: FileRecord): FileProvider | undefined
   /** Whether it is known without waiting that the same member provides the file here and now. Virtual repositories only. */
   agreesWith?(provider: FileProvider): boolean
-  /** Equal for principals who read the same members. Virtual repositories only. */
+  /** Equal for principals who read the same paths of the same members. Virtual repositories only. */
   readonly readableMembers?: string | undefined
   /** Whether all that this object has answered concerns one package, so that only the members in its stamp matter. Virtual repositories only. */
   hasReadOnly?(name: string): boolean
@@ -150,6 +154,15 @@ export interface SingleRepository extends Repository {
   reserves?(name: string): boolean
   /** Whether a recorded file is refused for good. */
   blocks?(file: FileRecord): Promise<boolean>
+}
+
+/** For code that finds a member's packages elsewhere than through its methods, such as in the catalogue. */
+export interface MemberRestriction {
+  /** undefined: some of the package's files may be hidden. */
+  showsPackage(name: string): boolean | undefined
+  showsFile(path: string): boolean
+  /** The version without its hidden files; undefined: it has no others. */
+  shownVersion(version: VersionRecord): VersionRecord | undefined
 }
 
 export interface FileProvider {

@@ -134,9 +134,11 @@ async function searchUpstreams(call: RouteCall<unknown>, pattern: string, recipe
   const words = new Set([literalStart(pattern), ...namesIn(widened(pattern))])
   const names = [...new Set([...words, ...recipes.filter((recipe) => words.has(lowerNameOf(recipe)))])]
   try {
-    const answers = await call.consult(names, async (ask, told) =>
-      told.length < names.length ? [] : parseResults((await ask({ path: `v2/conans/search?${query}` })).body),
-    )
+    const answers = await call.consult(names, async (ask, told, mayRead) => {
+      if (told.length < names.length) return []
+      const { body } = await ask({ path: `v2/conans/search?${query}` })
+      return parseResults(body).filter((one) => mayRead(textOf(one)))
+    })
     const found = new Map(answers.flat().map((one) => [textOf(one), one]))
     return [...found.values()].filter(({ name }) => !known.has(name))
   } catch (error) {

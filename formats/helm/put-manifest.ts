@@ -10,6 +10,7 @@ import type { FileRecord } from '../../protocol/records/packages.js'
 import { failure } from '../oci/failure.js'
 import type { Descriptor } from '../oci/manifest.js'
 import { blobPath } from '../oci/name.js'
+import { copySkippedBlobs } from '../oci/other-members.js'
 import {
   acceptedReply,
   checkReferences,
@@ -39,6 +40,7 @@ export async function beginChartUpload(call: RouteCall<{ name: string }>): Promi
 export async function putManifest(call: ManifestCall): Promise<Reply> {
   const pushed = await readManifest(call)
   const { name, document } = pushed
+  await copySkippedBlobs(call, name, document.blobs)
   if (document.subject || pushed.tags.some((tag) => subjectOf(tag) !== undefined)) return publishManifest(call, pushed)
   const layers = layersOf(pushed)
   await checkReferences(call, name, document)

@@ -50,8 +50,13 @@ async function resolve(call: RouteCall<unknown>, name: string, asked: string): P
   return version
 }
 
+/** Whether the client is about to send the document back with changes. */
+export function isForWriting(query: string): boolean {
+  return new URLSearchParams(query).get('write') === 'true'
+}
+
 function formFor(query: string, accept: string | undefined): Form {
-  if (new URLSearchParams(query).get('write') === 'true') return 'write'
+  if (isForWriting(query)) return 'write'
   return accept !== undefined && prefersShort(accept) ? 'short' : 'full'
 }
 

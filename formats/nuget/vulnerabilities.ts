@@ -69,9 +69,10 @@ export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<
 }
 
 export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Reply> {
-  const asking = call.consult([], async (ask) => {
+  const asking = call.consult([], async (ask, _, mayRead) => {
     const pages = await askPages(ask)
-    return pages && Promise.all(pages.map((page) => askPage(ask, page)))
+    const readable = (page: JsonObject) => Object.fromEntries(Object.entries(page).filter(([id]) => mayRead(id)))
+    return pages && Promise.all(pages.map((page) => askPage(ask, page).then(readable)))
   })
   const answers = await AuditAnswers.of(call, asking)
   const headers = await headersOf(answers)

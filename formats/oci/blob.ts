@@ -46,9 +46,13 @@ export async function removeBlob(call: BlobCall): Promise<Reply> {
 
 /** Clients upload a blob only if HEAD says that it is missing. */
 async function asksForLostBlob({ request, repository }: BlobCall, path: string): Promise<boolean> {
-  if (request.method !== 'HEAD' || repository.record.type !== 'local') return false
+  const { type, publishTo } = repository.record
+  if (request.method !== 'HEAD' || (type !== 'local' && publishTo === undefined)) return false
+  // This waits for a blob that is arriving from an upstream, so that a push which skips it finds it recorded.
   const file = await repository.file(path)
-  return file !== undefined && (await repository.target?.hasLost(file)) === true
+  if (!file) return false
+  const holder = repository.providerOf?.(file)?.member ?? repository
+  return (await holder.target?.hasLost(file)) === true
 }
 
 function pathOf({ params }: BlobCall): string {

@@ -25,6 +25,7 @@ import {
   parseManifest,
 } from './manifest.js'
 import { blobPath, blobsOf, checkName, checkTag, manifestPath } from './name.js'
+import { copySkippedBlobs, inOtherMember } from './other-members.js'
 import { RestoredContent } from './restored.js'
 import { manifestLocation } from './view.js'
 
@@ -43,7 +44,25 @@ export interface PushedManifest {
 }
 
 export async function putManifest(call: ManifestCall): Promise<Reply> {
-  return publishManifest(call, await readManifest(call))
+  const pushed = await readManifest(call)
+  await copySkippedParts(call, pushed)
+  return publishManifest(call, pushed)
+}
+
+/** Indexes that are nested more deeply must be pushed in full. */
+const MAX_COPIED_DEPTH = 4
+
+/** Completes a push to a virtual repository with the parts that the client has skipped because another member has them. */
+async function copySkippedParts(call: ManifestCall, { name, document }: PushedManifest, depth = 0): Promise<void> {
+  await copySkippedBlobs(call, name, document.blobs)
+  for (const { digest, mediaType } of depth < MAX_COPIED_DEPTH ? document.manifests : []) {
+    const found = await inOtherMember(call, name, manifestPath(name, digest))
+    if (!found) continue
+    const bytes = await collect(found.read(), MANIFEST_LIMIT)
+    const part = { name, digest, bytes, document: parseManifest(bytes, mediaType), tags: [], isByDigest: true }
+    await copySkippedParts(call, part, depth + 1)
+    await publishManifest(call, part)
+  }
 }
 
 export async function publishManifest(call: ManifestCall, pushed: PushedManifest): Promise<Reply> {

@@ -43,9 +43,12 @@ export async function searchFor<T>(
   for (const { name } of found) if (spelled.has(name.toLowerCase())) spelled.add(name)
   const names = [...spelled]
   const upstream = await call
-    .consult(names, async (ask, told) =>
-      told.length < names.length ? NOTHING : askUpstream(ask, Math.max(0, skip - total)),
-    )
+    .consult(names, async (ask, told, mayRead) => {
+      const answer = told.length < names.length ? NOTHING : await askUpstream(ask, Math.max(0, skip - total))
+      if (!answer) return undefined
+      const objects = answer.objects.filter((object) => mayRead(String(nameOf(object))))
+      return { objects, total: Math.max(0, answer.total - answer.objects.length + objects.length) }
+    })
     .then((answers) => joined(call, answers))
     .catch((error: unknown) => {
       if (total > 0 && error instanceof RegistryError) return NOTHING

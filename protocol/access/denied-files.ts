@@ -8,6 +8,7 @@ import type { Metadata, Principal } from '../ports.js'
 import type { Step } from '../records/changes.js'
 import type { FileRecord, VersionRecord } from '../records/packages.js'
 import type { Action } from '../records/people.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget } from '../repository.js'
 import { labelOf, type ReasonSource, type VersionJudge } from '../rules/reason.js'
 import { sha256 } from '../runtime/sha256.js'
@@ -49,15 +50,17 @@ export interface GuardParts {
 /**
  * The same target, which refuses commits that touch the principal's denied files. The request's own subject must have been allowed, so only
  * denies are looked at. `asked`: the right that the request needs, which counts for commits that neither store nor remove a file.
+ * `ruled`: the repository whose denies count.
  */
 export function guardedTarget(
   { gate, metadata }: GuardParts,
   principal: Principal,
   target: PublishTarget,
   asked: Action,
+  ruled: RepositoryRecord = target.record,
 ): PublishTarget {
   const { record } = target
-  const deniedFor = (action: Action) => gate.deniedPaths(principal, action, record)
+  const deniedFor = (action: Action) => gate.deniedPaths(principal, action, ruled)
   if (deniedFor('write').length === 0 && deniedFor('delete').length === 0) return target
   return target.checking(async (steps) => {
     const action = actionOf(steps) ?? asked
@@ -68,7 +71,7 @@ export function guardedTarget(
       ...(await changedFiles(steps, record.scope, metadata)),
       ...versions.flatMap((version) => (version.files.every(isDenied) ? version.files : [])),
     ]
-    for (const { path } of files.filter(isDenied)) requireAccess(gate, principal, action, record, path)
+    for (const { path } of files.filter(isDenied)) requireAccess(gate, principal, action, ruled, path)
   })
 }
 

@@ -17,11 +17,13 @@ import { ImportedTokens, loginName } from './imported.js'
 import { type IndexAt, indexPathsOf } from './index-paths.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
 import { withoutNestedPrefixes } from './path.js'
+import { type PathRights, pathRightsOf } from './path-rights.js'
 import { ACTIONS, actionsOf } from './roles.js'
 import {
   type AccessRule,
   allowedPrefixes,
   applyRule,
+  coversAction,
   EVERYWHERE,
   isAllowedBelow,
   isEverAllowed,
@@ -161,6 +163,20 @@ export class Gate implements Access {
     this.#follow()
     const rule = this.#rule(principal, action, repository)
     return rule.decision ? NO_PATHS : rule.denies.map(({ path }) => path)
+  }
+
+  /** What the principal may read of a repository. undefined: the decision is the same for every path. */
+  pathRights(principal: Principal, repository: RepositoryRecord): PathRights | undefined {
+    this.#follow()
+    const isIndex = (path: string) => this.#indexAt(repository.format, path) === 'repository'
+    return pathRightsOf(this.#rule(principal, 'read', repository), isIndex)
+  }
+
+  /** Whether a grant forbids the action on every path, as opposed to none allowing it. */
+  isDeniedEverywhere(principal: Principal, action: Action, repository: RepositoryRecord): boolean {
+    return sourcesOf(principal, repository, this.#context).some(
+      (source) => source.effect === 'deny' && source.path === '' && coversAction(source, action),
+    )
   }
 
   /** An index over a whole repository names all its packages, so it needs the right on every path, and on every member of a virtual one. */

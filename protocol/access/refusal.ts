@@ -58,6 +58,27 @@ export function requirePublisher(gate: Gate, principal: Principal, repository: R
     requireAccess(gate, principal, 'write', repository, '')
 }
 
+/**
+ * For a change that a virtual repository hands to a member, before the member's rights are checked. The virtual repository need not allow
+ * the change, but it can deny it. The refusal does not name a member that the principal may not see.
+ */
+export function requireHandOver(
+  gate: Gate,
+  principal: Principal,
+  action: Action,
+  virtual: RepositoryRecord,
+  member: RepositoryRecord,
+): void {
+  if (gate.isDeniedEverywhere(principal, action, virtual)) requireAccess(gate, principal, action, virtual)
+  if (gate.sees(principal, member)) return
+  const lacking = principal.token ? 'your grants and the scopes of your token' : 'your grants'
+  throw accessRefused(
+    gate,
+    principal,
+    `${virtual.key} hands publishes to one of its members, so ${lacking} must include ${action} on that member.`,
+  )
+}
+
 /** For lists: an empty list would suggest that there is nothing. Throws `unavailable`. */
 export function refuseStale(gate: Gate, repository: RepositoryRecord): void {
   const stale = gate.stale(repository)

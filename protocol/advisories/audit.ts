@@ -19,8 +19,10 @@ export interface AuditFinding extends Pick<AdvisoryFinding, 'advisory'> {
 export interface AuditParts {
   known: KnownAdvisories
   metadata: Pick<Metadata, 'package' | 'accessAll'>
-  /** The local and remote repositories behind the repository that the client may read. */
+  /** The local and remote repositories behind the repository. */
   members: readonly RepositoryRecord[]
+  /** Whether the client may read a package in one of them. */
+  mayRead: (member: RepositoryRecord, name: string) => boolean
 }
 
 export class RepositoryAudit {
@@ -96,11 +98,15 @@ export class RepositoryAudit {
 
   /** A package with one of the organisation's own names counts as its own only if a local repository has it. */
   async #advisorOf(name: string): Promise<Advisor> {
-    const { known, metadata, members } = this.#parts
+    const { known, metadata, members, mayRead } = this.#parts
     const advisor = this.#advisor
     if (!advisor.isOwnName(name)) return advisor
     for (const member of members)
-      if (member.type === 'local' && (await metadata.package(member.scope, canonicalName(advisor.format, name))))
+      if (
+        member.type === 'local' &&
+        mayRead(member, name) &&
+        (await metadata.package(member.scope, canonicalName(advisor.format, name)))
+      )
         return known.advisor(member) ?? advisor
     return advisor
   }

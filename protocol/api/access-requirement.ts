@@ -13,5 +13,9 @@ export type AccessRequirement =
   | 'auditor'
   | 'administrator'
   | 'provisioner'
-  | { readonly repository: Action | 'see' | 'look' | 'publish' }
+  | {
+      readonly repository: Action | 'see' | 'look' | 'publish'
+      /** For uploads: the member that takes a virtual repository's publishes stands in for it, in the check and in the handler. */
+      readonly isHandedOn?: true
+    }
   | { readonly project: 'see' | 'manage' }

@@ -3,6 +3,7 @@
  * the principal may not see are never mentioned, and a package that only they have looks like one that does not exist.
  */
 import { z } from 'zod'
+import { folderOfPackage } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import type { Blobs } from '../blobs/store.js'
 import { newestOf } from '../catalogue/newest.js'
@@ -13,6 +14,7 @@ import type { Grammar } from '../format/grammar.js'
 import { splitTag } from '../format/tagged.js'
 import type { Format } from '../format.js'
 import { guardingNames, isKnownUpstream } from '../kinds/enclosing.js'
+import { RestrictedRepository } from '../kinds/restricted.js'
 import { usableVersions } from '../kinds/usable.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { VersionRecord } from '../records/packages.js'
@@ -69,14 +71,25 @@ export async function explain(
   const asked = { name, version: query.version ?? tag, released: grammar?.release?.(name)?.package, through: record }
   const path = grammar?.path ? grammar.path(asked.name) : asked.name
   const { allowed, reason } = gate.decide(principal, 'read', record, path)
-  if (allowed) over.open(record, principal)
-  const members = allowed ? await each(over, record, principal, asked) : []
+  const opened = allowed ? over.open(record, principal) : undefined
+  const members = opened ? await each(over, opened, principal, asked) : []
   const serving = members.find((member) => member.allowed)
   // A lack of rights in a member says nothing about the package.
   const refusing = serving ? undefined : members.find(({ rule }) => rule !== null && rule !== 'access')
   const said = serving ?? refusing ?? members.find(({ state }) => state === 'unavailable')
   const source = serving && over.members(record).find((one) => one.record.key === serving.key)
-  const newest = source && asked.version === undefined ? await newestIfRefused(over, source, asked.name) : undefined
+  const newest =
+    source && asked.version === undefined
+      ? await newestIfRefused(
+          over,
+          asRead(
+            source,
+            opened?.members?.find(({ key }) => key === source.record.key),
+            name,
+          ),
+          asked.name,
+        )
+      : undefined
   return {
     repository: record.key,
     package: asked.name,
@@ -97,14 +110,19 @@ export async function explain(
  */
 async function each(
   over: ExplainContext,
-  record: RepositoryRecord,
+  { record, members }: Repository,
   principal: Principal,
   asked: AskedVersion,
 ): Promise<MemberExplanation[]> {
   const explained = new Map<RepositoryMember, MemberExplanation>()
   const all = over.members(record)
-  const reads = (member: RepositoryMember) =>
-    member.record === record || over.gate.decide(principal, 'read', member.record).allowed
+  const opened = new Map(members?.map((one) => [one.record.scope, one]))
+  const reads = ({ record: member }: RepositoryMember, name = asked.name) => {
+    if (member === record) return true
+    const { restriction } = opened.get(member.scope) ?? {}
+    if (!restriction) return over.gate.decide(principal, 'read', member).allowed
+    return !over.gate.stale(member) && restriction.showsPackage(name) !== false
+  }
   const merges = over.merges(record, asked.name)
   let answered = false
   let isHidden = false
@@ -118,11 +136,15 @@ async function each(
     for (const name of guarding) {
       if (!(await member.repository.package(name))) continue
       isHidden = true
-      if (reads(member) && over.gate.decide(principal, 'read', record, grammar?.path?.(name)).allowed) within = name
+      if (reads(member, name) && over.gate.decide(principal, 'read', record, grammar?.path?.(name)).allowed)
+        within = name
     }
   const inTurn = [...all.filter(isLocal), ...all.filter((member) => !isLocal(member))]
   for (const member of inTurn) {
-    const { reason } = over.gate.decide(principal, 'read', member.record)
+    const decision = over.gate.decide(principal, 'read', member.record, folderOfPackage(grammar, asked.name))
+    const reason = decision.allowed
+      ? `${asked.name} is denied to you in another member, so no upstream is asked`
+      : decision.reason
     if (!reads(member)) {
       isHidden ||= isLocal(member) && (await owns(member, asked))
       if (over.gate.sees(principal, member.record)) explained.set(member, notAsked(member, reason, 'access'))
@@ -134,13 +156,23 @@ async function each(
       explained.set(member, notAsked(member, sentence, null))
       continue
     }
-    const made = await ofMember(over, member, asked, { answered: answered && !isLocal(member), isHidden })
+    const made = await ofMember(over, asRead(member, opened.get(member.record.scope), asked.name), asked, {
+      answered: answered && !isLocal(member),
+      isHidden,
+    })
     const answers = made.state === 'known' || made.state === 'unavailable'
     const isFinal = answers && (isLocal(member) || !record.mergesUpstreams)
     answered ||= !merges && (isFinal || (isLocal(member) && (await owns(member, asked))))
     explained.set(member, made)
   }
   return all.flatMap((member) => explained.get(member) ?? [])
+}
+
+/** The member without the versions of a package that it hides from the principal. */
+function asRead(member: RepositoryMember, opened: Repository | undefined, name: string): RepositoryMember {
+  return opened instanceof RestrictedRepository && !opened.showsPackage(name)
+    ? { ...member, repository: opened }
+    : member
 }
 
 async function owns({ repository }: RepositoryMember, { name, released }: AskedVersion): Promise<boolean> {

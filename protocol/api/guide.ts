@@ -6,6 +6,7 @@ import { stepsOf } from '../format/guide-text.js'
 import { hasTagsForVersions } from '../format/tagged.js'
 import type { Format } from '../format.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
+import { publishMemberOf } from '../kinds/nested.js'
 import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
@@ -16,7 +17,7 @@ import { formatList, type formatShape, guideShape, repositoryUrl } from './shape
 type Versioning = z.output<typeof formatShape>['versioning']
 
 export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'metadata' | 'members'>): ApiEndpoint {
-  const { formats, gate } = parts
+  const { formats, gate, metadata } = parts
   return endpoint({
     name: 'repositories.guide',
     method: 'GET',
@@ -27,16 +28,17 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
     handle: async ({ repository, principal, request }) => {
       const format = formats.find(({ name }) => name === repository.format)
       const target = targetOf(repository, principal, request)
-      const takesFiles =
-        repository.type === 'local' && gate.allowedPrefixes(principal, repository, ['write']).length > 0
+      const receiver = publishMemberOf(repository, (key) => metadata.repository(key)) ?? repository
+      const takesFiles = receiver.type === 'local' && gate.allowedPrefixes(principal, receiver, ['write']).length > 0
       const { endings, fields = [] } = (takesFiles && format?.bareFiles) || {}
       return {
         token_placeholder: TOKEN,
         clients: (format?.clients?.(target) ?? []).map((guide) => ({
           client: guide.client,
-          steps: stepsOf(guide, repository.type === 'local' && !repository.snapshot).map(
-            ({ file = null, ...step }) => ({ ...step, file }),
-          ),
+          steps: stepsOf(guide, receiver.type === 'local' && !receiver.snapshot).map(({ file = null, ...step }) => ({
+            ...step,
+            file,
+          })),
         })),
         part_of: virtualOnes(parts, repository, principal).map(({ key }) => key),
         upload: endings ? { endings: [...endings], fields: [...fields] } : null,

@@ -9,6 +9,7 @@ import {
   noRepository,
   refuseCrossSite,
   requireAccess,
+  requireHandOver,
   requireLook,
   requirePublisher,
 } from '../access/refusal.js'
@@ -17,6 +18,7 @@ import { parsePath } from '../http/path.js'
 import { empty, json, type Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import { notAllowed } from '../http/status.js'
+import { publishMemberOf } from '../kinds/nested.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { ProjectRecord } from '../records/people.js'
 import { POSITION_HEADER } from '../wire/identity.js'
@@ -144,8 +146,11 @@ function authorize(
   }
   const { key = '' } = params
   if ('project' in access) return { project: demandProject(gate, principal, access.project, key, metadata) }
-  const repository = metadata.repository(key)
-  if (!repository || !gate.sees(principal, repository)) throw noRepository(key)
+  const addressed = metadata.repository(key)
+  if (!addressed || !gate.sees(principal, addressed)) throw noRepository(key)
+  const member = access.isHandedOn && publishMemberOf(addressed, (one) => metadata.repository(one))
+  if (member) requireHandOver(gate, principal, 'write', addressed, member)
+  const repository = member ?? addressed
   if (access.repository === 'look') requireLook(gate, principal, repository, params.path)
   else if (access.repository === 'publish') requirePublisher(gate, principal, repository)
   else if (access.repository !== 'see') requireAccess(gate, principal, access.repository, repository, params.path)

@@ -32,10 +32,10 @@ export async function searchForClient(
       retryAfter: RETRY_SECONDS,
     })
   const best = new Best<ClientMatch>(MAX_MATCHES, inOrder)
-  for (const { record } of members) {
+  for (const { record, restriction } of members) {
     signal.throwIfAborted()
     await findEntries(catalogue, record.scope, query, (name, _, { rank }) => {
-      if (mayRead(name)) best.add({ name: copied(name), rank })
+      if (mayRead(name) && restriction?.showsPackage(name) !== false) best.add({ name: copied(name), rank })
     })
   }
   // Several members may have a package.

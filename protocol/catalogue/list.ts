@@ -72,7 +72,8 @@ export async function listPackages(
     byText(parts, members, request, view)
   const isCertain = !mayRefuse(view.repository)
   const show = (row: Row) => visible(view, row, isCertain)
-  const next = async (row: Row | undefined, most: number) => withShadows(parts, members, await find(row ?? start, most))
+  const next = async (row: Row | undefined, most: number) =>
+    withShadows(parts, view, members, await find(row ?? start, most))
   const { found, last } = await shownPage(limit, next, show)
   const uses = await usesOf(parts.packageUses, view, found)
   return {
@@ -102,6 +103,7 @@ function byText(
           const name = line.slice(0, line.indexOf('\t'))
           const row = { record, line, name, value: isByName ? 0 : modifiedMs(line) }
           if ((start && compare(row, start) <= 0) || !isWanted(name) || view.maySee(name) === false) continue
+          if (view.isHiddenIn(record.scope, name)) continue
           best.add(row)
           // The lines are sorted by name.
           if (isByName && !isDescending && ++found > most) break lines
@@ -163,6 +165,7 @@ interface ShownRow extends PackageListItem {
 /** In a virtual repository, the first member that has a package provides it. The members are read once for all rows. */
 async function withShadows(
   { catalogue }: ListParts,
+  view: CatalogueView,
   members: readonly RepositoryRecord[],
   candidates: Candidates<Row>,
 ): Promise<Candidates<Row>> {
@@ -176,7 +179,7 @@ async function withShadows(
   )
   const marked = rows.map((row) => ({
     ...row,
-    isShadowed: before(row).some((scope) => holders.get(row.name)?.has(scope)),
+    isShadowed: before(row).some((scope) => holders.get(row.name)?.has(scope) && !view.isHiddenIn(scope, row.name)),
   }))
   return { values: () => marked, isCut: candidates.isCut }
 }

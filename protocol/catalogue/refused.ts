@@ -39,7 +39,8 @@ export async function judgedVersions(
   if (!all) return undefined
   const refused = all.versions.flatMap((version) => {
     const refusal = !version.isAbridged && refusalOf(version.record)
-    return refusal ? [{ ...version, refusal }] : []
+    const shown = repository.restriction ? repository.restriction.shownVersion(version.record) : version.record
+    return refusal && shown ? [{ ...version, record: shown, refusal }] : []
   })
   return { all, refused }
 }

@@ -10,7 +10,7 @@ import type { Principal } from '../ports.js'
 import type { PackageFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { Repository, SingleRepository } from '../repository.js'
+import type { MemberRestriction, Repository, SingleRepository } from '../repository.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import { type DescribedPackage, describePackage } from './entry.js'
 import type { LargePackages } from './large-packages.js'
@@ -48,6 +48,8 @@ export class CatalogueView {
   readonly #gate: Gate
   readonly #principal: Principal
   readonly #catalogue: ViewParts['catalogue']
+  /** The members of which the principal may read only some paths, by scope. */
+  readonly #restrictions = new Map<string, MemberRestriction>()
 
   constructor({ gate, formats, catalogue }: Omit<ViewParts, 'open'>, repository: Repository, principal: Principal) {
     this.format = formats.find(({ name }) => name === repository.record.format)
@@ -55,6 +57,8 @@ export class CatalogueView {
     this.#gate = gate
     this.#principal = principal
     this.#catalogue = catalogue
+    for (const { record, restriction } of repository.members ?? [])
+      if (restriction) this.#restrictions.set(record.scope, restriction)
   }
 
   static of(parts: ViewParts, record: RepositoryRecord, principal: Principal): CatalogueView {
@@ -68,19 +72,19 @@ export class CatalogueView {
 
   /** Whether the principal may see every package with all its files. */
   get isWhole(): boolean {
-    return this.maySee('') === true
+    return this.#restrictions.size === 0 && this.maySee('') === true
   }
 
   /** Equal for all principals who may see the same files of the repository. */
   get rights(): string {
-    const { record, members = [] } = this.repository
+    const { record, members = [], readableMembers } = this.repository
     const rules = (['read', 'audit'] as const).map((action) => {
       const rule = ruleFor(this.#principal, action, record, this.#gate.context)
       if (rule.decision) return rule.decision.allowed
       const paths = [rule.denies, rule.open, rule.allows].map((parts) => parts.map(({ path }) => path))
       return [...paths, rule.scopes]
     })
-    return JSON.stringify([record.scope, members.map((member) => member.record.scope), rules])
+    return JSON.stringify([record.scope, members.map((member) => member.record.scope), readableMembers, rules])
   }
 
   /** Prefixes of the paths that the principal may see; none is a prefix of another. */
@@ -90,7 +94,14 @@ export class CatalogueView {
 
   /** Whether the principal may see everything in a package; undefined: that depends on the file. */
   maySee(name: string): boolean | undefined {
-    return this.#gate.maySeeMetadataBelow(this.#principal, this.repository.record, this.#pathOf(name))
+    const sees = this.#gate.maySeeMetadataBelow(this.#principal, this.repository.record, this.#pathOf(name))
+    if (!sees || this.#restrictions.size === 0) return sees
+    return [...this.#restrictions.values()].some((one) => one.showsPackage(name) === undefined) ? undefined : true
+  }
+
+  /** Whether a member of a virtual repository hides a package from the principal. Another member may still show one of that name. */
+  isHiddenIn(scope: string, name: string): boolean {
+    return this.#restrictions.get(scope)?.showsPackage(name) === false
   }
 
   get principal(): Principal {

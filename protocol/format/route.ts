@@ -67,6 +67,11 @@ export interface RouteCall<P = Record<string, string>> {
   requireAccess(action: Action, path: string): void
   /** Another repository of this format, if the principal may read `path` there. */
   elsewhere(key: string, path: string): Repository | undefined
+  /**
+   * The virtual repository to which the client has sent a request that this member answers, if the principal may read `path` there.
+   * undefined also if the client has addressed this repository itself.
+   */
+  addressed(path: string): Repository | undefined
   /** The repositories of a format that the principal may know of, for links to them. */
   readable(format: string): ReadableRepository[]
   /** A file with this digest in any repository of this format where the principal may read it. Only for write routes. */
@@ -130,6 +135,8 @@ export interface FormatRoute {
   readonly asksUpstreams?: boolean | ((request: HttpRequest) => boolean) | undefined
   /** The request is based on a list that the client has read, so the handler does not see held versions. Other write routes do. */
   readonly seesAsReader?: boolean | undefined
+  /** The client reads this in order to change it, so a virtual repository answers from the member that takes its publishes. */
+  readonly preparesWrite?: ((request: HttpRequest) => boolean) | undefined
   /** A client reads this to sign a version. Publishers therefore get it for held versions, where a policy demands signatures. */
   readonly isForSigners?: boolean | undefined
   /** The handler understands X-Checksum-Deploy. Other routes answer it with 404, so that the client sends the bytes. */
@@ -148,6 +155,7 @@ export interface RouteOptions {
   whole?: boolean
   lists?: boolean
   seesAsReader?: boolean
+  preparesWrite?: FormatRoute['preparesWrite']
   isForSigners?: boolean
   takesChecksum?: boolean
   asksUpstreams?: FormatRoute['asksUpstreams']

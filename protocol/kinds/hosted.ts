@@ -80,7 +80,11 @@ class HostedTarget implements PublishTarget {
   }
 
   checking(check: StepCheck): PublishTarget {
-    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, this.#onQuarantined, check)
+    const both: StepCheck = async (steps) => {
+      await this.#check?.(steps)
+      await check(steps)
+    }
+    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, this.#onQuarantined, both)
   }
 
   async lookUp(name: string, version: string, path: string): Promise<void> {

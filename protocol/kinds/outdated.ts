@@ -5,7 +5,7 @@
  */
 import type { RegistryError } from '../errors.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { Repository } from '../repository.js'
+import type { MemberRestriction, Repository } from '../repository.js'
 import { UNKNOWN } from './recorded.js'
 
 export class OutdatedRepository implements Repository {
@@ -20,6 +20,10 @@ export class OutdatedRepository implements Repository {
     this.record = inner.record
     this.#inner = inner
     this.#refusal = refusal
+  }
+
+  get restriction(): MemberRestriction | undefined {
+    return this.#inner.restriction
   }
 
   async stamp(name: string): Promise<string> {

@@ -39,7 +39,8 @@ export interface VirtualParts {
   /** In order of priority. None of them is virtual. */
   members: readonly Repository[]
   /**
-   * Local members that the principal may not read. Their contents are not revealed, and names that they have are not looked up elsewhere.
+   * Local members that the principal may not read completely. Names that they hide are not looked up at an upstream. The readable part of
+   * such a member is among `members`.
    */
   hidden: readonly Repository[]
   merges: (name: string) => boolean
@@ -79,7 +80,15 @@ export class VirtualRepository implements Repository {
     const { local, remote } = byKind(members)
     this.#local = local
     this.#remote = remote
-    this.#sets = indexes && merging && new MergedSets(merging, indexes, this.#remote)
+    // Index sets are the same for everybody, and the gate decides who gets them.
+    this.#sets =
+      indexes &&
+      merging &&
+      new MergedSets(
+        merging,
+        indexes,
+        remote.map((member) => member.whole ?? member),
+      )
   }
 
   get hasRemoteMember(): boolean {
@@ -271,7 +280,7 @@ export class VirtualRepository implements Repository {
 
   providerOf(file: FileRecord): FileProvider | undefined {
     const found = this.#found?.get(file)
-    return found?.names && { member: found.member, path: file.path, names: found.names }
+    return found?.names && { member: found.member.whole ?? found.member, path: file.path, names: found.names }
   }
 
   agreesWith({ member, path, names }: FileProvider): boolean {
@@ -279,7 +288,9 @@ export class VirtualRepository implements Repository {
     // The repository's own indexes take precedence over all members.
     if (!holding || holding.includes(this.record)) return false
     const [first] = among(this.#local, holding)
-    return first ? first === member : member === this.#remote[0] && this.#areFree(names)
+    const provider = first ?? this.#remote[0]
+    const isSame = provider === member || (provider?.whole === member && provider.restriction?.showsFile(path) === true)
+    return isSame && (first !== undefined || this.#areFree(names))
   }
 
   get members(): readonly Repository[] {
@@ -369,7 +380,7 @@ export class VirtualRepository implements Repository {
     const soon = await (member.unlessAway?.(answer) ?? answer)
     if (soon !== AWAY) return soon
     // Lists that cannot be read say nothing, and the client gets the member's own answer.
-    return (await this.#sets.isListedLater(member, path).catch(() => false)) ? undefined : answer
+    return (await this.#sets.isListedLater(member.whole ?? member, path).catch(() => false)) ? undefined : answer
   }
 
   /** Like `#knowing`, but a remote member that has the requested item is not asked separately whether it has the package. */
@@ -415,7 +426,8 @@ export class VirtualRepository implements Repository {
   /** Whether remote members are not asked although no readable member has the name: a hidden one has it, or it lies within a local name. */
   async #isHidden(name: string): Promise<boolean> {
     const { hidden, grammar, merges } = this.#parts
-    if ((await this.#owning(hidden, name)).length > 0) return true
+    for (const { record } of await this.#owning(hidden, name))
+      if ((await this.#owning(among(this.#local, [record]), name)).length === 0) return true
     const outer = this.hasRemoteMember ? guardingNames(name, grammar, merges) : []
     const owners = await Promise.all(outer.map((one) => this.#known([...this.#local, ...hidden], one)))
     return owners.some((members) => members.length > 0) && !(await isKnownUpstream(this.#remote, grammar, name))

@@ -47,6 +47,8 @@ interface CallParts {
   /** The right that the route needs. */
   action: Action
   address: RepositoryAddress
+  /** The same as in `RequestTarget`. */
+  through: RepositoryRecord | undefined
   holders: ((digest: Digest) => Promise<ScopedPath[]>) | undefined
   consult: RouteCall['consult']
   audit: RouteCall['audit']
@@ -115,11 +117,18 @@ export class RepositoryCall implements RouteCall {
     const { record } = this.repository
     const { stored, imported } = this.request
     const { target } = imported ?? this.repository
-    if (!target)
-      throw new RegistryError('unsupported', `${record.key} is a ${record.type} repository: publish to a local one`)
+    if (!target) {
+      const other =
+        record.type === 'virtual' ? ', or have an administrator name the member that takes publishes (publish_to)' : ''
+      throw new RegistryError(
+        'unsupported',
+        `${record.key} is a ${record.type} repository: publish to a local one${other}`,
+      )
+    }
     const knowing = stored ? target.knowing(stored) : target
-    const { access: gate, metadata, action } = this.#parts
-    const checking = guardedTarget({ gate, metadata }, this.principal, knowing, action)
+    const { access: gate, metadata, action, through } = this.#parts
+    const own = guardedTarget({ gate, metadata }, this.principal, knowing, action)
+    const checking = through ? guardedTarget({ gate, metadata }, this.principal, own, action, through) : own
     if (!hasReviews(record)) return checking
     return checking.telling((sentence) => {
       this.quarantineNotice = sentence
@@ -134,7 +143,11 @@ export class RepositoryCall implements RouteCall {
 
   async indexed(): Promise<void> {
     // An import waits once, at its end.
-    if (!this.request.imported) await this.#parts.indexed?.(this.repository.record.scope)
+    if (this.request.imported) return
+    const { indexed, through } = this.#parts
+    await indexed?.(this.repository.record.scope)
+    // An index that includes those of upstreams can take minutes.
+    if (through && !this.#parts.repository(through).hasRemoteMember) await indexed?.(through.scope)
   }
 
   may(action: Action, path?: string): boolean {
@@ -157,6 +170,11 @@ export class RepositoryCall implements RouteCall {
   elsewhere(key: string, path: string): Repository | undefined {
     const record = this.#parts.metadata.repository(key)
     return this.#reads(record, path) ? this.#parts.repository(record) : undefined
+  }
+
+  addressed(path: string): Repository | undefined {
+    const { through } = this.#parts
+    return through && this.elsewhere(through.key, path)
   }
 
   readable(format: string): ReadableRepository[] {

@@ -1,7 +1,7 @@
 /**
  * Answers requests for repositories, in the same way at the primary and at a node. All requests go through the same steps: the address is
  * resolved to a repository and a route (addresses.ts, resolver.ts), the caller is identified (callers.ts), the gate decides, and the
- * route answers here or the primary does (forwarding.ts).
+ * route answers here or the primary does (forwarding.ts). A virtual repository hands changes to one of its members (publish-member.ts).
  */
 
 import type { Accounts } from '../access/accounts.js'
@@ -13,6 +13,7 @@ import {
   refuseCrossSite,
   refuseStale,
   requireAccess,
+  requireHandOver,
   requireIndexAccess,
 } from '../access/refusal.js'
 import { RepositoryAudit } from '../advisories/audit.js'
@@ -41,6 +42,7 @@ import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
 import { HotReplies } from './hot.js'
 import { asOutdated, type IndexProgress } from './index-progress.js'
+import { PublishMembers } from './publish-member.js'
 import {
   asksAsSigner,
   asksForOwnPart,
@@ -50,7 +52,7 @@ import {
 } from './quarantine-notice.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import { reservedNameIn } from './reserved-request.js'
-import { type RequestTarget, Resolver } from './resolver.js'
+import { type RequestTarget, Resolver, subjectOf } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
 import { SharedCaches } from './shared-caches.js'
 import { asIncomplete, consultUpstreams, type UpstreamGateway } from './upstream-questions.js'
@@ -104,6 +106,7 @@ export class Registry {
   readonly #callers: Callers
   readonly #views: RepositoryViews
   readonly #forwarding: Forwarding
+  readonly #publishMembers: PublishMembers
   readonly #roots: RootRoutes
   readonly #indexes: IndexCache
   readonly #hot: HotReplies
@@ -136,6 +139,7 @@ export class Registry {
     this.#forwarding = new Forwarding(primary, access, (record) => this.#views.hasUpstream(record))
     const forward = primary && ((request: HttpRequest) => primary.forward(request))
     this.#roots = new RootRoutes({ ...options, callers: this.#callers, views: this.#views, forward })
+    this.#publishMembers = new PublishMembers(access, metadata)
     this.#sharedCaches = new SharedCaches(access, metadata)
     this.#countFor = counting(metadata, options.count)
     const [views, countFor] = [this.#views, this.#countFor]
@@ -189,7 +193,7 @@ export class Registry {
     const target = address && this.#resolver.resolve(request, address)
     if (!target || !this.#options.access.sees(principal, target.record))
       throw hiddenRepositoryError(this.#options.access, principal, address?.key ?? '')
-    return this.#answerHere(request, address, target, principal)
+    return this.#answerHere(request, address, this.#publishMembers.targetFor(target, request, principal), principal)
   }
 
   /** A repository as a principal sees it; a virtual one through the members that may be read. */
@@ -249,8 +253,9 @@ export class Registry {
       if (seen?.route?.writes && seen.route.action !== 'read') refuseSnapshot(seen.record)
       answered = seen
       if (seen) {
-        const here = (asked: HttpRequest) => this.#answerHere(asked, address, seen, principal)
-        const reply = await this.#forwarding.answer(request, seen, caller !== undefined, here)
+        const handling = this.#publishMembers.targetFor(seen, request, principal)
+        const here = (asked: HttpRequest) => this.#answerHere(asked, address, handling, principal)
+        const reply = await this.#forwarding.answer(request, handling, caller !== undefined, here)
         return this.#sharedCaches.corrected(seen.record, reply)
       }
       // The primary is asked alike about what is hidden and about what never existed.
@@ -282,9 +287,10 @@ export class Registry {
     target: RequestTarget,
     principal: Principal,
   ): Promise<Reply> {
-    const { record, route, path, format } = target
+    const { record, route, path, format, through } = target
     const { access, metadata } = this.#options
-    const subject = route?.whole ? undefined : (route?.subject?.(target.params) ?? path.slice(1))
+    const subject = subjectOf(target)
+    if (through && route?.writes) requireHandOver(access, principal, route.action, through, record)
     if (route?.lists && access.allowedPrefixes(principal, record, ['read']).length > 0) refuseStale(access, record)
     else if (route?.whole) requireIndexAccess(access, principal, route.action, record)
     else if (!route?.checksAccess) requireAccess(access, principal, route?.action ?? 'read', record, subject)
@@ -305,6 +311,8 @@ export class Registry {
     } catch (error) {
       const lacksCatalogue = error instanceof RegistryError && error.code === 'catalogue_incomplete'
       if (lacksCatalogue && isRead(request) && this.#options.primary?.reachable) return this.#forwarding.send(request)
+      const member = await this.#publishMembers.targetAfter(error, target, request, principal)
+      if (member) return this.#answerHere(request, address, member, principal)
       if (!isReviewRefusal(error)) {
         if (!route || route.writes || !asksForSharedPart(error, call, target)) throw error
         return route.handle(this.#call(request, address, target, principal, true))
@@ -322,7 +330,7 @@ export class Registry {
     if (call.lacksUpstream) return asIncomplete(reply)
     // Only replies that the handler returned unchanged. A package's lists depend on the files that are denied to the caller.
     const { made } = call
-    if (reply !== made?.reply || call.isBeyondStamps) return reply
+    if (reply !== made?.reply || call.isBeyondStamps || through) return reply
     // A repeated reply would lack the correction.
     if (this.#sharedCaches.corrected(record, reply) !== reply) return reply
     const denied = access.deniedPaths(principal, 'read', record)
@@ -342,14 +350,18 @@ export class Registry {
   #call(
     request: HttpRequest,
     address: RepositoryAddress,
-    { record, params, format, route }: RequestTarget,
+    { record, params, format, route, through }: RequestTarget,
     principal: Principal,
     isWriter = route?.writes && route.action !== 'read' && !route.seesAsReader,
   ): RepositoryCall {
     const { access, accounts, metadata, holders, gateway, indexed } = this.#options
     // Plain files have no lists of versions.
     const denied = format.isPlain ? [] : access.deniedPaths(principal, 'read', record)
-    const repository = isWriter ? this.writable(record, principal) : this.#views.repository(record, principal, denied)
+    const repository = isWriter
+      ? this.writable(record, principal)
+      : through
+        ? this.#views.member(through, record, principal)
+        : this.#views.repository(record, principal, denied)
     return new RepositoryCall(
       { params, request, repository, principal: isWriter ? inBuildStep(principal, request) : principal, format },
       {
@@ -361,6 +373,7 @@ export class Registry {
         count: this.#countFor(principal, request),
         repository: (other) => this.repository(other, principal),
         address,
+        through,
         metadata,
         action: route?.action ?? 'read',
         holders,
@@ -372,7 +385,7 @@ export class Registry {
             {
               gateway,
               members: this.members(record),
-              reads: (member) => access.decide(principal, 'read', member).allowed,
+              readableIn: (member) => this.#views.readableNames(record, member, principal),
               merges: (name) => this.merges(record, name),
               locals: metadata.repositories().filter((one) => one.format === format.name && one.type === 'local'),
               signal: request.signal,
@@ -385,10 +398,11 @@ export class Registry {
   }
 
   #audit(record: RepositoryRecord, principal: Principal): RepositoryAudit | undefined {
-    const { advisories: known, metadata, access } = this.#options
-    const all = this.members(record).map((member) => member.record)
-    const members = all.filter((member) => access.decide(principal, 'read', member).allowed)
-    return known && RepositoryAudit.of(record, { known, metadata, members })
+    const { advisories: known, metadata } = this.#options
+    const members = this.members(record).map((member) => member.record)
+    const mayRead = (member: RepositoryRecord, name: string) =>
+      this.#views.readableNames(record, member, principal)?.(name) === true
+    return known && RepositoryAudit.of(record, { known, metadata, members, mayRead })
   }
 
   /** The error document's format tells what the repository is, so it is only for those who see it. */

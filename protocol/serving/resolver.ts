@@ -19,6 +19,13 @@ export interface RequestTarget {
   /** The methods that the path offers, when the request uses another one. */
   allow: string[] | undefined
   params: Record<string, string>
+  /** The virtual repository that the client has addressed, if `record` is the member that takes its publishes. */
+  through?: RepositoryRecord
+}
+
+/** The package or path that the gate decides about; undefined: the whole repository. */
+export function subjectOf({ route, params, path }: RequestTarget): string | undefined {
+  return route?.whole ? undefined : (route?.subject?.(params) ?? path.slice(1))
 }
 
 export class Resolver {

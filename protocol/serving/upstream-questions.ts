@@ -3,7 +3,7 @@
  * repository and merges their answers; for a virtual repository it asks all remote members. Only the primary connects to upstreams.
  *
  * An upstream is never told a private name: a name that a rule reserves, a name that a local member of the repository has, or a name that
- * another local repository of the format has and the upstream itself has never listed.
+ * another local repository of the format has and the upstream itself has never listed. Neither is it told a name that is denied to the client.
  */
 
 import { RegistryError } from '../errors.js'
@@ -40,16 +40,19 @@ export interface UpstreamGateway {
 /** Sends one more question to the same upstream. */
 export type AskUpstream = (question: UpstreamQuestion) => Promise<UpstreamAnswer>
 
-/** Asks one upstream. `names`: those of the given names that this upstream may be told. */
-export type Consult<T> = (ask: AskUpstream, names: readonly string[]) => Promise<T>
+/**
+ * Asks one upstream. `names`: those of the given names that this upstream may be told. `mayRead` tells which packages of its
+ * answer the client may see.
+ */
+export type Consult<T> = (ask: AskUpstream, names: readonly string[], mayRead: (name: string) => boolean) => Promise<T>
 
 export interface ConsultContext {
   /** undefined on a node. */
   gateway: UpstreamGateway | undefined
   /** All repositories behind this one, regardless of who asks. */
   members: readonly RepositoryMember[]
-  /** Whether the principal may read a remote member. */
-  reads: (record: RepositoryRecord) => boolean
+  /** Tells the names that the principal may read in a remote member; undefined: none. */
+  readableIn: (record: RepositoryRecord) => ((name: string) => boolean) | undefined
   /** Whether all members show their versions of this name, so that upstreams are asked about it even if a local member has it. */
   merges: (name: string) => boolean
   /** Local repositories of the same format. */
@@ -83,11 +86,14 @@ function withoutDelay(error: unknown): unknown {
 }
 
 async function consultAll<T>(
-  { gateway, members, reads, merges, locals, signal }: ConsultContext,
+  { gateway, members, readableIn, merges, locals, signal }: ConsultContext,
   names: readonly string[],
   consult: Consult<T>,
 ): Promise<T[]> {
-  const remotes = members.filter(({ record }) => record.type === 'remote' && reads(record))
+  const remotes = members.flatMap((member) => {
+    const mayRead = member.record.type === 'remote' && readableIn(member.record)
+    return mayRead ? { ...member, mayRead } : []
+  })
   if (remotes.length === 0) return []
   if (!gateway)
     throw new RegistryError(
@@ -107,10 +113,11 @@ async function consultAll<T>(
     return holding.length > 0 && !holding.includes(upstream)
   }
   return Promise.all(
-    remotes.map(({ record, repository }) =>
+    remotes.map(({ record, repository, mayRead }) =>
       consult(
         (question) => gateway.ask(record, question, signal),
-        names.filter((name) => !repository.reserves?.(name) && !isPrivate(name, sourceScope(record))),
+        names.filter((name) => mayRead(name) && !repository.reserves?.(name) && !isPrivate(name, sourceScope(record))),
+        mayRead,
       ),
     ),
   )

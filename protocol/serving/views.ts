@@ -1,7 +1,8 @@
-/** Repositories as a principal sees them: through their rules, and a virtual one through the members that may be read. */
+/** Repositories as a principal sees them: through their rules, and a virtual one through what may be read of its members. */
 
-import { deniedVersions } from '../access/denied-files.js'
+import { deniedVersions, folderOfPackage } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
+import { ALL_PATHS, type PathRights, withDenies } from '../access/path-rights.js'
 import { staleDataError } from '../access/refusal.js'
 import type { KnownAdvisories } from '../advisories/known.js'
 import { RegistryError } from '../errors.js'
@@ -11,6 +12,7 @@ import { type Format, formatMissingError } from '../format.js'
 import { ListedFiles } from '../kinds/listed-files.js'
 import { LocalHolders } from '../kinds/local-holders.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
+import { type PackageLayout, RestrictedRepository } from '../kinds/restricted.js'
 import { type ScreenParts, screen } from '../kinds/screen.js'
 import { type VirtualParts, VirtualRepository } from '../kinds/virtual.js'
 import type { Metadata, Principal } from '../ports.js'
@@ -25,6 +27,7 @@ import { RuleSet } from '../rules/rule-set.js'
 import { safeguardReasons, safeguardsFor } from '../rules/safeguards.js'
 import { withUndated } from '../rules/undated.js'
 import { Memo } from '../runtime/memo.js'
+import { sha256 } from '../runtime/sha256.js'
 import { frozenReasons } from '../snapshots/refusals.js'
 import { isSnapshot } from '../snapshots/snapshot.js'
 
@@ -140,6 +143,27 @@ export class RepositoryViews {
     return new VirtualRepository(record, parts)
   }
 
+  /** A local member with the rules and denies of a virtual repository around it, so that it has the versions that clients see there. */
+  member(virtual: RepositoryRecord, record: RepositoryRecord, principal: Principal): Repository {
+    const denied = [virtual, record].flatMap((one) => this.#options.access.deniedPaths(principal, 'read', one))
+    const local = denied.length > 0 ? [deniedVersions(denied, this.#options.grammar(record))] : []
+    const found = this.members(virtual, local).find((member) => member.record.scope === record.scope)
+    return found?.repository ?? this.repository(record, principal, denied)
+  }
+
+  /** Tells the packages that the principal may read in a member of a repository, or in the repository itself; undefined: none. */
+  readableNames(
+    record: RepositoryRecord,
+    member: RepositoryRecord,
+    principal: Principal,
+  ): ((name: string) => boolean) | undefined {
+    const { access } = this.#options
+    if (access.stale(member) || access.allowedPrefixes(principal, member, ['read']).length === 0) return undefined
+    const rights = this.#rightsIn(member, principal, this.#deniedIn(record, principal))
+    const { folderOf } = this.#layoutOf(record)
+    return (name) => !rights || rights.allows(folderOf(name))
+  }
+
   /** A virtual repository that many requests share, only to tell whether a reply can be repeated. */
   forRepeats(record: RepositoryRecord, principal: Principal): Repository {
     return this.#sharedMembers(record, principal, this.#lettersOf(record, principal)).repeating
@@ -165,11 +189,14 @@ export class RepositoryViews {
   ): VirtualParts {
     const members: Repository[] = []
     const hidden: Repository[] = []
+    const isByPath = readableMembers.length > all.length
+    const denied = isByPath ? this.#deniedIn(record, principal) : []
     for (const [place, { record: member, repository }] of all.entries()) {
       const letter = readableMembers[place]
-      if (letter === 'y') members.push(repository)
-      else if (letter === 's') members.push(this.#outdated(repository, principal))
-      else if (member.type === 'local') hidden.push(repository)
+      const rights = isByPath && this.#rightsIn(member, principal, denied)
+      const readable = rights ? new RestrictedRepository(repository, rights, this.#layoutOf(record)) : repository
+      if (letter !== 'n') members.push(letter === 's' ? this.#outdated(readable) : readable)
+      if (member.type === 'local' && (letter === 'n' || rights)) hidden.push(repository)
     }
     const indexes = this.#options.hasIndexSets(record) ? this.recorded(record) : undefined
     const grammar = this.#options.grammar(record)
@@ -248,24 +275,57 @@ export class RepositoryViews {
     return paths.length === 0
   }
 
-  /** A letter for each member of a virtual repository: the principal may read it (y), may not (n), or could if it were not stale (s). */
+  /** The patterns of the paths that are denied in a repository or in one of its members. */
+  #deniedIn(record: RepositoryRecord, principal: Principal): string[] {
+    const records = [record, ...this.members(record).map((member) => member.record)]
+    return [...new Set(records.flatMap((one) => this.#options.access.deniedPaths(principal, 'read', one)))].sort()
+  }
+
+  /**
+   * undefined: the same holds for all paths of the member. A remote member gets the denies of all others, because a public package must not
+   * take the place of a denied one.
+   */
+  #rightsIn(member: RepositoryRecord, principal: Principal, denied: readonly string[]): PathRights | undefined {
+    const own = this.#options.access.pathRights(principal, member)
+    return member.type === 'remote' && denied.length > 0 ? withDenies(own ?? ALL_PATHS, denied) : own
+  }
+
+  #layoutOf(record: RepositoryRecord): PackageLayout {
+    const grammar = this.#options.grammar(record)
+    const parts = this.#options.parts?.(record)
+    const folderOf = (recorded: string) => {
+      const name = parts?.packageOf(recorded) ?? recorded
+      return folderOfPackage(grammar, grammar?.name?.(name) ?? name)
+    }
+    return { folderOf, mentioned: grammar?.mentioned }
+  }
+
+  /**
+   * A letter for each member of a virtual repository: the principal may read something in it (y), may not (n), or could if it were not stale
+   * (s). If rights depend on the path, their digest follows.
+   */
   #lettersOf(record: RepositoryRecord, principal: Principal): string {
     const { access } = this.#options
     const members = this.members(record)
     const known = members.some((member) => access.stale(member.record)) ? undefined : this.#shared(record).letters
     const remembered = known?.get(principal)
     if (remembered !== undefined) return remembered
-    const decisions = members.map((member) => access.decide(principal, 'read', member.record))
-    const letters = decisions.map(({ allowed, stale }) => (allowed ? 'y' : stale ? 's' : 'n')).join('')
+    let letters = ''
+    let digests = access.pathRights(principal, record)?.digest ?? ''
+    for (const { record: member } of members) {
+      const { allowed, stale } = access.decide(principal, 'read', member)
+      const rights = allowed ? undefined : access.pathRights(principal, member)
+      if (rights) digests += ` ${letters.length}:${rights.digest}`
+      if (rights?.prefixes.length) letters += access.stale(member) ? 's' : 'y'
+      else letters += allowed ? 'y' : stale ? 's' : 'n'
+    }
+    if (digests !== '') letters += ` ${sha256(digests)}`
     if (!letters.includes('s')) known?.set(principal, letters)
     return letters
   }
 
-  #outdated(member: Repository, principal: Principal): Repository {
-    return new OutdatedRepository(
-      member,
-      staleDataError(this.#options.access.decide(principal, 'read', member.record).reason),
-    )
+  #outdated(member: Repository): Repository {
+    return new OutdatedRepository(member, staleDataError(this.#options.access.stale(member.record) ?? ''))
   }
 
   #shared(record: RepositoryRecord): SharedVirtual {

@@ -142,6 +142,20 @@ for (const format of formats)
       })
     }
 
+    it(`no route of a virtual ${format.name} repository sends a file that is denied in its member`, async () => {
+      await fleet.repository('open', format.name, { type: 'virtual', members: ['own'] })
+      for (const { digest, path } of files) {
+        const denies = files.filter((one) => one.digest === digest).map((one) => deny(one.path, ALL))
+        const sent = await answers('open', await userWith('own', {}, ...denies))
+        assert.deepEqual(
+          sent.filter(({ body }) => sha256(body) === digest).map(({ route }) => route),
+          [],
+          path,
+        )
+      }
+      assert.deepEqual(fleet.failures, [])
+    })
+
     it(`a deny on a folder or a file keeps a ${format.name} package from being published there`, async () => {
       await fleet.repository('new', format.name, { public: false })
       const publish = (as: string) => plant(fleet.client('primary', as), '/repository/new', format.name, NAME)

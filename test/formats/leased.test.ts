@@ -81,6 +81,22 @@ describe('publishing under a lease', () => {
       await publish('one')
     })
 
+  for (const { format } of scripts)
+    it(`a node that is cut off takes a ${format} package at a virtual repository, under the lease on its member`, async () => {
+      await using world = await World.open(folder)
+      await world.repository('hosted', format)
+      await world.repository('all', format, { type: 'virtual', members: ['hosted'], publishTo: 'hosted' })
+      await world.lease('hosted', ['*'])
+      world.cutOff = true
+      const send: Send = (url, init) =>
+        world.client('node')(url, { ...init, headers: { ...init?.headers, authorization: ANN } })
+      await plant(send, `${ORIGIN}/repository/all`, format, 'own')
+      assert.notEqual(world.pending.entries.length, 0)
+      world.cutOff = false
+      await world.return()
+      assert.equal(world.pending.entries.length, 0)
+    })
+
   for (const { script, what, names, cutOff } of CASES)
     describe(what, () => {
       const isPossible = ({ name, isIndexed }: Step) => !isIndexed && !OF_ACCOUNTS.test(name)

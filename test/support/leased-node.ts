@@ -134,8 +134,8 @@ export class World {
     await this.sync()
   }
 
-  repository(key: string, format: string): Promise<void> {
-    return this.configure({ kind: 'repository', key, record: repositoryRecord(key, { format }) })
+  repository(key: string, format: string, more: Parameters<typeof repositoryRecord>[1] = {}): Promise<void> {
+    return this.configure({ kind: 'repository', key, record: repositoryRecord(key, { format, ...more }) })
   }
 
   async lease(repository: string, names: string[], days = 30) {

@@ -42,7 +42,7 @@ export const connectPages: readonly AdminPage[] = [
         const publishes = form.get('right') === 'publish'
         const draft = {
           name: `${key}: ${publishes ? 'publish' : 'install'}${form.get('where') === 'ci' ? ' in CI' : ''}`,
-          scopes: publishes ? [`read:${key}`, `write:${key}`] : await readScopes(rest, key),
+          scopes: [...(await readScopes(rest, key)), ...(publishes ? [await writeScope(rest, key)] : [])],
           expires_in_days: Number(form.get('days')),
         }
         const token = newTokenShape.parse(await rest.send('POST', api`/auth/tokens`, draft))
@@ -61,6 +61,12 @@ async function readScopes(rest: RestReader, key: string, seen = new Set<string>(
   const below: string[] = []
   for (const { member_key } of found?.items ?? []) below.push(...(await readScopes(rest, member_key, seen)))
   return [`read:${key}`, ...below]
+}
+
+/** Publishing to a virtual repository needs the right in the member that stores the packages. */
+async function writeScope(rest: RestReader, key: string): Promise<string> {
+  const { publish_to: member } = await rest.get(api`/repositories/${key}`, repositoryShape)
+  return member ? writeScope(rest, member) : `write:${key}`
 }
 
 /** `token`: has just been made, and is shown this once. */
@@ -101,8 +107,11 @@ async function widerSource(rest: RestReader, repository: Repository, wider: stri
   const { key, repo_type } = repository
   if (repo_type !== 'local') return undefined
   const limit = `${key} has only what was published to it.`
-  if (wider !== undefined)
-    return html`<p class="notice">${limit} To install other packages from the same address, <a href="${address.repository(wider)}/connect">connect to ${wider}</a>, which includes it, and use ${key} only to publish.</p>`
+  if (wider !== undefined) {
+    const { publish_to } = await rest.get(api`/repositories/${wider}`, repositoryShape)
+    const publishing = publish_to === key ? 'hands publishes to it' : `use ${key} only to publish`
+    return html`<p class="notice">${limit} To install other packages from the same address, <a href="${address.repository(wider)}/connect">connect to ${wider}</a>, which includes it, and ${publishing}.</p>`
+  }
   const hasDependencies = (await formatIn(rest, repository))?.versioning === 'numbers'
   return (
     hasDependencies &&

@@ -17,6 +17,7 @@ const FIRST_WINS = 'If several have a package, the first of them provides it.'
 export interface MemberChoice {
   key: string
   hint: string
+  isLocal: boolean
   /** Everybody may read it, and its upstream, if it has one, answered when it was last asked. */
   isSafe: boolean
 }
@@ -30,7 +31,12 @@ export async function memberChoices(rest: RestReader, known: readonly Repository
     const state = repo_type === 'remote' ? (states.get(key) ?? 'not_asked') : 'answers'
     const doubt = state === 'not_asked' ? 'not asked lately' : 'its upstream has problems'
     const warnings = [...(is_public ? [] : ['private']), ...(state === 'answers' ? [] : [doubt])]
-    return { key, hint: [KINDS[repo_type], ...warnings].join(', '), isSafe: warnings.length === 0 }
+    return {
+      key,
+      hint: [KINDS[repo_type], ...warnings].join(', '),
+      isLocal: repo_type === 'local',
+      isSafe: warnings.length === 0,
+    }
   })
 }
 
@@ -47,7 +53,17 @@ export function memberFields(fields: FieldBuilder, all: readonly MemberChoice[],
       ({ key, hint, isSafe }) =>
         html`<li>${fields.check('member', key, { value: key, on: isSafe, hint })}<button type="button" data-move-up aria-label="Move up: ${key}">Move up</button></li>`,
     )
-  return html`<fieldset class="list members"><legend>Members</legend><ul class="sentences">${rows}</ul><small>${FIRST_WINS} You can change the order later, too.</small></fieldset>`
+  return html`<fieldset class="list members"><legend>Members</legend><ul class="sentences">${rows}</ul><small>${FIRST_WINS} You can change the order later, too.</small></fieldset>
+${publishField(
+  fields,
+  all.filter(({ isLocal }) => isLocal),
+  '',
+)}`
+}
+
+function publishField(fields: FieldBuilder, members: readonly { key: string }[], chosen: string): Content {
+  const choices = members.map(({ key }): [string, string] => [key, key])
+  return fields.select('publish_to', 'Publishes go to', [['', 'No member: refuse publishes'], ...choices], chosen)
 }
 
 export async function memberSection(known: RepositoryJson, { rest, forms, configures }: PageContext): Promise<Content> {
@@ -68,8 +84,18 @@ export async function memberSection(known: RepositoryJson, { rest, forms, config
     forms.form('member', { button: 'Add as the last member' }, (fields) =>
       fields.select('member', 'Repository', others),
     )
+  const receivers = all.filter(
+    (one) =>
+      members.includes(one.key) &&
+      !one.snapshot_of &&
+      (one.repo_type === 'local' || one.publish_to || one.key === known.publish_to),
+  )
+  const publishing =
+    receivers.length > 0 &&
+    html`<section><h2>Publishing</h2><p class="note">Clients can publish at the address of ${key} if a member takes their packages. The rights and rules of that member decide.</p>
+${forms.form('publishing', { button: 'Save the member' }, (fields) => publishField(fields, receivers, known.publish_to ?? ''))}</section>`
   return html`<section><h2>Members</h2><p class="note">${FIRST_WINS}</p>${sentences(rows, 'No members are visible to you.')}
-${others.length > 0 && closed('Add a member', add(), forms.wasRefused('member'))}</section>`
+${others.length > 0 && closed('Add a member', add(), forms.wasRefused('member'))}</section>${publishing}`
 }
 
 export const memberHandlers = {
@@ -77,6 +103,14 @@ export const memberHandlers = {
     const member_key = filledValue(form, 'member') ?? ''
     await rest.send('POST', api`/repositories/${repository}/members`, { member_key })
     return told(repository, `Added ${member_key} to ${repository}.`)
+  },
+  publishing: async ({ rest, params: { repository = '' }, form }: FormSubmission) => {
+    const publish_to = filledValue(form, 'publish_to') ?? null
+    await rest.send('PATCH', api`/repositories/${repository}`, { publish_to })
+    return told(
+      repository,
+      publish_to ? `Publishes to ${repository} now go to ${publish_to}.` : `${repository} now refuses publishes.`,
+    )
   },
   raise: async ({ rest, params: { repository = '' }, of }: FormSubmission) => {
     const path = api`/repositories/${repository}/members`

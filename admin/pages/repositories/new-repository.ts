@@ -82,6 +82,7 @@ interface Draft {
   repo_type: string
   upstream_url?: string | undefined
   members?: string[]
+  publish_to?: string | undefined
 }
 
 /** The remote repository is created first, because its address is the field that is refused most often. */
@@ -90,13 +91,13 @@ function draftsFor(form: URLSearchParams): Draft[] {
   const upstream_url = filledValue(form, 'upstream')
   const members = [...new Set(form.getAll('member').filter((member) => member !== ''))]
   if (type === 'remote') return [{ key, repo_type: 'remote', upstream_url }]
-  if (type === 'virtual') return [{ key, repo_type: 'virtual', members }]
+  if (type === 'virtual') return [{ key, repo_type: 'virtual', members, publish_to: filledValue(form, 'publish_to') }]
   if (type !== 'set') return [{ key, repo_type: 'local' }]
   const [own, far, all] = SET.map((ending) => key + ending) as [string, string, string]
   return [
     { key: far, repo_type: 'remote', upstream_url },
     { key: own, repo_type: 'local' },
-    { key: all, repo_type: 'virtual', members: [own, far] },
+    { key: all, repo_type: 'virtual', members: [own, far], publish_to: own },
   ]
 }
 

@@ -100,9 +100,12 @@ function lastEnding(ending: string): string {
   return ending.slice(ending.lastIndexOf('.'))
 }
 
-function noUpload({ key, repo_type }: z.output<typeof repositoryShape>, { publishes }: PageContext): Content {
+function noUpload(
+  { key, repo_type, publish_to }: z.output<typeof repositoryShape>,
+  { publishes }: PageContext,
+): Content {
   const reason =
-    repo_type !== 'local'
+    repo_type !== 'local' && !publish_to
       ? `Nothing is published to ${key}: it gets its packages from ${repo_type === 'remote' ? 'another registry' : 'its members'}.`
       : publishes(key)
         ? 'Packages of this format are published with their own client.'

@@ -70,12 +70,12 @@ function fileEndpoints({
       method: 'PUT',
       path: `${API}/repositories/{key}/artifacts/{path*}`,
       summary: "Stores a file under the rules of the repository's format and returns its metadata",
-      access: { repository: 'write' },
+      access: { repository: 'write', isHandedOn: true },
       body: 'stream',
       reply: 'raw',
       status: 201,
       handle: async ({ repository, params, request }) => {
-        const reply = await formatRoute(redirected(request, repositoryUrl('', repository.key), params.path))
+        const reply = await formatRoute(redirected(request, repositoryUrl('', params.key), params.path))
         if (!reply) throw new RegistryError('missing', `There is nothing at ${params.path}`)
         // Any reply but success (a refusal, or a resumable upload that expects more data) goes to the client unchanged.
         if (reply.status !== 200 && reply.status !== 201) return reply

@@ -55,6 +55,8 @@ export interface PublishingRequest {
   repository: RepositoryRecord
   principal: Principal
   request: HttpRequest
+  /** The key that the client has named, which may be that of a virtual repository around `repository`. Default: its own. */
+  addressed?: string
 }
 
 /** Throws what the format or the gate refuses with. */
@@ -69,7 +71,7 @@ export async function publishBareFile(
   if (!support) throw notPublishable(record)
   if (!received.isAnyKind) checkName(name, support.endings)
   const repository = options.registry.writable(record, principal)
-  const base = `/repository/${record.key}`
+  const base = `/repository/${publisher.addressed ?? record.key}`
   const file: BareFile = {
     name,
     bytes: await repository.open({ path: name, ...stored }),

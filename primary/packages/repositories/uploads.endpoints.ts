@@ -61,7 +61,7 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
   /** Computed on arrival, so that the file need not be read or written again for them. */
   const hashesOf = ({ format }: RepositoryRecord) => options.formats.find(({ name }) => name === format)?.hashes ?? []
   // Only the file tells which package it belongs to, so access to the package is checked when the file is published.
-  const own = { access: { repository: 'publish' } } as const
+  const own = { access: { repository: 'publish', isHandedOn: true } } as const
   return [
     endpoint({
       name: 'uploads.put',
@@ -80,7 +80,9 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
         const size = length === undefined ? {} : { length }
         const stored = await target.receive(body, { limit: FILE_LIMIT, hashes: hashesOf(repository), signal, ...size })
         const received = { name, stored, fields: query as Record<string, string> }
-        return publishedJson(await publishBareFile(options, { repository, principal, request }, received))
+        return publishedJson(
+          await publishBareFile(options, { repository, principal, request, addressed: params.key }, received),
+        )
       },
     }),
     endpoint({
@@ -92,14 +94,18 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
       ...own,
       body: 'stream',
       reply: 'empty',
-      handle: async ({ repository, principal, request }) => {
+      handle: async ({ repository, principal, params, request }) => {
         const target = targetOf(repository, principal)
         const writing = { limit: FILE_LIMIT, hashes: hashesOf(repository), signal: request.signal }
         const files = await readComponentForm(request, supportOf(repository), (bytes) => target.receive(bytes, writing))
         let told: Record<string, string> | undefined
         for (const file of files) {
           const received = { ...file, fields: { ...told, ...file.fields } }
-          const { companions } = await publishBareFile(options, { repository, principal, request }, received)
+          const { companions } = await publishBareFile(
+            options,
+            { repository, principal, request, addressed: params.key },
+            received,
+          )
           told ??= companions?.fields
         }
       },
@@ -163,14 +169,16 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
       body: z.strictObject({ name: fileName, fields: fields.default({}) }),
       reply: publishedShape,
       status: 201,
-      handle: async ({ repository, principal, params: { id }, body, request }) => {
+      handle: async ({ repository, principal, params: { id, key: addressed }, body, request }) => {
         const target = targetOf(repository, principal, body.name)
         const key = keyOf(repository, principal, id)
         const stored =
           complete.get(key) ??
           (await finish(await resume(target, repository, principal, id), sizeIn(id), hashesOf(repository)))
         complete.set(key, stored)
-        return publishedJson(await publishBareFile(options, { repository, principal, request }, { ...body, stored }))
+        return publishedJson(
+          await publishBareFile(options, { repository, principal, request, addressed }, { ...body, stored }),
+        )
       },
     }),
     endpoint({
