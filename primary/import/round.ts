@@ -50,16 +50,23 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
   // A listing may take hours or fail, so closing does not wait for it.
   await closePrivate(parts, round, offered, notes)
   const listed = await transfersOf(parts, round, offered)
-  for (const { repository, journal, destination } of listed) {
-    progress.repository = repository.name
-    await journal.distrustBefore(parts.metadata.head.epoch)
-    const fault = await seriesFault(parts.pool, journal.head.scope, repository)
-    if (fault !== undefined) await journal.setListed(input.round, undefined, fault)
-    else if (await reopenFor(journal, input)) {
-      const { support } = destination
-      await listRepository({ source, repository, journal, support, progress, deletions: plan.deletions, signal }, input)
-    }
-  }
+  await sideBySide(
+    listed,
+    source.hasSerialListings ? plan.limits.requests : 1,
+    async ({ repository, journal, destination }) => {
+      progress.repository = repository.name
+      await journal.distrustBefore(parts.metadata.head.epoch)
+      const fault = await seriesFault(parts.pool, journal.head.scope, repository)
+      if (fault !== undefined) await journal.setListed(input.round, undefined, fault)
+      else if (await reopenFor(journal, input)) {
+        const { support } = destination
+        await listRepository(
+          { source, repository, journal, support, progress, deletions: plan.deletions, signal },
+          input,
+        )
+      }
+    },
+  )
   const mayTurnPrivate = listed.some(({ repository }) => repository.settings?.public)
   const latest = mayTurnPrivate || input.last ? await offeredBy(source) : offered
   const withheld = await closePrivate(parts, round, latest, notes)
@@ -124,6 +131,20 @@ async function followVanished(
     removed += await removeGone(await Destination.open(parts, record, round), journal)
   }
   return removed
+}
+
+/** Throws only after all work has ended, so that nothing writes to a journal once the round has failed. */
+async function sideBySide(
+  transfers: readonly Transfer[],
+  width: number,
+  work: (one: Transfer) => Promise<void>,
+): Promise<void> {
+  const waiting = transfers.values()
+  const workers = Array.from({ length: width }, async () => {
+    for (const one of waiting) await work(one)
+  })
+  await Promise.allSettled(workers)
+  await Promise.all(workers)
 }
 
 async function offeredBy(source: Source): Promise<Map<string, SourceRepository>> {

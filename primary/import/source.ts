@@ -52,6 +52,8 @@ export interface Source {
    * listing no longer has was deleted at the source, so a listing that cannot be completed must throw.
    */
   items(repository: SourceRepository): AsyncIterable<SourceItem>
+  /** A listing sends one request after another, so rounds list several repositories at once. */
+  readonly hasSerialListings?: true
   /** For sources that can tell what is new. Rounds use it between complete listings, which alone show deletions. */
   readonly changes?: {
     /** The present moment by the source's own clock or counter. It is read before a listing begins. */
