@@ -9,6 +9,7 @@ import { changePackage, type PackageChange } from '../../protocol/kinds/change-p
 import type { Step } from '../../protocol/records/changes.js'
 import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { Repository } from '../../protocol/repository.js'
 import { blobsOf } from '../oci/name.js'
 import { checkReferences, type PushedManifest, storeManifest, tagSteps } from '../oci/put-manifest.js'
@@ -40,7 +41,7 @@ async function changeFor(
   const { name, digest: version, document, bytes, tags } = manifest
   const path = archivePath(metadata)
   const before = await repository.file(path)
-  refuseOtherBytes(repository, metadata, before, archive)
+  refuseOtherBytes(call.target().record, metadata, before, archive)
   if (before?.version === version) {
     const steps = await tagSteps(call, manifest)
     return steps.length === 0 ? undefined : { steps }
@@ -72,12 +73,12 @@ async function withdrawals(repository: Repository, archive: FileRecord | undefin
 
 /** Throws `conflict` for a version that has another archive, unless the repository allows overwriting. */
 export function refuseOtherBytes(
-  { record, key }: Repository,
+  { redeploy, key }: RepositoryRecord,
   { name, version }: ChartMetadata,
   before: FileRecord | undefined,
   { digest }: StoredBlob,
 ): void {
-  if (!before || before.digest === digest || record.redeploy) return
+  if (!before || before.digest === digest || redeploy) return
   throw new RegistryError('conflict', `The chart ${name} ${version} is already in ${key}, with other bytes`, {
     code: 'version_taken',
   })

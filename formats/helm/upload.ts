@@ -133,7 +133,7 @@ async function store(call: RouteCall<unknown>, archive: Archive, signed: Buffer 
   const { repository, request } = call
   if (signed) checkProvenance(await provenanceIn(call, signed), metadata, stored)
   const before = await repository.file(archivePath(metadata))
-  refuseOtherBytes(repository, metadata, before, stored)
+  refuseOtherBytes(call.target().record, metadata, before, stored)
   const isHere = before?.digest === stored.digest
   const receive = (bytes: Buffer) =>
     call.target().receive(singleChunk(bytes), { limit: bytes.length, length: bytes.length, signal: request.signal })

@@ -34,15 +34,22 @@ const WINDOW = 256
 const SETTLE_MS = 1000
 /** After this many files in a row the source or the primary counts as down, and the round is postponed. */
 const MOST_UNAVAILABLE = 20
+/** Further files that collided wait for the next round. */
+const MOST_COLLIDED = 10_000
 const REMOVED_HERE = 'It was copied, and then removed here. The source still has it'
 
 export class Copy {
+  /** The number of files that were copied or changed. */
+  files = 0
   readonly #parts: CopyParts
   readonly #fetching: ParallelQueue
   /** The last file of each group in the window. */
   readonly #lastOf = new Map<string, Promise<void>>()
   #outcomes: ItemOutcome[] = []
   #done = 0
+  /** Files that collided with another one here, which the round may yet replace or remove. */
+  readonly #collided: string[] = []
+  #hasReplaced = false
   #unavailable = 0
   #failure: { error: unknown } | undefined
 
@@ -60,6 +67,13 @@ export class Copy {
       await this.#pass()
     }
     await journal.failWaiting()
+  }
+
+  /** Makes the files pending again that collided, if the round has replaced or removed any file since. Returns their number. */
+  async reopenCollided(hasRemoved: boolean): Promise<number> {
+    const ids = hasRemoved || this.#hasReplaced ? this.#collided.splice(0) : []
+    if (ids.length > 0) await this.#parts.journal.settle(ids.map((id) => ({ id, state: 'pending' })))
+    return ids.length
   }
 
   async #pass(): Promise<void> {
@@ -119,6 +133,7 @@ export class Copy {
       const outcomes = await publish()
       this.#outcomes.push(...outcomes)
       this.#done++
+      this.files += outcomes.filter(({ state }) => state === 'done').length
       this.#unavailable = 0
     } catch (error) {
       await previous
@@ -161,13 +176,17 @@ export class Copy {
     const { destination, journal, isQuick, progress } = this.#parts
     const { id, group, item, copied, recorded = '' } = row
     const used = new Map<string, SourceItem>()
+    const replaces = stored !== undefined && (await journal.ownsFile(row))
+    this.#hasReplaced ||= replaces
     const { file, notes } = stored
-      ? await publishItem(destination, item, stored, this.#partsOf(group, used), await journal.ownsFile(row))
+      ? await publishItem(destination, item, stored, this.#partsOf(group, used), replaces)
       : { file: await destination.repository.file(recorded), notes: [] }
     const isRemoved = !stored && !file && recorded !== '' && item.yanked === undefined
     if (isRemoved) return [{ id, state: 'diverged', reason: REMOVED_HERE }]
     if (isQuick && item.tags?.length) await journal.outdateTagged(row)
-    const followed = file && (await followState(destination, { file, before: copied, now: item }))
+    // A version that was published anew has lost its yank and its deprecation.
+    const before = copied && stored ? withoutRepeatedMarks(copied, item) : copied
+    const followed = file && (await followState(destination, { file, before, now: item }))
     notes.push(...(followed?.notes ?? []))
     for (const part of used.values()) progress.ended(part)
     const reason = [...new Set(notes)].join('; ') || undefined
@@ -204,6 +223,8 @@ export class Copy {
     // A file that gets the same error of the server as before is lost at the source, which says nothing about the other files.
     const isLost = isInternalError(error) && reason === row.reason
     if (kind === 'unavailable' && !isLost && ++this.#unavailable >= MOST_UNAVAILABLE) this.#failure = { error }
+    if (kind === 'conflict' && error.code !== 'published_here' && this.#collided.length < MOST_COLLIDED)
+      this.#collided.push(row.id)
     if (kind === 'missing' && isFetched) return { state: 'early', reason }
     return { state: kind === 'invalid' ? 'refused' : 'failed', reason }
   }
@@ -211,6 +232,14 @@ export class Copy {
   #requireRunning(): void {
     this.#parts.destination.signal.throwIfAborted()
     if (this.#failure) throw this.#failure.error
+  }
+}
+
+function withoutRepeatedMarks(copied: SourceItem, { yanked, deprecated }: SourceItem): SourceItem {
+  return {
+    ...copied,
+    ...(yanked !== undefined && { yanked: undefined }),
+    ...(deprecated !== undefined && { deprecated: undefined }),
   }
 }
 

@@ -85,7 +85,10 @@ function takeChanges(mapped: MappedRepository, agreed: AgreedSettings, keys: Map
     const wanted = keysOf(changes.members).filter((key) => edited.includes(key) || !before.includes(key))
     changes.members = [...new Set([...wanted, ...edited.filter((key) => !before.includes(key))])]
   }
+  if (changes.publish_to) changes.publish_to = keys.get(changes.publish_to)
   mapped.planned = { ...planned, ...changes }
+  const { publish_to: target, members = [] } = mapped.planned
+  if (target && changes.publish_to && !members.includes(target)) mapped.planned.members = [...members, target]
   for (const field of Object.keys(changes)) notes.push(`The source has changed ${field}, and this plan follows it`)
 }
 

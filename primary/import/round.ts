@@ -77,7 +77,7 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
   const aboutPeople = hasPeople ? await followPeople(parts, round, 'before copying') : []
   if (progress.done.files > 1000) await transfers[0]?.journal.analyse()
   progress.beginCopying(await sumOf(transfers, ['pending', 'early']))
-  const failedBefore = (await sumOf(transfers, FAILED)).files
+  let files = 0
   let removed = await followVanished(parts, round, offered)
   for (const { repository, journal, destination } of transfers) {
     progress.repository = repository.name
@@ -91,15 +91,17 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
       onUnexpected: (error) => parts.log.warn(errorFields(error), 'a file was not imported'),
     })
     await copy.run()
-    removed += await removeGone(destination, journal)
-    if (isComplete && (await journal.reopenRemoved()) > 0) await copy.run()
+    const gone = await removeGone(destination, journal)
+    const reopened = (await copy.reopenCollided(gone > 0)) + (isComplete ? await journal.reopenRemoved() : 0)
+    if (reopened > 0) await copy.run()
+    removed += gone
+    files += copy.files
     await advanceSeries(parts.pool, journal, repository)
     job.log(`${repository.name} was copied to ${destination.record.key}`)
   }
   // Waits for the indexes, so that clients find the imported files once the round has ended.
   await Promise.race([parts.indexer.settled(), delay(INDEXES_MS, undefined, { ref: false })])
   const failed = (await sumOf(transfers, FAILED)).files
-  const files = Math.max(0, progress.done.files - (failed - failedBefore))
   if (!hasPeople && isComplete) aboutPeople.push(...(await followPeople(parts, round, 'after copying')))
   const differences = await compareRepositories(parts, plan, latest, await plannedJournals(parts, plan))
   return { files, bytes: progress.done.bytes, removed, failed, notes: [...notes.values(), ...aboutPeople], differences }

@@ -22,6 +22,8 @@ function followed(type: SourceRepository['type'], settings: SourceSettings = {})
     quota_bytes: settings.quota || undefined,
     upstream_url: type === 'remote' ? settings.upstream?.replace(/\/?$/, '/') : undefined,
     members: settings.members ?? [],
+    publish_to: settings.publishTo,
+    merged_names: settings.mergedNames ?? [],
     reserved_names: settings.reservedNames ?? [],
   }
 }
@@ -83,9 +85,16 @@ export class AgreedSettings {
 
   #has(record: RepositoryRecord, now: FollowedSettings, field: keyof FollowedSettings): boolean {
     if (field === 'reserved_names') return now[field].every((name) => record.rules?.reservedNames.includes(name))
+    if (field === 'merged_names') return now[field].every((name) => record.rules?.mergedNames.includes(name))
+    if (field === 'publish_to')
+      return record.publishTo === (now[field] && (this.#planned.get(now[field])?.key ?? now[field]))
     if (field !== 'members')
       return isDeepStrictEqual(followed(record.type, { ...record, format: {} })[field], now[field])
-    const members = now.members.map((name) => this.#planned.get(name)).filter((member) => !member?.skip)
+    // A nested member that takes the publishes is also a direct one here.
+    const members = now.members
+      .concat(now.publish_to ?? [])
+      .map((name) => this.#planned.get(name))
+      .filter((member) => !member?.skip)
     return isDeepStrictEqual(record.members, [...new Set(members.map((member) => member?.key))])
   }
 }

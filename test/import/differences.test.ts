@@ -144,6 +144,15 @@ describe('files that differ from the source of an import', () => {
     assert.equal(await here.status('final/a', undefined, { method: 'PUT', body: 'mine' }), 409)
   })
 
+  it('a version that was rebuilt under another path at the source is replaced within one round', async () => {
+    const { held, openAfter } = await imported('rebuilt', { format: 'npm', files: [version('1.0.0')] })
+    held.files = [
+      { path: 'new/left-1.0.0.tgz', bytes: packed({ name: 'left', version: '1.0.0', description: 'Rebuilt' }) },
+    ]
+    assert.deepEqual(await openAfter(), [])
+    assert.match(await here.text('rebuilt/left'), /Rebuilt/)
+  })
+
   it('two repositories of the source with one key never overwrite each other', async () => {
     const twin = { name: 'twin', format: 'generic', files: [file('a', 'other'), file('b')] }
     const { moving, plan, openAfter } = await imported('merged', { files: [file('a'), file('b')] }, twin)

@@ -319,6 +319,43 @@ describe('importing every format', () => {
     assert.doesNotMatch(await read('debian', 'dists/new/extra/binary-amd64/Packages.gz'), /Package: leaf/)
   })
 
+  it('follows files that the source has replaced, although clients may not replace them', async () => {
+    const more = [{ name: 'sail/other', content: 'other' }]
+    const rebuilt = chart(sail, more)
+    const other: Record<string, string | Uint8Array> = {
+      'docs/a b.txt': 'other',
+      'left/-/left-2.0.0.tgz': packed({ name: 'left', version: '2.0.0', description: 'other' }),
+      'com/example/lib/1.0/lib-1.0.jar': 'other',
+      'com/example/lib/1.0/lib-1.0.pom': `${pom('1.0')}\n`,
+      [`packages/${wheel(python).file}`]: wheel({ ...python, summary: 'other' }).bytes,
+      [sdist(python).file]: sdist({ ...python, summary: 'other' }).bytes,
+      'leaf-1.0.0.crate': crateOf({ name: 'leaf', vers: '1.0.0' }, [{ name: 'leaf-1.0.0/other', content: '' }]),
+      'Left.1.0.0.nupkg': packageOf({ id: 'Left', version: '1.0.0', description: 'other' }),
+      'gems/leaf-1.0.gem': gemOf({ name: 'leaf', version: '1.0' }, more),
+      'pool/l/leaf_1.0_amd64.deb': debOf({ package: 'leaf', more: 'Section: other\n' }),
+      'el9/leaf-1.0-1.noarch.rpm': rpmPackage({ name: 'leaf', summary: 'other' }),
+      'sail-1.0.0.tgz': rebuilt,
+      'sail-1.0.0.tgz.prov': provenance(sail, rebuilt),
+      'example.com/!leaf/@v/v1.0.0.zip': moduleZip({
+        module: 'example.com/Leaf',
+        version: 'v1.0.0',
+        files: { 'a.go': 'package a' },
+      }),
+    }
+    offer((_, file) => (file.path.startsWith('torn/') ? [] : [{ ...file, bytes: other[file.path] ?? file.bytes }]))
+    assert.deepEqual((await moving.round()).differences.first, [])
+    const lists = Object.keys(FILES).map((format) =>
+      fleet.api('GET', `/api/v1/repositories/old-${format}/artifacts?limit=1000`),
+    )
+    const listed = JSON.stringify(await Promise.all(lists))
+    for (const [path, bytes] of Object.entries(other)) assert.ok(listed.includes(sha256(bytes)), path)
+    assert.match(await read('cargo', 'le/af/leaf'), /"yanked":true/)
+    assert.match(await read('nuget', 'v3/registration/left/index.json'), /"listed":false/)
+    assert.match(await read('npm', 'left'), /Too early/)
+    for (const suite of ['old', 'new'])
+      assert.match(await read('debian', `dists/${suite}/extra/binary-amd64/Packages.gz`), /Section: other/)
+  })
+
   it('removes everything that the source has deleted', async () => {
     offer(() => [])
     await moving.round()

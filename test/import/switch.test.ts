@@ -110,7 +110,7 @@ it('skopeo keeps its image names and digests when Cairn replaces distribution', 
   const { fleet, run, port, home } = await newCairn(t)
   const name = await movableName(t, await freePort())
   const old = `http://127.0.0.1:${name.port}/`
-  const storage = { filesystem: { rootdirectory: join(home, 'images') } }
+  const storage = { filesystem: { rootdirectory: join(home, 'images') }, delete: { enabled: true } }
   await writeFile(
     join(home, 'config.yml'),
     JSON.stringify({ version: 0.1, storage, http: { addr: new URL(old).host } }),
@@ -126,7 +126,7 @@ it('skopeo keeps its image names and digests when Cairn replaces distribution', 
     ]
     return succeeds(SKOPEO, ['--insecure-policy', 'copy', '--all', ...options, from, to], { cwd: home, home })
   }
-  const image = (tag: string) => `docker://${name.host}/team/app:${tag}`
+  const image = (tagged: string) => `docker://${name.host}/team/${tagged}`
   const push = async (tag: string) => {
     const layout = join(home, randomBytes(4).toString('hex'))
     await writeLayout(layout, gzipSync(randomBytes(1000)), ['amd64', 'arm64'])
@@ -138,16 +138,34 @@ it('skopeo keeps its image names and digests when Cairn replaces distribution', 
     return readFile(join(folder, 'manifest.json'), 'utf8')
   }
 
-  await push('stable')
-  const first = await pull('stable')
+  const skopeo = (action: string, tagged: string) =>
+    succeeds(SKOPEO, [action, '--tls-verify=false', `--creds=${login}`, image(tagged)], { cwd: home, home })
+  const state = async () => {
+    const manifests = []
+    for (const tagged of ['app:stable', 'app:previous', 'app:again', 'fresh:1']) manifests.push(await pull(tagged))
+    await assert.rejects(pull('retired:1'), /unknown/)
+    return { manifests, tags: JSON.parse(await skopeo('list-tags', 'app')).Tags.sort() }
+  }
+
+  for (const tagged of ['app:stable', 'app:doomed', 'app:again', 'retired:1']) await push(tagged)
+  const first = await pull('app:stable')
   await run(old, '--name', 'old')
   await run('apply', join(fleet.dir, 'old.yaml'))
-  await push('stable')
-  const moved = await pull('stable')
+  await fleet.api('PATCH', '/api/v1/repositories/oci-local', { immutable_tags: ['*'] })
+  await copy(image('app:stable'), image('app:previous'))
+  await push('app:stable')
+  for (const tagged of ['app:doomed', 'app:again', 'retired:1']) await skopeo('delete', tagged)
+  await run('round', 'old')
+  await push('app:again')
+  // This image shares its layers with another one, from which the client mounts them.
+  await copy(image('app:stable'), image('fresh:1'))
+  const atSource = await state()
+  assert.deepEqual([atSource.manifests.indexOf(first), atSource.tags], [1, ['again', 'previous', 'stable']])
   await run('round', 'old', '--last')
   await stopOld()
   name.port = port
-  assert.deepEqual([await pull('stable'), moved === first], [moved, false])
-  await push('next')
-  assert.notEqual(await pull('next'), moved)
+  assert.deepEqual(await state(), atSource)
+  await push('app:next')
+  assert.ok(!atSource.manifests.includes(await pull('app:next')))
+  await assert.rejects(push('app:stable'), /immutable/)
 })
