@@ -65,7 +65,7 @@ export interface PrimarySettings extends PartSettings {
   passwordList: string | undefined
   /** Syslog server that also receives the audit trail: `udp://`, `tcp://` or `tls://` with host and port; undefined: none. */
   syslog: string | undefined
-  /** Mail server for messages: `smtp://` or `smtps://`, with its credentials; undefined: no mail is sent. */
+  /** Mail server for messages: `smtp://` or `smtps://`, with its credentials; undefined: the saved one, if any. */
   smtpUrl?: string | undefined
   /** Address that mails come from. */
   mailFrom?: string | undefined
@@ -88,8 +88,10 @@ export interface PrimarySettings extends PartSettings {
   storage: StorageSettings
   /** The only folder that imports read from. undefined: `import` in the data folder. */
   importFolder?: string | undefined
-  /** undefined: no backups are made. */
+  /** undefined: backups are made only if an administrator has saved a place. */
   backups?: BackupSettings | undefined
+  /** Settings that differ from their defaults, and take precedence over saved ones. */
+  backupOverrides?: Partial<Pick<BackupSettings, 'keep' | 'alarmHours'>>
   /** Address ranges and hosts that upstreams may have, in addition to public addresses. */
   upstreamAllow: string[]
   upstreams: UpstreamSettings
@@ -124,6 +126,13 @@ export interface BackupSettings {
   keep: { days: number; weeks: number; months: number }
   /** Age of the newest backup at which an alarm is raised. */
   alarmHours: number
+  /** Default: those of the process. */
+  credentials?: BucketCredentials
+}
+
+export interface BucketCredentials {
+  accessKeyId: string
+  secretAccessKey: string
 }
 
 /** How to connect to upstreams. */

@@ -64,6 +64,7 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/admin/upstreams': 'repositories/remote-repositories',
   '/admin/usage': 'repositories/quotas',
   '/admin/users': 'people/users-and-groups',
+  '/admin/mail-server': 'operating/messages',
   '/admin/webhooks': 'operating/webhooks',
   '/admin/who-uses': 'protection/who-uses',
 }

@@ -58,6 +58,7 @@ import { snapshotPages } from './repositories/snapshots.js'
 import { spacePages } from './repositories/space.js'
 import { uploadPages } from './repositories/upload.js'
 import { upstreamPages } from './repositories/upstreams.js'
+import { mailServerPages } from './settings/mail-server.js'
 import { newProviderPages } from './settings/new-provider.js'
 import { pluginPages } from './settings/plugins.js'
 import { providerPages } from './settings/providers.js'
@@ -144,7 +145,7 @@ export const areas: readonly Area[] = [
   },
   {
     title: 'Settings',
-    pages: [...providerPages, ...newProviderPages, ...trustPages, ...webhookPages],
+    pages: [...providerPages, ...newProviderPages, ...trustPages, ...webhookPages, ...mailServerPages],
   },
 ]
 

@@ -1,4 +1,4 @@
-/** The place that a command for backups is about: a folder that it names, or `CAIRN_BACKUP`. */
+/** The place that a command for backups is about: a folder that it names, `CAIRN_BACKUP`, or the place that was saved in the console. */
 import { resolve } from 'node:path'
 import type { Vault, VaultBackup } from '../../primary/backups/vault.js'
 import { RegistryError } from '../../protocol/errors.js'
@@ -16,8 +16,12 @@ export async function settingsOf(
   terminal: Terminal,
 ): Promise<{ settings: PrimarySettings; isOwn: boolean }> {
   const { values } = await settingsFor('primary', typedSettings({ ...flags }), terminal)
-  const backup = folder === undefined ? values.backup : resolve(terminal.folder, folder)
-  return { settings: primarySettings({ ...values, backup }), isOwn: backup !== values.backup }
+  const { backupsOfMachine } = await import('../../primary/backups/settings/saved.js')
+  const settings = primarySettings(values)
+  const backups = await backupsOfMachine(settings)
+  const backup = folder === undefined ? undefined : resolve(terminal.folder, folder)
+  const isOwn = backup !== undefined && backup !== (backups && resolve(backups.place))
+  return { settings: isOwn ? primarySettings({ ...values, backup }) : { ...settings, backups }, isOwn }
 }
 
 export async function withBackups<T>(
@@ -29,7 +33,7 @@ export async function withBackups<T>(
       code: 'usage',
     })
   const { Vault: Opened } = await import('../../primary/backups/vault.js')
-  const vault = await Opened.open(backups.place, storage.allow)
+  const vault = await Opened.open(backups.place, storage.allow, backups.credentials)
   try {
     return await use(vault, backups)
   } finally {

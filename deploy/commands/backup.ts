@@ -21,7 +21,7 @@ interface CreateFlags extends Flags {
 
 type VerifyFlags = Flags & Pick<RestoreFlags, 'backupId' | 'recoveryKeyFile'>
 
-const PLACE = 'folder with backups; default: CAIRN_BACKUP'
+const PLACE = 'folder with backups; default: CAIRN_BACKUP, or the place that was saved in the console'
 
 /** `ended`: called with an exit code if some blobs could not be backed up or restored. */
 export function backupCommand(terminal: Terminal, ended: (code: number) => void): Command {

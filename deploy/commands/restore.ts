@@ -129,7 +129,7 @@ function restoredText(
   report: VaultRestoreReport,
   data: string,
   target: RestoreTarget | undefined,
-  { recoveryKeyFile, folder }: RestoreFlags & { folder: string | undefined },
+  { recoveryKeyFile, folder, inPlace }: RestoreFlags & { folder: string | undefined },
 ): string {
   const { backup, epoch, copied, blobs, replaced } = report
   const again = blobs.missing.length - lost(report)
@@ -149,6 +149,9 @@ function restoredText(
           'Nodes may know newer changes: before the first start, run `cairn rescue --restored` if there is a recovery key.',
         ]
       : []),
+    ...(inPlace
+      ? []
+      : ['If backups were set up in the console, they are suspended until you save their settings there again.']),
     ...(replaced === null
       ? []
       : [

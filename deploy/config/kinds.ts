@@ -6,6 +6,7 @@ import { isPlace } from '../../primary/storage/content/place.js'
 import { bytesIn } from '../../protocol/amount.js'
 import type { EngineSetting } from '../../protocol/http/engine/choice.js'
 import { prefixOf } from '../../protocol/http/forwarded.js'
+import { keepIn } from '../../protocol/resources/backup-settings.js'
 import type { Bandwidth, LogLevel, SecondFactorDemand } from '../../protocol/settings.js'
 
 export interface Kind<T> {
@@ -159,10 +160,7 @@ export const backupPlace: Kind<string> = {
 
 export const keptBackups: Kind<{ days: number; weeks: number; months: number }> = {
   takes: 'numbers of days, weeks and months, such as 7d,4w,12m',
-  parse: (given) => {
-    const [, days, weeks, months] = /^(\d{1,4})d,(\d{1,4})w,(\d{1,4})m$/.exec(given.replaceAll(' ', '')) ?? []
-    return days === undefined ? undefined : { days: Number(days), weeks: Number(weeks), months: Number(months) }
-  },
+  parse: keepIn,
 }
 
 /** The URL may contain a user name and a password, so it is never shown. */

@@ -4,6 +4,7 @@ import { isIPv4 } from 'node:net'
 import { fleetAddress } from '../../primary/fleet/address.js'
 import type { RateLimits } from '../../protocol/http/rate-limit.js'
 import type { TlsFiles } from '../../protocol/http/tls-files.js'
+import { DEFAULT_ALARM_HOURS, DEFAULT_KEEP, keepText } from '../../protocol/resources/backup-settings.js'
 import type { NodeSettings, PrimarySettings, SharedJoin } from '../../protocol/settings.js'
 import { usageError } from '../exit-code.js'
 import type { SettingValues } from './table.js'
@@ -23,6 +24,10 @@ export function primarySettings(values: SettingValues): PrimarySettings {
     fleetHost: values.fleetHost ?? values.host,
     tokens: { days: Math.max(1, Math.min(tokenDays, mostDays ?? tokenDays)), mostDays },
     backups: backup === undefined ? undefined : { place: backup, keep: backupKeep, alarmHours: backupAlarmHours },
+    backupOverrides: {
+      ...(keepText(backupKeep) !== keepText(DEFAULT_KEEP) && { keep: backupKeep }),
+      ...(backupAlarmHours !== DEFAULT_ALARM_HOURS && { alarmHours: backupAlarmHours }),
+    },
     storage: {
       place: values.storage,
       allow: values.storageAllow,

@@ -53,7 +53,7 @@ export function backupEndpoints({ backups, repositoryRestores, jobs }: BackupsOp
       name: 'backups.prune',
       method: 'POST',
       path: `${PATH}/prune`,
-      summary: 'Starts a job that removes the backups that CAIRN_BACKUP_KEEP does not keep',
+      summary: 'Starts a job that removes the backups that are not kept any more',
       access: 'administrator',
       reply: jobShape,
       status: 201,

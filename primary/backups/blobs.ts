@@ -70,7 +70,15 @@ export async function listBlobs(
 
 export function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<AddedBlobs> {
   const { content, key, sealing, usesPacks, signal } = options
-  const setup = { place: vault.place, allow: vault.allow, content, key, sealing, usesPacks }
+  const setup = {
+    place: vault.place,
+    allow: vault.allow,
+    credentials: vault.credentials,
+    content,
+    key,
+    sealing,
+    usesPacks,
+  }
   return withSealing(setup, signal, (threads) => addUnknown(vault, threads, options))
 }
 

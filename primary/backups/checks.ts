@@ -1,17 +1,29 @@
 /** The doctor's check of backups. */
 
 import type { Diagnosis } from '../../protocol/doctor/examine.js'
-import { advice, failedWith, failure, ok, timeSpan } from '../../protocol/doctor/examine.js'
+import { failedWith, failure, ok, timeSpan, warning } from '../../protocol/doctor/examine.js'
 import type { BackupWatch } from './jobs.js'
 
 const BACKUPS = '/admin/backups'
 
-/** `readsPlace`: look at the backups themselves first. */
-export async function checkBackups(backups: BackupWatch, readsPlace: boolean): Promise<Diagnosis[]> {
-  const begin = 'Run `cairn recovery create`, and start the primary with CAIRN_BACKUP'
-  if (!backups.isWatched) return [advice('No backups are made', begin, BACKUPS)]
-  if (!backups.isOn) return [failure('No more backups are made', 'Start the primary with CAIRN_BACKUP again', BACKUPS)]
-  const remedy = 'Check the place that CAIRN_BACKUP names, and run `cairn backup create`'
+interface BackupCheckOptions {
+  /** Look at the backups themselves first. */
+  readsPlace: boolean
+  isSuspended?: boolean
+  /** The registry is known to have no recovery key. */
+  lacksKey?: boolean
+}
+
+export async function checkBackups(backups: BackupWatch, options: BackupCheckOptions): Promise<Diagnosis[]> {
+  const { readsPlace, isSuspended, lacksKey } = options
+  const begin = 'Set them up in the console under Operations, Backups, or start the primary with CAIRN_BACKUP'
+  const resume = 'If this primary replaces the original, save the settings under Operations, Backups again'
+  if (isSuspended) return [failure('Backups are suspended since this primary was restored', resume, BACKUPS)]
+  if (!backups.isWatched) return [warning('No backups are made', begin, BACKUPS)]
+  if (!backups.isOn) return [failure('No more backups are made', begin, BACKUPS)]
+  const remedy = lacksKey
+    ? 'Backups need a recovery key: run `cairn recovery create`, and then `cairn job run backup`'
+    : `Check ${backups.place}, and run \`cairn job run backup\``
   const unreadable = readsPlace && (await backups.refresh().catch(failedWith(remedy, BACKUPS)))
   if (unreadable) return unreadable.map((one) => ({ ...one, text: `The backups cannot be read: ${one.text}` }))
   const text =
@@ -19,5 +31,5 @@ export async function checkBackups(backups: BackupWatch, readsPlace: boolean): P
       ? 'There is no backup yet'
       : `The newest backup is ${timeSpan(backups.ageSeconds * 1000)} old`
   if (backups.isLate) return [failure(text, remedy, BACKUPS)]
-  return [backups.newestAt === null ? advice(text, 'Run `cairn backup create`', BACKUPS) : ok(text)]
+  return [backups.newestAt === null ? warning(text, remedy, BACKUPS) : ok(text)]
 }

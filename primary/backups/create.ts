@@ -153,7 +153,7 @@ async function readDatabase(
   if (sealing === undefined)
     throw new RegistryError(
       'conflict',
-      'Backups are encrypted with the recovery key, and there is none yet: create one with `cairn recovery create`',
+      'Backups are encrypted with the recovery key, and there is none yet: create one with `cairn recovery create`, or on the page Backups',
       { code: 'recovery_key_missing' },
     )
   const key = keyName(sealing)
@@ -168,7 +168,8 @@ async function readDatabase(
   const isUpgraded = shape.migrations.some(({ name }) => name === PACKS_MIGRATION)
   const usesPacks = isUpgraded && vault.isFolder
   const compression = isUpgraded ? 'brotli' : 'gzip'
-  const setup: SealingSetup = { place: vault.place, allow: vault.allow, content, key, sealing, usesPacks, compression }
+  const { place, allow, credentials } = vault
+  const setup: SealingSetup = { place, allow, credentials, content, key, sealing, usesPacks, compression }
   const tables: VaultTable[] = []
   const pace = new GivingWay(signal)
   let bytes = 0

@@ -12,12 +12,17 @@ import type { VaultJobsParts } from './jobs.js'
 import { BackupWatch, defineVaultJobs } from './jobs.js'
 import { RepositoryRestores } from './repository/job.js'
 import { dropRestored } from './restored/schema.js'
+import { backupsOfMachine } from './settings/saved.js'
+import { backupSettingsEndpoints } from './settings/settings.endpoints.js'
+import { BackupSetup, type BackupSetupParts } from './settings/setup.js'
 
 const WATCH_MS = 600_000
 const UNREADABLE = 'the place with the backups cannot be read'
 
-function open(
-  parts: ProcessParts & VaultJobsParts & { storage: PrimaryStorage; jobs: Jobs; repositories: Repositories },
+async function open(
+  parts: ProcessParts &
+    VaultJobsParts &
+    BackupSetupParts & { storage: PrimaryStorage; jobs: Jobs; repositories: Repositories },
 ) {
   const { settings, storage, jobs, nowMs, log, life } = parts
   // While a primary runs, no restore does: an interrupted one left these tables.
@@ -25,24 +30,52 @@ function open(
     log.warn(errorFields(error), 'the tables of an interrupted restore remain'),
   )
   const backups = new BackupWatch(settings, nowMs)
-  defineVaultJobs(settings, backups, parts)
+  const repositoryRestores = new RepositoryRestores(backups, jobs)
+  const backupSetup = new BackupSetup(parts, (inForce) => {
+    backups.change(inForce)
+    defineVaultJobs(settings, backups, parts)
+    repositoryRestores.define(storage, parts)
+  })
+  await backupSetup.load()
   life.regularly(() => backups.refresh(), WATCH_MS, UNREADABLE)
   void backups.refresh().catch((error) => log.warn(errorFields(error), UNREADABLE))
-  const repositoryRestores = new RepositoryRestores(backups, jobs)
-  repositoryRestores.define(storage, parts)
-  return { backups, repositoryRestores }
+  return { backups, backupSetup, repositoryRestores }
 }
 
 export const backupsFeature = feature({
   open,
-  endpoints: [backupEndpoints],
-  observe: ({ backups }, metrics) =>
-    backups.whenWatched(() => {
-      metrics.gauge('cairn_backup_age_seconds', 'Seconds since the newest backup.', () => backups.ageSeconds)
-      metrics.gauge('cairn_backup_late', 'Whether the newest backup is too old (1), or not (0).', () =>
-        Number(backups.isLate),
-      )
-    }),
-  checks: ({ backups }, { isThorough }) => ({ backups: () => checkBackups(backups, isThorough) }),
-  checksWhenStopped: (settings) => ({ backups: () => checkBackups(new BackupWatch(settings, Date.now), true) }),
+  endpoints: [backupEndpoints, backupSettingsEndpoints],
+  observe: ({ backups }, metrics) => {
+    metrics.gauge(
+      'cairn_backup_missing',
+      'Whether the primary has no place with a backup in it (1), or has one (0).',
+      () => Number(!backups.isOn || backups.newestAt === null),
+    )
+    metrics.gauge('cairn_backup_age_seconds', 'Seconds since the newest backup, if there is one.', () =>
+      backups.newestAt === null ? [] : backups.ageSeconds,
+    )
+    metrics.gauge('cairn_backup_late', 'Whether the newest backup is too old (1), or not (0).', () =>
+      backups.isWatched ? Number(backups.isLate) : [],
+    )
+  },
+  checks: ({ backups, backupSetup, storage }, { isThorough }) => ({
+    backups: () =>
+      checkBackups(backups, {
+        readsPlace: isThorough,
+        isSuspended: backupSetup.shown.is_suspended,
+        lacksKey: !storage.state.access('recovery', 'key'),
+      }),
+  }),
+  checksWhenStopped: (settings) => ({
+    backups: async () => {
+      const watch = new BackupWatch({ ...settings, backups: await backupsOfMachine(settings) }, Date.now)
+      return checkBackups(watch, { readsPlace: true })
+    },
+  }),
+  state: {
+    tables: {
+      // A rescue may be a rehearsal, like a restore (restore.ts).
+      backup_settings: { is: 'carried', parcel: 'backups', by: 'is_only::text', reset: { is_suspended: true } },
+    },
+  },
 })

@@ -28,7 +28,7 @@ export interface VaultTaskReports {
   verify: VerifyReport
 }
 
-export interface JobThreadData extends Pick<Vault, 'place' | 'allow'> {
+export interface JobThreadData extends Pick<Vault, 'place' | 'allow' | 'credentials'> {
   task: VaultTask
 }
 
@@ -51,14 +51,14 @@ export interface VaultTaskOptions extends Pick<VaultCreateOptions, 'declared' | 
 
 /** Returns after the thread has ended, also if the signal is aborted. */
 export async function inThread<T extends VaultTask>(
-  { place, allow }: Vault,
+  { place, allow, credentials }: Vault,
   task: T,
   options: VaultTaskOptions,
 ): Promise<VaultTaskReports[T['kind']]> {
   const { signal, onProgress } = options
   signal.throwIfAborted()
   shareRequestCount()
-  const workerData: JobThreadData = { place, allow, task }
+  const workerData: JobThreadData = { place, allow, credentials, task }
   const thread = new Worker(new URL('./job-thread.js', import.meta.url), { workerData, resourceLimits: THREAD_LIMITS })
   const send = (message: ToJobThread) => thread.postMessage(message)
   const stop = () => send('stop')

@@ -13,7 +13,7 @@ import { verifyBackup } from './verify.js'
 /** A message for each file would keep the main thread busy. */
 const PROGRESS_MS = 100
 
-const { place, allow, task } = workerData as JobThreadData
+const { place, allow, credentials, task } = workerData as JobThreadData
 const stop = new AbortController()
 let onAnswer: (answer: Exclude<ToJobThread, 'stop'>) => void = () => undefined
 let progressMs = Number.NEGATIVE_INFINITY
@@ -21,7 +21,7 @@ let progressMs = Number.NEGATIVE_INFINITY
 lowerPriority()
 parentPort?.on('message', (message: ToJobThread) => (message === 'stop' ? stop.abort() : onAnswer(message)))
 try {
-  send({ report: await run(await Vault.open(place, allow)) })
+  send({ report: await run(await Vault.open(place, allow, credentials)) })
 } catch (error) {
   send({ failure: failureOf(error) })
 }

@@ -23,21 +23,20 @@ const HOUR_MS = 3_600_000
 const DAY_S = 86_400
 /** 01:30 UTC. */
 const AT_MINUTE = 90
-const FIRST_S = 60
+export const FIRST_S = 60
 const SHOWN = 100
-const BACKUP = 'backup'
-const NO_PLACE = 'There is no place for backups: set CAIRN_BACKUP, and start the primary again'
+export const BACKUP = 'backup'
+const NO_PLACE = 'There is no place for backups: choose one on the console’s page Backups, or set CAIRN_BACKUP'
 
 /** What the primary knows about its backups. */
 export class BackupWatch {
-  readonly #settings: Pick<PrimarySettings, 'backups' | 'storage'>
+  #settings: Pick<PrimarySettings, 'backups' | 'storage'>
   readonly #nowMs: () => number
-  readonly #sinceMs: number
+  #sinceMs: number
   #newestMs: number | undefined
   /** Without a place for backups: the jobs that tell whether there was one. */
   #jobs: Pick<Jobs, 'schedules' | 'list'> | undefined
   #isMissed = false
-  #onWatched: (() => void) | undefined
 
   constructor(settings: Pick<PrimarySettings, 'backups' | 'storage'>, nowMs: () => number) {
     this.#settings = settings
@@ -54,10 +53,17 @@ export class BackupWatch {
     return this.isOn || this.#isMissed
   }
 
-  /** Calls `begin` as soon as backups are watched. */
-  whenWatched(begin: () => void): void {
-    if (this.isWatched) begin()
-    else this.#onWatched = begin
+  /** undefined: no more backups are made. */
+  change(backups: BackupSettings | undefined): void {
+    if (backups?.place !== this.place) {
+      this.#sinceMs = this.#nowMs()
+      this.#newestMs = undefined
+    }
+    this.#settings = { ...this.#settings, backups }
+  }
+
+  get place(): string | undefined {
+    return this.#settings.backups?.place
   }
 
   /** Time of the newest backup, ISO 8601. */
@@ -65,7 +71,7 @@ export class BackupWatch {
     return this.#newestMs === undefined ? null : new Date(this.#newestMs).toISOString()
   }
 
-  /** Seconds since the newest backup. Without one, the time since this process began counts. */
+  /** Seconds since the newest backup. Without one, the time since this process began to use the place counts. */
   get ageSeconds(): number {
     return Math.max(0, Math.round((this.#nowMs() - (this.#newestMs ?? this.#sinceMs)) / 1000))
   }
@@ -80,7 +86,7 @@ export class BackupWatch {
 
   /** Looks into the place itself, so backups that vanish are noticed as well. */
   async refresh(): Promise<void> {
-    if (this.isOn) await this.use(async (vault) => this.note((await vault.ids())[0]))
+    if (this.isOn) await this.use(async (vault) => this.note(vault, (await vault.ids())[0]))
     else await this.#recall()
   }
 
@@ -94,9 +100,6 @@ export class BackupWatch {
     this.#isMissed = schedules.some(({ kind, isPaused }) => kind === BACKUP && !isPaused)
     const [last] = (await this.#jobs?.list({ kind: BACKUP, state: 'done', limit: 1 })) ?? []
     this.#newestMs = last?.endedAt === undefined ? undefined : Date.parse(last.endedAt)
-    if (!this.#isMissed) return
-    this.#onWatched?.()
-    this.#onWatched = undefined
   }
 
   async list(): Promise<VaultBackup[]> {
@@ -108,14 +111,16 @@ export class BackupWatch {
     })
   }
 
-  note(id: string | undefined): void {
+  note({ place }: Vault, id: string | undefined): void {
+    // The place may have been changed during a backup.
+    if (place !== this.place) return
     this.#newestMs = id === undefined ? undefined : Date.parse(timeOf(id))
   }
 
   async use<T>(work: (vault: Vault, settings: BackupSettings) => Promise<T>): Promise<T> {
     const { backups, storage } = this.#settings
     if (!backups) throw new RegistryError('conflict', NO_PLACE)
-    const vault = await Vault.open(backups.place, storage.allow)
+    const vault = await Vault.open(backups.place, storage.allow, backups.credentials)
     try {
       return await work(vault, backups)
     } finally {
@@ -124,6 +129,7 @@ export class BackupWatch {
   }
 }
 
+/** Called again whenever backups are switched on or off. */
 export function defineVaultJobs(
   settings: PrimarySettings,
   watch: BackupWatch,
@@ -162,7 +168,7 @@ export function defineVaultJobs(
             at: new Date(nowMs()),
           }
           const { damaged, lost, ...report } = await run(vault, task, job)
-          watch.note(report.id)
+          watch.note(vault, report.id)
           for (const digest of damaged.slice(0, SHOWN)) job.log(`${digest} is damaged here and was left out`)
           for (const { repository, path } of lost.slice(0, SHOWN))
             job.log(`${repository}/${path} is lost here and was left out`)

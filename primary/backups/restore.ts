@@ -180,6 +180,7 @@ async function replace(
       failpoint('restore-epoch-noted')
       await inTransaction(pool, async (client) => {
         await client.query('set local synchronous_commit = on')
+        await keepBackupSettings(client, options.isInPlace)
         await switchTables(client, declared)
       })
       failpoint('restored')
@@ -189,6 +190,17 @@ async function replace(
       await places.close()
     }
   })
+}
+
+/**
+ * A primary that is restored in place goes on with its present settings of backups. Any other may be a trial beside the original, whose
+ * backups it must neither add to nor prune, so the restored settings are suspended.
+ */
+async function keepBackupSettings(client: pg.ClientBase, isInPlace: boolean): Promise<void> {
+  await client.query(`update ${RESTORED}.backup_settings set is_suspended = true`)
+  if (!isInPlace) return
+  await client.query(`delete from ${RESTORED}.backup_settings where exists (select from backup_settings)`)
+  await client.query(`insert into ${RESTORED}.backup_settings select * from backup_settings`)
 }
 
 /** Takes back what is not wanted from the restored tables. */

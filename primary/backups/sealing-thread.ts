@@ -44,9 +44,10 @@ interface OpenedContent {
 
 lowerPriority()
 
-const { place, allow, content, key, sealing, usesPacks, compression, stop } = workerData as SealingThreadData
+const { place, allow, credentials, content, key, sealing, usesPacks, compression, stop } =
+  workerData as SealingThreadData
 const sealer = new FileSealer(Buffer.from(sealing, 'base64url'))
-const vault = await Vault.open(place, allow)
+const vault = await Vault.open(place, allow, credentials)
 const packs = new PackDescriptors()
 const packWriter = new SealedPackWriter(vault.files, key)
 const pace = new GivingWay()

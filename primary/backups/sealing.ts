@@ -2,11 +2,13 @@
  * Adds blobs and rows to a backup in threads of low priority (sealing-thread.ts), which read, hash, compress and encrypt side by side.
  * Threads start when there is work for them.
  */
+
 import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import type { BucketCredentials } from '../../protocol/settings.js'
 import { DISK } from '../storage/content/place.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 import type { RowCompression } from './contents/row-compression.js'
@@ -33,6 +35,7 @@ export interface SealingSetup {
   /** Place of the backups, and hosts that it may have. */
   place: string
   allow: readonly string[]
+  credentials?: BucketCredentials | undefined
   content: StoredContent
   /** Name of the recovery key. */
   key: string

@@ -10,6 +10,7 @@
  *     locks/                             who uses the place (place/lock.ts)
  *     recovery.key                       the key, in a folder that was named on the command line (contents/folder-key.ts)
  */
+
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
@@ -17,6 +18,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { parseNote } from '../../protocol/log/checkpoint.js'
 import type { Digest } from '../../protocol/records/files.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
+import type { BucketCredentials } from '../../protocol/settings.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 import { COPY, EarlierCopy } from './contents/earlier-copy.js'
 import { manifestText, parseManifest, type VaultManifest } from './contents/manifest.js'
@@ -59,16 +61,20 @@ export class Vault {
   readonly place: string
   /** Address ranges and hosts that the service may have besides public addresses. */
   readonly allow: readonly string[]
+  readonly credentials: BucketCredentials | undefined
 
-  private constructor(files: VaultFiles, place: string, allow: readonly string[]) {
+  private constructor(files: VaultFiles, place: string, allow: readonly string[], credentials?: BucketCredentials) {
     this.files = files
     this.place = place
     this.allow = allow
+    this.credentials = credentials
   }
 
-  static async open(place: string, allow: readonly string[]): Promise<Vault> {
-    const files = place.startsWith('s3://') ? await BucketFiles.open(place, allow) : new FolderFiles(resolve(place))
-    return new Vault(files, place, allow)
+  static async open(place: string, allow: readonly string[], credentials?: BucketCredentials): Promise<Vault> {
+    const files = isBucket(place)
+      ? await BucketFiles.open(place, allow, { credentials })
+      : new FolderFiles(resolve(place))
+    return new Vault(files, place, allow, credentials)
   }
 
   get isFolder(): boolean {
@@ -232,6 +238,10 @@ export class Vault {
         return { digest: digest as Digest, size: Number(size) }
       })
   }
+}
+
+export function isBucket(place: string): boolean {
+  return place.startsWith('s3://')
 }
 
 export function manifestPath(id: string): string {

@@ -45,13 +45,16 @@ export class Jobs {
     this.#table = new JobTable(options.pool)
   }
 
-  /** Must be called before `start`. */
+  /** A kind may also be defined while jobs run, when its feature is switched on. */
   define(kind: JobKind): void {
     this.#kinds.set(kind.name, kind)
+    this.#isPlanned = false
+    this.wake()
   }
 
-  /** Tells whoever asks for a kind of job why there is none here, such as a setting that is missing. */
+  /** Withdraws a kind of job, and tells whoever asks for it why there is none here, such as a setting that is missing. */
   explain(kind: string, why: string): void {
+    this.#kinds.delete(kind)
     this.#missing.set(kind, why)
   }
 

@@ -1,6 +1,8 @@
 /** Finds the words for an entry of the audit trail whose action is an operation of a described resource. */
+import { backupSettingsResource } from './backup-settings.js'
 import { groupResource } from './group.js'
 import { leaseResource } from './lease.js'
+import { mailServerResource } from './mail-server.js'
 import { operationOf, type Resource } from './resource.js'
 import { roleResource } from './role.js'
 import { stageResource } from './stage.js'
@@ -8,9 +10,11 @@ import { webhookResource } from './webhook.js'
 import { deliveryResource } from './webhook-delivery.js'
 
 export const RESOURCES: readonly Resource[] = [
+  backupSettingsResource,
   deliveryResource,
   groupResource,
   leaseResource,
+  mailServerResource,
   roleResource,
   stageResource,
   webhookResource,

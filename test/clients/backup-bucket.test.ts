@@ -33,7 +33,7 @@ describe('backups in a bucket whose service fails at times', { ...s3Missing }, (
   vaultFilesContract(() => BucketFiles.open(service.url('files'), ['127.0.0.1']))
 
   it('backups have files that need more parts than an object may have', async () => {
-    const files = await BucketFiles.open(service.url('long'), ['127.0.0.1'], 3)
+    const files = await BucketFiles.open(service.url('long'), ['127.0.0.1'], { mostParts: 3 })
     const bytes = randomBytes(30 * MIB)
     await files.write('a/long', chunked(bytes, MIB))
     await files.write('a/next', chunked(randomBytes(10), MIB))

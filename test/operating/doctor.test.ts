@@ -53,7 +53,7 @@ describe('the doctor of a running fleet', () => {
     const run = await withoutFailure()
     for (const check of ['clock', 'bucket', 'certificates', 'ports', 'proxies', 'upstreams', 'nodes', 'consistency'])
       finds(run, check, 'ok', /./)
-    finds(run, 'backups', 'advice', /No backups/)
+    finds(run, 'backups', 'warning', /No backups/)
     const { findings } = doctorShape.parse(await fleet.api('POST', '/api/v1/doctor'))
     const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     const page = await session.post('/admin/doctor', { do: 'run' })

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import type { BackupSetup } from '../../primary/backups/settings/setup.js'
 import type { SigningKeys } from '../../primary/database/log/signing.js'
 import { holdersIn } from '../../primary/database/postgres/holders.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
@@ -10,6 +11,7 @@ import { DECLARED } from '../../primary/features.js'
 import { Leases } from '../../primary/fleet/leases.js'
 import { LockSurveys } from '../../primary/fleet/lock-surveys.js'
 import { Nodes } from '../../primary/fleet/nodes.js'
+import type { MailSetup } from '../../primary/integrations/messages/mail-setup.js'
 import type { OpenPlugins } from '../../primary/integrations/plugins/open.js'
 import type { Webhooks } from '../../primary/integrations/webhooks/webhooks.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
@@ -803,7 +805,9 @@ async function build({ pool }: TestDatabase) {
     handleFor: (principal, request) => registry.handleFor(principal, request),
     assess: async () => assert.fail(),
     restoreDays: 30,
-    backups: { list: async () => [], isOn: false, isLate: false, newestAt: null },
+    backups: { list: async () => [], isOn: false, isLate: false, newestAt: null, refresh: async () => undefined },
+    backupSetup: over({}) as BackupSetup,
+    mailSetup: over({}) as MailSetup,
     takeSnapshot: async () => assert.fail(),
     repositoryRestores: { begin: async () => assert.fail() },
     prover,

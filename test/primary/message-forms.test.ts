@@ -160,14 +160,11 @@ describe('mail', () => {
 
   it('says in words what is wrong, without the password', async () => {
     const errorOf = async (...given: Parameters<typeof attempt>) => (await attempt(...given)).error ?? ''
-    assert.equal(
-      await errorOf({}, 'smtp://ann:wrong@HOST'),
-      'The mail server refuses the user name or the password in CAIRN_SMTP_URL',
-    )
+    assert.equal(await errorOf({}, 'smtp://ann:wrong@HOST'), 'The mail server refuses the user name or the password')
     assert.match(await errorOf({}, 'smtp://HOST'), /refuses the sender: 530 /)
     assert.match(await errorOf({}, `smtp://${LOGIN}HOST`, { isTrusted: false }), /certificate/)
     assert.match(await errorOf({ secure: true }, `smtps://${LOGIN}HOST`, { isTrusted: false }), /certificate/)
-    assert.match(await errorOf({}, 'smtps://HOST'), /smtps:\/\/ begins with TLS/)
+    assert.match(await errorOf({}, 'smtps://HOST'), /port 465 usually takes TLS/)
   })
 
   it('a reason adds no header, no recipient and no link', async () => {

@@ -85,7 +85,7 @@ describe('messages', () => {
       formats,
       logReader: logReaderOf(database.pool, state),
       egress,
-      mail: { url: `smtp://127.0.0.1:${mails.port}`, from: 'cairn@cairn.example' },
+      mail: () => ({ url: `smtp://127.0.0.1:${mails.port}`, from: 'cairn@cairn.example' }),
       site: SITE,
       ending: new AbortController().signal,
       onFailing: () => undefined,

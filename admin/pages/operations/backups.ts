@@ -1,15 +1,24 @@
 /** Backups: whether there is a new one, how to make and verify one, and the command that restores one. */
+
 import type { z } from 'zod'
 import { backupList, type backupShape } from '../../../protocol/api/shapes/backups.js'
+import { scheduleList } from '../../../protocol/api/shapes/jobs.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { backupSettingsResource } from '../../../protocol/resources/backup-settings.js'
+import { command } from '../../../protocol/runtime/shell-command.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { ago, moment, numbers, row, table } from '../../table.js'
 import { bytes } from '../../units.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { recoveryKeySection, settingsSection, setupHandlers } from './backup-setup.js'
+import { rhythmOf } from './job-words.js'
 import { started, startJob } from './jobs.js'
 
 const SHOWN = 100
+const SUSPENDED =
+  'Backups are suspended, because this primary was restored and the original may still use the place. If it replaces the original, save the settings below. If it is a trial copy, leave them, or choose another place.'
 
 export const backupPages: readonly AdminPage[] = [
   {
@@ -17,21 +26,31 @@ export const backupPages: readonly AdminPage[] = [
     link: { text: 'Backups', for: 'auditor' },
     show: async (context) => {
       const { rest, query, path, forms, administers, nowMs } = context
-      const { items, is_on, is_late, newest_at } = await rest.get(api`/backups`, backupList)
+      const settings = await rest.get(api`/backup-settings`, backupSettingsResource.shape)
+      const missingKey = await recoveryKeySection(context)
+      const setup = (problem: string) => ({
+        title: 'Backups',
+        content: html`<p class="problem" role="alert">${problem}</p>${missingKey}${settingsSection(settings, context)}`,
+      })
+      // A place that has stopped working is corrected on this page.
+      const found = await rest.get(api`/backups`, backupList).catch((error: unknown) => {
+        if (error instanceof RegistryError) return error.message
+        throw error
+      })
+      if (typeof found === 'string') return setup(`The backups cannot be read. ${found}.`)
+      const { items, is_on, is_late, newest_at } = found
+      if (settings.is_suspended) return setup(SUSPENDED)
       if (!is_on)
-        return {
-          title: 'Backups',
-          content: html`<p class="problem" role="alert">${is_late ? 'No more backups are made: the primary was started without CAIRN_BACKUP.' : 'There are no backups.'}</p>
-<p>Make a recovery key, keep it away from the registry, and start the primary with a place for backups:</p>
-<pre tabindex="0">cairn recovery create --out recovery.key
-CAIRN_BACKUP=/backups/cairn cairn primary</pre>`,
-        }
+        return setup(
+          is_late ? 'No more backups are made: the primary was started without CAIRN_BACKUP.' : 'There are no backups.',
+        )
       const chosen = query.get('restore')
       if (chosen !== null || forms.typed('restore'))
         return {
           title: 'Restore',
           content: restoring(
             items.find(({ id }) => id === chosen),
+            settings.place ?? '',
             context,
           ),
         }
@@ -46,18 +65,23 @@ CAIRN_BACKUP=/backups/cairn cairn primary</pre>`,
             html`<div class="actions">${administers && forms.form('verify', { button: 'Verify', of: id, label: `Verify the backup of ${at}` })}<a class="way" href="${path}?${queryOf({ restore: id })}" aria-label="Restore from the backup of ${at}">Restore …</a></div>`,
           ),
         )
+      const schedule = (await rest.get(api`/job-schedules`, scheduleList)).items.find(({ kind }) => kind === 'backup')
       const first = items.find(({ begun_at }) => begun_at !== null)?.begun_at
       return {
         title: 'Backups',
-        content: html`${is_late && html`<p class="problem" role="alert">The newest backup is too old. The last run of the job says why.</p>`}
+        content: html`${is_late && html`<p class="problem" role="alert">${newest_at === null ? 'The first backup is overdue' : 'The newest backup is too old'}. The last run of the job says why.</p>`}${missingKey}
 ${newest_at !== null && html`<p>The newest backup was made ${ago(newest_at, nowMs)}.${typeof first === 'string' && html` Any moment from ${moment(first)} to ${moment(newest_at)} can be restored.`}</p>`}
-<div class="actions">${administers && [forms.form('create', { button: 'Back up now', isMain: true }), forms.form('create', { button: 'Back up everything anew', of: 'full', hidden: { full: 'yes' } })]}<a class="way" href="${adminPath`/jobs/schedules/backup`}">Schedule and runs</a></div>
+${schedule && html`<p>Schedule: ${schedule.is_paused ? 'paused' : html`${rhythmOf(schedule)}, next ${ago(schedule.next_at, nowMs)}`}.</p>`}
+<div class="actions">${administers && !missingKey && [forms.form('create', { button: 'Back up now', isMain: true }), forms.form('create', { button: 'Back up everything anew', of: 'full', hidden: { full: 'yes' } })]}<a class="way" href="${adminPath`/jobs/schedules/backup`}">Schedule and runs</a></div>
 ${table(['Made', 'Kind', numbers('Size'), ''], rows, 'There is no backup yet.')}
-${items.length > start + SHOWN && html`<p><a href="${path}?from=${start + SHOWN}">Older</a></p>`}`,
+${items.length > start + SHOWN && html`<p><a href="${path}?from=${start + SHOWN}">Older</a></p>`}
+${settingsSection(settings, context)}`,
       }
     },
     effects: { restore: restoreEffect },
+    needsFreshLogin: ['new-key', 'use-key'],
     handlers: {
+      ...setupHandlers,
       create: ({ rest, form }) => startJob(rest, 'backup', form.has('full') ? { full: true } : {}),
       verify: ({ rest, of }) => startJob(rest, 'backup-verify', { backup: of }),
       restore: async ({ rest, form, of }) => {
@@ -76,7 +100,11 @@ ${items.length > start + SHOWN && html`<p><a href="${path}?from=${start + SHOWN}
 ]
 
 /** A single repository is restored while the primary runs. Restoring everything takes a command on the primary's machine. */
-function restoring(chosen: z.output<typeof backupShape> | undefined, { administers, forms }: PageContext): Content {
+function restoring(
+  chosen: z.output<typeof backupShape> | undefined,
+  place: string,
+  { administers, forms }: PageContext,
+): Content {
   const id = chosen ? ` --backup-id ${chosen.id}` : ''
   const from = chosen ? html`the backup of ${moment(chosen.at)}` : 'the newest backup'
   return html`${
@@ -108,7 +136,7 @@ ${forms.form(
 <p>You need the file with the recovery key, and the settings that the primary was started with. Stop the primary, and run on its machine:</p>
 <pre tabindex="0">cairn backup restore --recovery-key-file recovery.key --in-place${id}</pre>
 <p>On a new machine, with an empty database and the old host name and port:</p>
-<pre tabindex="0">cairn backup restore --recovery-key-file recovery.key --data NEW${id}</pre>
+<pre tabindex="0">cairn backup restore --recovery-key-file recovery.key --data NEW${id} ${command`--backup ${place}`}</pre>
 <p class="note">Nodes take back what the backup lacks, and go on by themselves. With <code>--in-place</code>, the present state is backed up first, and the command says how to go back to it.</p></section>`
 }
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RegistryError } from '../../../protocol/errors.js'
 import { guard } from '../../network/guard.js'
-import { isMissing, S3Bucket } from '../../storage/s3/bucket.js'
+import { isMissing, S3Bucket, type S3BucketOptions } from '../../storage/s3/bucket.js'
 import { bucketLocation } from '../../storage/s3/location.js'
 import { mayContinue, ObjectSeries } from '../../storage/s3/object-series.js'
 import { PartFiles } from '../../storage/s3/part-files.js'
@@ -24,10 +24,14 @@ export class BucketFiles implements VaultFiles {
     this.#parts = new PartFiles(folder)
   }
 
-  /** `allow`: address ranges and hosts that the service may have besides public addresses. `mostParts`: see `S3BucketOptions`. */
-  static async open(url: string, allow: readonly string[], mostParts?: number): Promise<BucketFiles> {
+  /** `allow`: address ranges and hosts that the service may have besides public addresses. */
+  static async open(
+    url: string,
+    allow: readonly string[],
+    options: Pick<S3BucketOptions, 'mostParts' | 'credentials'> = {},
+  ): Promise<BucketFiles> {
     const location = bucketLocation(url)
-    const bucket = await S3Bucket.open({ location, guard: guard([...allow]), ...(mostParts && { mostParts }) })
+    const bucket = await S3Bucket.open({ location, guard: guard([...allow]), ...options })
     return new BucketFiles(bucket, await mkdtemp(join(tmpdir(), 'cairn-parts-')))
   }
 

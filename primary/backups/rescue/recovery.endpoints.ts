@@ -2,14 +2,14 @@
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { API } from '../../../protocol/api/reads.js'
-import { time } from '../../../protocol/api/shapes.js'
+import { keyHalf, recoveryKeyShape, wholeRecoveryKeyShape } from '../../../protocol/api/shapes/backups.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { LogKeys } from '../../../protocol/log/keys.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { RecoveryRecord } from '../../../protocol/records/recovery.js'
-import { isEndorsed } from '../../../protocol/recovery/key.js'
+import { isEndorsed, newRecoveryKey, parseRecoveryKey, publicHalves } from '../../../protocol/recovery/key.js'
 import type { Escrow } from './escrow.js'
 
 export interface RecoveryOptions {
@@ -22,12 +22,17 @@ export interface RecoveryOptions {
 }
 
 const PATH = `${API}/recovery-key` as const
-const half = z
-  .string()
-  .regex(/^[A-Za-z0-9_-]{43}$/)
-  .meta({ description: 'base64url of 32 bytes' })
 
 export function recoveryEndpoints({ metadata, ledger, escrow, keys, nowMs }: RecoveryOptions): ApiEndpoint[] {
+  const store = async (record: RecoveryRecord, by: string) => {
+    await ledger.commit({ scope: FLEET, steps: [{ kind: 'access', subject: 'recovery', id: 'key', record }], by })
+    await escrow.refresh()
+  }
+  const refuseSecond = () => {
+    const sentence = 'There is a recovery key already; `cairn recovery create --old-key-file` replaces it'
+    if (metadata.access('recovery', 'key'))
+      throw new RegistryError('conflict', sentence, { code: 'recovery_key_exists' })
+  }
   return [
     endpoint({
       name: 'recovery.get',
@@ -35,15 +40,7 @@ export function recoveryEndpoints({ metadata, ledger, escrow, keys, nowMs }: Rec
       path: PATH,
       summary: 'Returns the public halves of the recovery key, and how much is sealed to it',
       access: 'auditor',
-      reply: z
-        .object({
-          signing: half,
-          sealing: half,
-          created_at: time,
-          sealed: z.int().meta({ description: 'Number of sealed parcels that nodes keep for the operator' }),
-          sealed_at: time.nullable().meta({ description: 'When the newest parcel was sealed' }),
-        })
-        .meta({ id: 'RecoveryKey' }),
+      reply: recoveryKeyShape,
       handle: async () => {
         const record = metadata.access('recovery', 'key')
         if (!record)
@@ -60,8 +57,8 @@ export function recoveryEndpoints({ metadata, ledger, escrow, keys, nowMs }: Rec
       summary: 'Sets the recovery key, or replaces it with one that the current key endorses',
       access: 'administrator',
       body: z.strictObject({
-        signing: half,
-        sealing: half,
+        signing: keyHalf,
+        sealing: keyHalf,
         endorsement: z
           .string()
           .regex(/^[A-Za-z0-9_-]{86}$/)
@@ -84,9 +81,36 @@ export function recoveryEndpoints({ metadata, ledger, escrow, keys, nowMs }: Rec
             'There is a recovery key, and nodes accept only a successor that it endorses: pass its file with --old-key-file',
             { code: 'recovery_key_exists' },
           )
-        const steps = [{ kind: 'access', subject: 'recovery', id: 'key', record } as const]
-        await ledger.commit({ scope: FLEET, steps, by: principal.name })
-        await escrow.refresh()
+        await store(record, principal.name)
+      },
+    }),
+    // Only its holder can replace a key. With two steps, a lost reply cannot leave a key in use that nobody has.
+    endpoint({
+      name: 'recovery.generate',
+      method: 'POST',
+      path: `${PATH}/generate`,
+      summary: 'Generates a first recovery key, which is not used until it is confirmed',
+      access: 'administrator',
+      reply: wholeRecoveryKeyShape,
+      handle: async () => {
+        refuseSecond()
+        return { recovery_key: newRecoveryKey(keys.newest.publicKey) }
+      },
+    }),
+    endpoint({
+      name: 'recovery.confirm',
+      method: 'POST',
+      path: `${PATH}/confirm`,
+      summary: 'Sets a generated key as the first recovery key',
+      access: 'administrator',
+      body: wholeRecoveryKeyShape,
+      reply: 'empty',
+      handle: async ({ body, principal }) => {
+        refuseSecond()
+        const key = parseRecoveryKey(body.recovery_key)
+        if (!keys.all.some(({ publicKey }) => Buffer.compare(publicKey, key.logKey) === 0))
+          throw new RegistryError('invalid', 'This recovery key was made for another registry')
+        await store({ id: 'key', ...publicHalves(key), createdAt: new Date(nowMs()).toISOString() }, principal.name)
       },
     }),
   ]

@@ -7,7 +7,8 @@ import type { MessageFailure, OutgoingMessage } from './message.js'
 import type { Subscription } from './subscription.js'
 
 export interface CourierParts extends SendParts {
-  mail: MailServer | undefined
+  /** Returns the server that is in use at the moment. */
+  mail: () => MailServer | undefined
   /** The address of the console, without a slash at the end. */
   site: string
 }
@@ -23,7 +24,8 @@ export async function deliver(
   parts: CourierParts,
   signal: AbortSignal,
 ): Promise<MessageFailure | undefined> {
-  const { mail, site } = parts
+  const { site } = parts
+  const mail = parts.mail()
   if (!('digest' in to))
     return mail ? sendMail(mail, { to: reader.user.email, message, site }, signal) : { error: NO_MAIL_SERVER }
   if (url === undefined) return { error: UNREADABLE_ADDRESS }

@@ -1,7 +1,10 @@
 /** Messages that people subscribe to, by e-mail or in a chat. */
+
 import { warning } from '../../../protocol/doctor/examine.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
+import { mailServerEndpoints } from './mail-server.endpoints.js'
+import { MailSetup } from './mail-setup.js'
 import type { OpenMessagesParts } from './open.js'
 import { openMessages } from './open.js'
 import { subscriptionEndpoints } from './subscriptions.endpoints.js'
@@ -9,10 +12,12 @@ import { subscriptionEndpoints } from './subscriptions.endpoints.js'
 const UNSENT = { is: 'lost', as: 'events and messages that were not sent yet, and which warnings were' } as const
 
 export const messagesFeature = feature({
-  open: async (parts: ProcessParts & OpenMessagesParts) => ({
-    subscriptions: await openMessages(parts.settings, parts),
-  }),
-  endpoints: [subscriptionEndpoints],
+  open: async (parts: ProcessParts & Omit<OpenMessagesParts, 'mail'>) => {
+    const mailSetup = new MailSetup(parts)
+    await mailSetup.load()
+    return { mailSetup, subscriptions: await openMessages(parts.settings, { ...parts, mail: () => mailSetup.server }) }
+  },
+  endpoints: [subscriptionEndpoints, mailServerEndpoints],
   checks: ({ storage, subscriptions }, { principal }) => ({
     notifications: async () => {
       const { user } = principal
@@ -21,13 +26,14 @@ export const messagesFeature = feature({
       const all = await (await subscriptions()).list({ ...principal, user }, true)
       const failing = all.find((one) => one.needsAttention)
       if (!failing) return []
-      const remedy = 'Check CAIRN_SMTP_URL, or the address of the channel'
+      const remedy = 'Check the mail server under Settings, Mail, or the address of the channel'
       return [warning(`Notifications fail: ${failing.problem}`, remedy, '/admin/notifications?show=failing')]
     },
   }),
   state: {
     tables: {
       subscription: { is: 'carried', parcel: 'subscription', by: 'id' },
+      mail_server: { is: 'carried', parcel: 'mail', by: 'is_only::text' },
       message_cursor: UNSENT,
       message_event: UNSENT,
       message_recipient: UNSENT,

@@ -17,6 +17,7 @@ export interface OpenMessagesParts {
   access: Pick<AccessControl, 'gate'>
   /** How channels are reached. */
   outside: UpstreamClientOptions
+  mail: () => MailServer | undefined
   log: Logger
   life: Lifetime
 }
@@ -41,7 +42,7 @@ export async function openMessages(settings: PrimarySettings, parts: OpenMessage
   return load
 }
 
-async function start(settings: PrimarySettings, { storage, access, outside, log, life }: OpenMessagesParts) {
+async function start(settings: PrimarySettings, { storage, access, outside, mail, log, life }: OpenMessagesParts) {
   const { assembleMessages } = await import('./assemble.js')
   const { pool, state, logReader, sealingKey } = storage
   const site = siteOf(settings)
@@ -54,7 +55,7 @@ async function start(settings: PrimarySettings, { storage, access, outside, log,
     formats,
     logReader,
     egress,
-    mail: mailServerOf(settings, outside),
+    mail,
     site,
     ending: life.ending,
     onFailing: (recipient, reason) =>
@@ -71,12 +72,6 @@ async function start(settings: PrimarySettings, { storage, access, outside, log,
     throw error
   })
   return { subscriptions, close }
-}
-
-export function mailServerOf(settings: PrimarySettings, { ca }: UpstreamClientOptions): MailServer | undefined {
-  const { smtpUrl, mailFrom } = settings
-  const from = mailFrom ?? `cairn@${/^https?:\/\/([a-z][^:/]*)/.exec(siteOf(settings))?.[1] ?? hostname()}`
-  return smtpUrl === undefined ? undefined : { url: smtpUrl, from, ca }
 }
 
 /** Links never come from the Host header of a request, with which one person could choose where others are sent. */

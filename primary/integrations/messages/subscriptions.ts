@@ -103,7 +103,7 @@ export class Subscriptions {
 
   /** Why no mail can be sent to the person; undefined: it can. */
   mailProblem({ user }: Subscriber): string | undefined {
-    if (!this.#parts.mail) return NO_MAIL_SERVER
+    if (!this.#parts.mail()) return NO_MAIL_SERVER
     return user.email === '' ? NO_ADDRESS : undefined
   }
 
@@ -157,7 +157,7 @@ export class Subscriptions {
     if ('url' in to) return { kind: to.kind, host: to.url.host, digest: hashedId(to.url.href) }
     if (to.kind === 'group' && !groupNames(this.#parts.metadata).has(to.group))
       throw new RegistryError('invalid', `There is no group ${to.group}`)
-    if (!this.#parts.mail) throw new RegistryError('conflict', NO_MAIL_SERVER)
+    if (!this.#parts.mail()) throw new RegistryError('conflict', NO_MAIL_SERVER)
     return to
   }
 

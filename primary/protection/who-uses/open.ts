@@ -8,9 +8,9 @@ import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { OpenFleet } from '../../fleet/open.js'
 import { sendMail } from '../../integrations/messages/mail.js'
-import { mailServerOf, siteOf } from '../../integrations/messages/open.js'
+import type { MailSetup } from '../../integrations/messages/mail-setup.js'
+import { siteOf } from '../../integrations/messages/open.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
-import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { Advisories } from '../advisories/advisories.js'
 import type { Inventory } from '../inventory/inventory.js'
@@ -36,7 +36,7 @@ export interface WhoUsesParts
   advisories: Advisories
   inventory: Inventory
   findUsingBuilds: FindUsingBuilds
-  outside: UpstreamClientOptions
+  mailSetup: Pick<MailSetup, 'server'>
   life: Lifetime
 }
 
@@ -48,9 +48,10 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const { ending } = life
   const onAdded = (keys: string[]) => warnings.markAdded(keys)
   const lockFiles = new SavedLockFiles(pool, onAdded)
-  const server = mailServerOf(settings, parts.outside)
-  const mail: WarningParts['mail'] =
-    server && ((to, message) => sendMail(server, { to, message, site: siteOf(settings) }, ending))
+  const mail: WarningParts['mail'] = () => {
+    const { server } = parts.mailSetup
+    return server && ((to, message) => sendMail(server, { to, message, site: siteOf(settings) }, ending))
+  }
   const { lists } = parts.advisories.known
   const warnings = new UserWarnings({ pool, metadata, gate, downloadWays, lockFiles, lists, formats, ledger, mail })
 

@@ -31,8 +31,8 @@ export interface WarningParts
   lists: AdvisoryLists
   formats: readonly Format[]
   ledger: Pick<Ledger, 'commit'>
-  /** undefined: there is no mail server. */
-  mail: ((to: string, message: OutgoingMessage) => Promise<MessageFailure | undefined>) | undefined
+  /** Returns the way to send a mail, or undefined while there is no mail server. */
+  mail: () => ((to: string, message: OutgoingMessage) => Promise<MessageFailure | undefined>) | undefined
 }
 
 const MOST_USES = 20_000
@@ -140,7 +140,7 @@ export class UserWarnings {
       for await (const found of certainUses(this.#parts, question, visibility, MOST_USES)) {
         const versions = found.containing ?? found.dependents
         if (versions) await this.#recordFindings(advisory, versions)
-        else if (this.#parts.mail) for (const [user, usage] of await this.#usersToWarn(found)) usages.set(user, usage)
+        else if (this.#parts.mail()) for (const [user, usage] of await this.#usersToWarn(found)) usages.set(user, usage)
       }
       const warned = await this.#alreadyWarned(advisory, [...usages.keys()].map(userKey))
       for (const [user, usage] of usages)
@@ -206,8 +206,10 @@ export class UserWarnings {
   /** A mail that fails does not stop the others. The first failure is thrown at the end, so that the run is retried. */
   async #mail(mails: ReadonlyMap<UserRecord, { advisory: Advisory; usage: string }[]>): Promise<void> {
     let failure: MessageFailure | undefined
+    const send = this.#parts.mail()
+    if (!send) return
     for (const [user, pending] of mails) {
-      const failed = await this.#parts.mail?.(user.email, {
+      const failed = await send(user.email, {
         id: sha256(JSON.stringify([userKey(user), pending.map(({ advisory }) => advisory.id)])),
         title: 'Versions that you use have turned bad',
         lines: (mark) =>

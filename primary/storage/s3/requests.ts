@@ -21,6 +21,7 @@ import type {
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Tracing } from '../../../protocol/observe/tracing.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import type { BucketCredentials } from '../../../protocol/settings.js'
 import { guardedLookup } from '../../network/connect.js'
 import { bareHost, type Guard } from '../../network/guard.js'
 import type { BucketLocation } from './location.js'
@@ -38,6 +39,8 @@ type S3Command<I extends ServiceInputTypes, O extends ServiceOutputTypes> = $Com
 export interface S3RequestsOptions {
   location: BucketLocation
   guard: Guard
+  /** Default: the SDK finds those of the process. */
+  credentials?: BucketCredentials | undefined
   tracing?: Tracing | undefined
   /** Average pause before the first repetition; it doubles with each further one. Default 200 ms. */
   pauseMs?: number
@@ -128,6 +131,7 @@ export class S3Requests {
           ? { region: 'us-east-1' }
           : {}),
       ...(endpoint && { endpoint: endpoint.origin }),
+      ...(options.credentials && { credentials: { ...options.credentials } }),
       forcePathStyle: hasPathStyle,
       maxAttempts: 1,
       // The SDK need not check what it reads, since readers compare it with the hash tree of the blob.

@@ -24,3 +24,22 @@ export const backupList = z
     newest_at: time.nullable(),
   })
   .meta({ id: 'Backups' })
+
+export const keyHalf = z
+  .string()
+  .regex(/^[A-Za-z0-9_-]{43}$/)
+  .meta({ description: 'base64url of 32 bytes' })
+
+export const recoveryKeyShape = z
+  .object({
+    signing: keyHalf,
+    sealing: keyHalf,
+    created_at: time,
+    sealed: z.int().meta({ description: 'Number of sealed parcels that nodes keep for the operator' }),
+    sealed_at: time.nullable().meta({ description: 'When the newest parcel was sealed' }),
+  })
+  .meta({ id: 'RecoveryKey' })
+
+export const wholeRecoveryKeyShape = z.strictObject({
+  recovery_key: z.string().max(256).meta({ description: 'The whole key. It is not stored' }),
+})

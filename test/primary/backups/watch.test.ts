@@ -44,11 +44,8 @@ it('the alarm about backups survives a restart without the place for them, until
   await before.close()
 
   const { jobs, watch } = start(undefined)
-  let observed = 0
-  watch.whenWatched(() => observed++)
   await watch.refresh()
-  await watch.refresh()
-  assert.deepEqual([observed, watch.isWatched, watch.isLate, watch.isOn], [1, true, true, false])
+  assert.deepEqual([watch.isWatched, watch.isLate, watch.isOn], [true, true, false])
   await jobs.reschedule('backup', { isPaused: true })
   await watch.refresh()
   assert.equal(watch.isLate, false)

@@ -1,0 +1,21 @@
+/** REST for the mail server. */
+import type { ApiEndpoint } from '../../../protocol/api/endpoint.js'
+import { endpointsOf } from '../../../protocol/resources/endpoints.js'
+import { mailServerResource } from '../../../protocol/resources/mail-server.js'
+import type { MailSetup } from './mail-setup.js'
+
+export function mailServerEndpoints({ mailSetup }: { mailSetup: MailSetup }): ApiEndpoint[] {
+  return endpointsOf(mailServerResource, {
+    get: async () => mailSetup.shown,
+    set: async ({ body, note }) => {
+      note.host = body.host
+      await mailSetup.set(body)
+      return mailSetup.shown
+    },
+    delete: () => mailSetup.remove(),
+    test: ({ body, principal, note }) => {
+      note.to = body.to
+      return mailSetup.test(body.to, principal.name)
+    },
+  })
+}
