@@ -1,24 +1,22 @@
 /** Imports from a real Verdaccio, by its folder and by its address. Its only uplink is a server of this test. */
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { appendFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { installed, newHome, program, succeeds } from '../clients/client.js'
-import { type TestFleet, until } from '../support/fleet.js'
+import { newHome, program, succeeds } from '../clients/client.js'
+import type { TestFleet } from '../support/fleet.js'
 import { importFolder, importingFleet, TestImport } from '../support/importing.js'
 import { packed, publishDocument } from '../support/npm-package.js'
-import { freePort } from '../support/ports.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { basic } from './people-world.js'
 import { hash } from './products/server.js'
+import { skip, startVerdaccio } from './products/verdaccio.js'
 import { notesOf, visitorOf } from './products/visitor.js'
 
-const VERDACCIO = installed('verdaccio', '../verdaccio/node_modules/verdaccio/bin/verdaccio')
 const PASSWORD = 'pässword long one'
-
-const skip = !VERDACCIO.command && 'verdaccio is not installed; .ci/registries installs it'
+const RULES = `
+  '@acme/*': { access: $authenticated, publish: ann }
+  '**': { access: $all, publish: $authenticated, proxy: public }`
 
 describe('importing from Verdaccio', { skip }, () => {
   let fleet: TestFleet
@@ -48,22 +46,7 @@ describe('importing from Verdaccio', { skip }, () => {
     uplink.answer('/cached', bytes(Buffer.from(JSON.stringify(cached)), { 'content-type': 'application/json' }))
     uplink.answer('/cached/-/cached-1.0.0.tgz', bytes(tarball))
     const folder = join(importFolder(fleet), 'old')
-    await mkdir(join(folder, 'conf'), { recursive: true })
-    await writeFile(join(folder, 'conf', 'config.yaml'), configuration(folder, uplink.url))
-    url = `http://127.0.0.1:${await freePort()}/`
-    const child = spawn(
-      process.execPath,
-      [VERDACCIO.command?.[0] ?? '', '--config', join(folder, 'conf', 'config.yaml'), '--listen', url],
-      { stdio: 'ignore', env: {} },
-    )
-    const ended = once(child, 'close')
-    stop = async () => void (child.kill('SIGKILL') && (await ended))
-    await until(() =>
-      fetch(`${url}-/ping`).then(
-        ({ ok }) => ok,
-        () => false,
-      ),
-    )
+    ;({ url, stop } = await startVerdaccio(folder, uplink.url, RULES))
     ;({ token } = await send('PUT', '-/user/org.couchdb.user:ann', { name: 'ann', password: PASSWORD }, ''))
     await appendFile(join(folder, 'storage', 'htpasswd'), 'bob:abRy4/6THFs9U\ncarl:{PLAIN}not a hash\n')
     await send('PUT', '@acme%2fui', publishDocument({ name: '@acme/ui', version: '1.0.0' }))
@@ -107,7 +90,7 @@ describe('importing from Verdaccio', { skip }, () => {
   it("Verdaccio's first matching rule decides who may read and publish, and its private names stay away from the uplink", async () => {
     await fleet.api('POST', '/api/v1/imports/folder/secrets', { file: `name,token\nann,${token}` })
     const publish = (name: string, authorization: string) =>
-      fetch(`${fleet.primaryUrl}/repository/verdaccio-local/${name.replace('/', '%2f')}`, {
+      fetch(`${fleet.primaryUrl}/${name.replace('/', '%2f')}`, {
         method: 'PUT',
         headers: { authorization, 'content-type': 'application/json' },
         body: JSON.stringify(publishDocument({ name, version: '3.0.0' })),
@@ -118,6 +101,10 @@ describe('importing from Verdaccio', { skip }, () => {
       [false, true, true],
     )
     assert.equal(await here.status('verdaccio-local/@acme%2fui', ''), 401)
+    assert.deepEqual(
+      [await here.status('verdaccio/tool', ''), await here.status('verdaccio/@acme%2fui', '')],
+      [200, 404],
+    )
     assert.equal(await here.status('verdaccio/@acme%2fother', bob), 404)
     assert.deepEqual(
       uplink.asked.filter(({ path }) => path.includes('acme')),
@@ -146,16 +133,3 @@ describe('importing from Verdaccio', { skip }, () => {
     await assertArrived('verdaccio-2')
   })
 })
-
-function configuration(folder: string, uplink: string): string {
-  return `storage: ${folder}/storage/data
-auth: { htpasswd: { file: ${folder}/storage/htpasswd } }
-uplinks: { public: { url: '${uplink}' } }
-packages:
-  '@acme/*': { access: $authenticated, publish: ann }
-  '**': { access: $all, publish: $authenticated, proxy: public }
-middlewares: { audit: { enabled: false } }
-web: { gravatar: false }
-log: { type: stdout, level: fatal }
-`
-}

@@ -66,6 +66,11 @@ class Translation {
     const { note } = this.#naming
     // Every user here may do what anonymous clients may do, and no deny can cover them all.
     const isOpen = right.holder.kind === 'everybody'
+    if (isOpen && right.sparesNewUsers) {
+      this.#grant(ANONYMOUS, { ...right, paths: except }, 'deny')
+      this.#grant(ANONYMOUS, right)
+      return
+    }
     if (isOpen)
       note(`In ${repository}, ${origin} has exceptions, so it holds for imported users only, and not without a log-in.`)
     const holder: RightHolder = isOpen ? { kind: 'users' } : right.holder
@@ -73,30 +78,37 @@ class Translation {
     const members = this.#membersOf(holder)
     for (const action of right.actions) {
       const part = { ...right, actions: [action] }
-      const exempt = isExternal ? [] : this.#holdersOfAll(members, repository, action, except)
-      const spared = new Set(exempt)
-      const others = members.filter((member) => !spared.has(member))
-      if (exempt.length > 0) this.#grant(this.#partOf(holder, 'unrestricted', exempt), part)
-      if (exempt.length > 0 && others.length === 0) continue
-      const subject = exempt.length === 0 ? this.#subjectOf(holder) : this.#partOf(holder, 'restricted', others)
-      this.#grant(subject, { ...part, paths: except }, 'deny')
-      this.#grant(subject, part)
-      note(
-        `The exceptions of ${origin} become denies, which override other grants and hide the repository in virtual ones.`,
-      )
+      const holders = except.map((path) => (isExternal ? new Set() : this.#holdersOf(repository, action, path)))
+      // A deny would override another right to the same path, so members are grouped by the exceptions that remain for them.
+      const parts = new Map<string, { closed: RightPath[]; members: WantedUser[] }>()
+      for (const member of members) {
+        const closed = except.filter((_, i) => !holders[i]?.has(member))
+        const alike = parts.get(JSON.stringify(closed)) ?? { closed, members: [] }
+        alike.members.push(member)
+        parts.set(JSON.stringify(closed), alike)
+      }
+      for (const { closed, members: some } of parts.size > 0 ? parts.values() : [{ closed: except, members }]) {
+        const isWholeHolder = parts.size <= 1 && closed.length === except.length
+        const subject = isWholeHolder
+          ? this.#subjectOf(holder)
+          : this.#partOf(holder, closed.length === 0 ? 'unrestricted' : 'restricted', some)
+        this.#grant(subject, { ...part, paths: closed }, 'deny')
+        this.#grant(subject, part)
+        if (closed.length > 0) note(`The exceptions of ${origin} become denies, which override other grants.`)
+      }
     }
   }
 
-  /** The members who may act on all of the paths by a right that has no exceptions. */
-  #holdersOfAll(members: WantedUser[], repository: string, action: Action, paths: RightPath[]): WantedUser[] {
-    const plain = this.#rights.filter(
-      (right) => right.repository === repository && right.actions.includes(action) && !right.except?.length,
+  /** The users who may act on a path by some right. Exceptions of that right must lie within the path, and get denies of their own. */
+  #holdersOf(repository: string, action: Action, path: RightPath): Set<WantedUser> {
+    const covering = this.#rights.filter(
+      ({ paths = WHOLE, except = [], ...right }) =>
+        right.repository === repository &&
+        right.actions.includes(action) &&
+        paths.some((outer) => covers(outer, path)) &&
+        except.every((inner) => covers(path, inner) && !covers(inner, path)),
     )
-    const holders = paths.map((inner) => {
-      const covering = plain.filter(({ paths: outer = WHOLE }) => outer.some((path) => covers(path, inner)))
-      return new Set(covering.flatMap(({ holder }) => this.#membersOf(holder)))
-    })
-    return members.filter((member) => holders.every((some) => some.has(member)))
+    return new Set(covering.flatMap(({ holder }) => this.#membersOf(holder)))
   }
 
   /** A group for some of a holder's members. */

@@ -1,35 +1,37 @@
 /** A copy of Verdaccio's folder: its configuration, its htpasswd file and its storage. What it has cached from uplinks is not copied. */
-import { z } from 'zod'
-import { RegistryError } from '../../../../protocol/errors.js'
-import { jsonIn } from '../../../../protocol/runtime/json-in.js'
-import type { Source, SourceFolder, SourceItem, SourceRepository } from '../../source.js'
+import type { Source, SourceFolder, SourceRepository } from '../../source.js'
 import { Tree } from '../folder/tree.js'
-import { maybe, sentences } from '../product/api.js'
-import { npmItems, packument } from '../product/indexes.js'
-import { readConfiguration, type VerdaccioConfiguration } from './configuration.js'
+import { sentences } from '../product/api.js'
+import { type PackageRule, readConfiguration, type VerdaccioConfiguration } from './configuration.js'
+import { globOf, overlap, pathAround } from './patterns.js'
 import { verdaccioPeople } from './people.js'
+import { DOCUMENT_BYTES, VerdaccioStorage } from './storage.js'
 
 const FRONT = 'verdaccio'
-const DOCUMENT_BYTES = 256 * 1024 * 1024
-const storedPackage = packument.extend({ _distfiles: maybe(z.record(z.string(), z.unknown())) })
+const NAMES_IN_A_NOTE = 20
 
 export async function verdaccioFolder({ path, signal }: SourceFolder): Promise<Source | undefined> {
   const tree = new Tree(path, signal)
   const configuration = await readConfiguration(tree)
   if (!configuration) return undefined
-  const repositories = repositoriesOf(configuration)
+  const storage = new VerdaccioStorage(tree, configuration)
   const { htpasswd } = configuration
   return {
-    repositories: async () => repositories,
-    items: () => itemsIn(tree, configuration),
+    repositories: async () => repositoriesOf(configuration, await storage.mixedNames()),
+    items: () => storage.items(),
     read: (_, { path, location = path }) => tree.read(location),
     people: async () =>
-      verdaccioPeople(configuration, repositories, htpasswd ? `${await tree.whole(htpasswd, DOCUMENT_BYTES)}` : ''),
+      verdaccioPeople(
+        configuration,
+        repositoriesOf(configuration, []),
+        await storage.names(),
+        htpasswd ? `${await tree.whole(htpasswd, DOCUMENT_BYTES)}` : '',
+      ),
   }
 }
 
 /** Clients know Verdaccio by the root of its host, which leads to the repository that has everything. */
-function repositoriesOf({ rules, uplinks }: VerdaccioConfiguration): SourceRepository[] {
+function repositoriesOf({ rules, uplinks }: VerdaccioConfiguration, mergedNames: string[]): SourceRepository[] {
   const used = [...new Set(rules.flatMap(({ proxy }) => proxy))]
   const remotes = used.flatMap((name): SourceRepository[] => {
     const { url, auth, headers = {} } = uplinks[name] ?? {}
@@ -44,51 +46,50 @@ function repositoriesOf({ rules, uplinks }: VerdaccioConfiguration): SourceRepos
         ? ({ kind: 'bearer' } as const)
         : undefined
     const patterns = rules.filter(({ proxy }) => proxy.includes(name)).map(({ pattern }) => pattern)
+    const reservedNames = namesOf(rules, ({ proxy }) => proxy.length > 0 && !proxy.includes(name))
     const losses = sentences(
       !patterns.includes('**') &&
-        `Verdaccio asks it only for ${patterns.join(', ')}. ${FRONT} asks it for every name, but only for those who are given the right to read all of it`,
+        `Verdaccio asks it only for ${patterns.join(', ')}. So does ${FRONT}, except for administrators and others who are given the right to read all of it`,
     )
     return [
       {
         name: `${FRONT}-${name}`,
         type: 'remote',
         format: 'npm',
-        settings: { upstream: url.replace(/\/\/[^/]*@/, '//'), credential },
+        settings: { upstream: url.replace(/\/\/[^/]*@/, '//'), credential, reservedNames },
         losses,
       },
     ]
   })
   if (remotes.length === 0) return [{ name: FRONT, type: 'local', format: 'npm', settings: { hosts: ['*'] } }]
   const members = [{ name: `${FRONT}-local`, type: 'local', format: 'npm' } as const, ...remotes]
-  const reservedNames = rules
-    .filter(({ proxy, pattern }) => proxy.length === 0 && pattern !== '**')
-    .map(({ pattern }) => pattern.replace(/\*+/g, '*'))
-  const settings = { members: members.map(({ name }) => name), hosts: ['*'], reservedNames }
-  return [...members, { name: FRONT, type: 'virtual', format: 'npm', settings }]
+  const settings = {
+    members: members.map(({ name }) => name),
+    publishTo: `${FRONT}-local`,
+    hosts: ['*'],
+    reservedNames: rules
+      .filter(({ proxy, pattern }) => proxy.length === 0 && pattern !== '**')
+      .map(({ pattern }) => globOf(pattern)),
+    mergedNames,
+    mergesUpstreams: rules.some(({ proxy }) => proxy.length > 1) || undefined,
+  }
+  const named =
+    mergedNames.slice(0, NAMES_IN_A_NOTE).join(', ') + (mergedNames.length > NAMES_IN_A_NOTE ? ' and others' : '')
+  const losses = sentences(
+    mergedNames.length > 0 &&
+      `Verdaccio serves both your own versions and an uplink's of ${named}. Lock files need such names in merged_names. Take a name out if the uplink's package is a stranger's`,
+  )
+  return [...members, { name: FRONT, type: 'virtual', format: 'npm', settings, losses }]
 }
 
-async function* itemsIn(tree: Tree, { storage, database, rules }: VerdaccioConfiguration): AsyncIterable<SourceItem> {
-  const read = async <T>(path: string, shape: z.ZodType<T>) =>
-    shape.safeParse(jsonIn(await tree.whole(path, DOCUMENT_BYTES))).data
-  const names = await read(database, z.object({ list: z.array(z.string()) }))
-  if (!names) throw new RegistryError('invalid', `${database} has no list of packages`)
-  // A rule may keep its packages in a folder of their own.
-  const folders = [storage, ...rules.flatMap((rule) => (rule.storage ? `${storage}${rule.storage}/` : []))]
-  for (const name of names.list) {
-    const files = await Promise.all(folders.map((folder) => tree.file(`${folder}${name}/package.json`)))
-    const path = files.findLast((file) => file !== undefined)?.path
-    const document = path === undefined ? undefined : await read(path, storedPackage)
-    if (path === undefined || !document) {
-      yield {
-        path: `${name}/package.json`,
-        refusal: 'Verdaccio lists the package, but this file is missing or damaged',
-      }
-      continue
-    }
-    for (const { item, tarball } of npmItems(name, document)) {
-      if (document._distfiles?.[tarball]) continue
-      const location = path.replace(/package\.json$/, '') + tarball
-      yield { ...item, location, size: (await tree.file(location))?.size }
-    }
-  }
+/** Globs for the names of the chosen rules. A rule is left out if an earlier one that is not chosen takes some of its names. */
+function namesOf(rules: readonly PackageRule[], isChosen: (rule: PackageRule) => boolean): string[] {
+  const isShadowed = ({ pattern }: PackageRule, place: number) =>
+    rules
+      .slice(0, place)
+      .some((earlier) => !isChosen(earlier) && overlap(pathAround(earlier.pattern), pathAround(pattern)))
+  return rules
+    .filter((rule, place) => isChosen(rule) && !isShadowed(rule, place))
+    .map(({ pattern }) => globOf(pattern))
+    .filter((glob) => glob !== '*')
 }

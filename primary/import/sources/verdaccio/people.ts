@@ -3,10 +3,11 @@
  * they give the same right.
  */
 import type { Action } from '../../../../protocol/records/people.js'
-import type { RightHolder, RightPath, SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
+import type { RightHolder, SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
 import type { SourceRepository } from '../../source.js'
 import { sentences } from '../product/api.js'
 import type { PackageRule, VerdaccioConfiguration } from './configuration.js'
+import { overlap, pathAround, pathOf, pathsBeside } from './patterns.js'
 
 const EVERYBODY = ['$all', '@all', '$anonymous', '@anonymous']
 const LOGGED_IN = ['$authenticated', '@authenticated', 'all']
@@ -19,6 +20,7 @@ const LISTS: [Action, (rule: PackageRule) => string[]][] = [
 export function verdaccioPeople(
   { rules, plugins }: VerdaccioConfiguration,
   repositories: readonly SourceRepository[],
+  names: readonly string[],
   htpasswd: string,
 ): SourcePeople {
   const users = htpasswd.split(/\r?\n/).flatMap((line): SourceUser[] => {
@@ -48,25 +50,37 @@ export function verdaccioPeople(
         listOf(rule).some((other) => other === word || includes(holderOf(other), holder))
       const own = rules.filter((rule) => holds(rule) && (listOf(rule).includes(word) || holder.kind === 'users'))
       for (const rule of own) {
-        const where = scopeOf(
-          rule,
-          rules.slice(0, rules.indexOf(rule)).filter((earlier) => !holds(earlier)),
-          losses,
-        )
-        if (!where) continue
-        for (const { name: repository, type } of repositories) {
-          const right = { holder, repository, actions: [action], origin: `the rule ${rule.pattern}` }
-          if (type === 'local') rights.push({ ...right, ...where })
-          // The rights to the local member guard what was published.
-          else if (
-            action === 'read' &&
-            (type === 'virtual' || rule.proxy.some((uplink) => repository.endsWith(`-${uplink}`)))
+        const path = pathOf(rule.pattern)
+        if (!path) {
+          losses.add(`Cairn cannot express the pattern ${rule.pattern}, so its rights are left out.`)
+          continue
+        }
+        const earlier = rules.slice(0, rules.indexOf(rule))
+        const closed = earlier.filter((one) => !holds(one) && overlap(pathAround(one.pattern), path))
+        for (const { name: repository, type, settings } of repositories) {
+          const asks = ({ proxy }: PackageRule) => proxy.some((uplink) => repository.endsWith(`-${uplink}`))
+          // The rights to the members guard their packages, and decide who may publish.
+          if (type !== 'local' && (action !== 'read' || (type === 'remote' && !asks(rule)))) continue
+          const exceptions = { local: closed, remote: closed.filter(asks), virtual: [] }[type]
+          const except = exceptions.map(({ pattern }) => pathAround(pattern))
+          const right = {
+            holder,
+            repository,
+            actions: [action],
+            paths: [path],
+            except,
+            origin: `the rule ${rule.pattern}`,
+          }
+          const secret = exceptions.filter((one) => !listOf(one).some((other) => LOGGED_IN.includes(other)))
+          const isPublicUplink = type === 'remote' && !settings?.credential
+          rights.push(...forAnonymous(right, secret.length === 0 || isPublicUplink, names))
+          if (holder.kind !== 'everybody' || secret.length === 0) continue
+          const patterns = secret.map(({ pattern }) => pattern).join(', ')
+          losses.add(
+            isPublicUplink
+              ? `The uplink of ${repository} needs no credentials, so users who are created here later may read ${patterns} from it.`
+              : `In ${repository}, clients without a log-in get the open names by their first letters. A new name that begins like ${patterns} may need another grant for anonymous.`,
           )
-            rights.push({
-              ...right,
-              paths: where.paths,
-              except: type === 'virtual' ? [] : privateUplinks(where.except, rules),
-            })
         }
       }
     }
@@ -80,36 +94,13 @@ function includes(wider: RightHolder, holder: RightHolder): boolean {
   return wider.kind === 'everybody' || (wider.kind === 'users' && holder.kind !== 'everybody')
 }
 
-/** undefined: a pattern cannot be expressed. */
-function scopeOf(
-  rule: PackageRule,
-  closed: readonly PackageRule[],
-  losses: Set<string>,
-): { paths: RightPath[]; except: RightPath[] } | undefined {
-  const path = pathOf(rule.pattern)
-  if (!path) return void losses.add(`Cairn cannot express the pattern ${rule.pattern}, so its rights are left out.`)
-  // A pattern that cannot be expressed is excluded with everything that begins like it.
-  const except = closed.map(
-    ({ pattern }) => pathOf(pattern) ?? { path: /^[\w@/.-]*/.exec(pattern.replace(/^!.*|.\(.*/, ''))?.[0] ?? '' },
-  )
-  return {
-    paths: [path],
-    except: except.filter((other) => other.path.startsWith(path.path) || path.path.startsWith(other.path)),
-  }
-}
-
-/** The exceptions that matter for an uplink: those of rules that ask one. */
-function privateUplinks(except: readonly RightPath[], rules: readonly PackageRule[]): RightPath[] {
-  const local = rules.filter(({ proxy }) => proxy.length === 0).map(({ pattern }) => pathOf(pattern)?.path)
-  return except.filter(({ path }) => !local.includes(path))
-}
-
-/** Verdaccio's `*` matches no slash, so `*` alone leaves out scoped names, which a prefix cannot. */
-function pathOf(pattern: string): RightPath | undefined {
-  if (pattern === '**') return { path: '' }
-  if (/^@\*\/\*+$/.test(pattern)) return { path: '@' }
-  const [, name, stars] = /^((?:@[\w.-]+\/)?[\w.-]*)(\**)$/.exec(pattern) ?? []
-  if (name) return stars ? { path: name } : { path: name, exact: true }
-  const [, scope] = /^(@[\w.-]+)\*\/\*+$/.exec(pattern) ?? []
-  return scope ? { path: scope } : undefined
+/**
+ * Every user here may do what anonymous clients may do. An open right can therefore have exceptions only if future users may ignore them.
+ * Otherwise anonymous clients get the paths beside the exceptions. `names`: the packages that were published.
+ */
+function forAnonymous(right: SourceRight, isHarmless: boolean, names: readonly string[]): SourceRight[] {
+  const { holder, paths = [], except = [] } = right
+  if (holder.kind !== 'everybody' || except.length === 0) return [right]
+  if (isHarmless) return [{ ...right, sparesNewUsers: true }]
+  return [{ ...right, paths: paths.flatMap((path) => pathsBeside(path, except, names)), except: [] }]
 }

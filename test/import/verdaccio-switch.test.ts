@@ -1,0 +1,178 @@
+/**
+ * A switch from a real Verdaccio, as real npm sees it. Clients use one address throughout, which leads to Verdaccio and later to Cairn.
+ * The uplink is a repository of the test's primary.
+ */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFile, rm, writeFile } from 'node:fs/promises'
+import { type AddressInfo, connect, createServer } from 'node:net'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream'
+import { after, before, describe, it } from 'node:test'
+import { fails, newHome, program, succeeds } from '../clients/client.js'
+import type { TestFleet } from '../support/fleet.js'
+import { importFolder, importingFleet, TestImport } from '../support/importing.js'
+import { publishDocument } from '../support/npm-package.js'
+import { basic } from './people-world.js'
+import { type RunningVerdaccio, skip, startVerdaccio } from './products/verdaccio.js'
+import { notesOf } from './products/visitor.js'
+
+const RULES = `
+  '@payroll/*': { access: ann, publish: ann, proxy: public }
+  '@legal/*': { access: bob, publish: bob }
+  '@acme/*': { access: $authenticated, publish: $authenticated }
+  '@*/*': { access: $all, publish: $authenticated, proxy: public }
+  '**': { access: $all, publish: $authenticated, proxy: public }`
+const NAMES = ['@payroll/pay', '@legal/law', '@acme/ui', '@open/kit', 'tool', 'fork', 'far', 'late', 'gone', 'redone']
+
+describe('switching from Verdaccio', { skip }, () => {
+  let fleet: TestFleet
+  let old: RunningVerdaccio
+  let job: TestImport
+  let [address, behind, project] = ['', '', '']
+  const passwords: Record<string, string> = {}
+  const front = createServer((socket) =>
+    pipeline(socket, connect(Number(new URL(behind).port), '127.0.0.1'), socket, () => {}),
+  )
+  const as = (user: string) => (user ? { authorization: basic(user, passwords[user] ?? '') } : {})
+
+  async function send(headers: object, method: string, url: string, body?: unknown): Promise<void> {
+    const reply = await fetch(url, {
+      method,
+      body: JSON.stringify(body),
+      headers: { 'content-type': 'application/json', ...headers },
+    })
+    assert.ok(reply.ok, `${url}: ${reply.status} ${await reply.text()}`)
+  }
+  const signUp = (name: string) => {
+    passwords[name] = `password of ${name}`
+    return send({}, 'PUT', `${old.url}-/user/org.couchdb.user:${name}`, { name, password: passwords[name] })
+  }
+  const seed = (user: string, name: string, version: string, description = '') =>
+    send(as(user), 'PUT', old.url + name.replace('/', '%2f'), publishDocument({ name, version, description }))
+
+  /** Each run has an empty cache. */
+  async function npm(user: string, line: string, { manifest = {}, cwd = '', run = succeeds } = {}): Promise<string> {
+    const home = await newHome(fleet.dir)
+    const settings = [
+      `registry=${address}`,
+      'audit=false',
+      'fund=false',
+      'update-notifier=false',
+      `${address.slice(5)}:_auth=${as(user).authorization?.slice(6)}`,
+    ]
+    await writeFile(join(home, '.npmrc'), settings.join('\n'))
+    await writeFile(join(home, 'package.json'), JSON.stringify({ files: [], ...manifest }))
+    return run(program('npm'), line.split(' '), { cwd: cwd || home, home })
+  }
+  const publish = (user: string, name: string, version: string, run = succeeds) =>
+    npm(user, 'publish', { manifest: { name, version }, run })
+
+  /** The tags, checksums and deprecations that a user gets for a package. */
+  async function stateOf(
+    registry: string,
+    user: string,
+    name: string,
+  ): Promise<{ tags: object; versions: Record<string, unknown[]> } | undefined> {
+    const reply = await fetch(registry + name.replace('/', '%2f'), { headers: as(user) })
+    const document = (await reply.json()) as {
+      'dist-tags': object
+      versions: Record<string, { dist: { shasum: string }; deprecated?: string }>
+    }
+    if ([401, 403, 404].includes(reply.status)) return undefined
+    const versions = Object.entries(document.versions).map(([version, { dist, deprecated }]) => [
+      version,
+      [dist.shasum, deprecated || undefined],
+    ])
+    return { tags: document['dist-tags'], versions: Object.fromEntries(versions) }
+  }
+
+  before(async () => {
+    fleet = await importingFleet()
+    job = new TestImport(fleet, 'old')
+    await fleet.api('POST', '/api/v1/repositories', { key: 'uplink', format: 'npm', is_public: true })
+    const uplink = `${fleet.primaryUrl}/repository/uplink/`
+    for (const name of ['far', 'fork', '@payroll/pay-public'])
+      await fleet.api(
+        'PUT',
+        `/repository/uplink/${name.replace('/', '%2f')}`,
+        publishDocument({ name, version: '2.0.0' }),
+      )
+    old = await startVerdaccio(join(importFolder(fleet), 'old'), uplink, RULES)
+    behind = old.url
+    await once(front.listen(0, '127.0.0.1'), 'listening')
+    address = `http://127.0.0.1:${(front.address() as AddressInfo).port}/`
+    project = await newHome(fleet.dir)
+    await writeFile(join(project, 'package.json'), '{}')
+  })
+  after(() => Promise.allSettled([front.close(), old.stop(), fleet.close()]))
+
+  it('the plan for a Verdaccio in use names the packages that it merges with its uplink', async () => {
+    for (const name of ['ann', 'bob']) await signUp(name)
+    for (const name of ['@payroll/pay', '@acme/ui', '@open/kit', 'fork', 'gone', 'redone', 'tool'])
+      await seed('ann', name, '1.0.0')
+    for (const name of ['@legal/law', 'tool', 'redone']) await seed('bob', name, '1.1.0')
+    await publish('bob', 'tool', '1.2.0')
+    for (const tag of ['stable', 'beta'])
+      await send(as('bob'), 'PUT', `${old.url}-/package/tool/dist-tags/${tag}`, '1.0.0')
+    await npm('ann', 'deprecate @acme/ui Old')
+    await npm('bob', 'install tool @acme/ui far fork@2.0.0 own-fork@npm:fork@1.0.0', { cwd: project })
+    assert.match(notesOf(await job.run({ address: 'old' })), /an uplink's of fork\./)
+  })
+
+  it('the last round follows every change that users of Verdaccio can make, and everybody sees the same at both registries', async () => {
+    await signUp('carl')
+    await publish('carl', 'late', '1.0.0')
+    await npm('bob', 'install late', { cwd: project })
+    await npm('bob', 'unpublish tool@1.1.0')
+    await npm('ann', 'unpublish gone --force')
+    await job.round()
+    await npm('bob', 'unpublish redone@1.1.0')
+    await seed('bob', 'redone', '1.1.0', 'with other bytes')
+    await npm('bob', 'deprecate tool@1.0.0 Broken')
+    await npm('ann', 'deprecate @acme/ui ')
+    await send(as('bob'), 'PUT', `${old.url}-/package/tool/dist-tags/stable`, '1.2.0')
+    await send(as('bob'), 'PUT', `${old.url}-/package/tool/dist-tags/latest`, '1.0.0')
+    await npm('bob', 'dist-tag rm tool beta')
+    await send(as('bob'), 'POST', `${old.url}-/npm/v1/user`, {
+      password: { old: passwords.bob, new: 'a new password' },
+    })
+    passwords.bob = 'a new password'
+    assert.equal((await job.round({ last: true })).state, 'finished')
+    assert.deepEqual(await job.report(), [])
+    for (const user of ['', ...Object.keys(passwords)])
+      for (const name of [...NAMES, '@payroll/pay-public'])
+        assert.deepEqual(
+          [user, name, await stateOf(`${fleet.primaryUrl}/`, user, name)],
+          [user, name, await stateOf(old.url, user, name)],
+        )
+  })
+
+  it("after the switch, npm installs Verdaccio's lock file, and publishes and changes packages at the old address", async () => {
+    await old.stop()
+    behind = fleet.primaryUrl
+    await rm(join(project, 'node_modules'), { recursive: true })
+    await npm('carl', 'ci', { cwd: project })
+    assert.match(await readFile(join(project, 'node_modules/fork/package.json'), 'utf8'), /2\.0\.0/)
+    assert.match(await publish('bob', '@payroll/pay', '2.0.0', fails), /E403/)
+    await publish('carl', 'fork', '3.0.0')
+    await npm('carl', 'dist-tag add fork@3.0.0 next')
+    await npm('carl', 'deprecate fork@3.0.0 Early')
+    await npm('carl', 'unpublish fork@1.0.0')
+    const { tags, versions = {} } = (await stateOf(`${fleet.primaryUrl}/`, '', 'fork')) ?? {}
+    assert.deepEqual(
+      [tags, Object.keys(versions).sort(), versions['3.0.0']?.[1]],
+      [{ latest: '3.0.0', next: '3.0.0' }, ['2.0.0', '3.0.0'], 'Early'],
+    )
+  })
+
+  it('a user who is created after the switch reads the open packages, and no closed scope', async () => {
+    passwords.dora = 'a long passphrase 4 her'
+    await fleet.api('POST', '/api/v1/users', { username: 'dora', password: passwords.dora })
+    const reads = async (name: string) => (await stateOf(`${fleet.primaryUrl}/`, 'dora', name)) !== undefined
+    assert.deepEqual(
+      [await reads('tool'), await reads('@payroll/pay'), await reads('@legal/law')],
+      [true, false, false],
+    )
+  })
+})
