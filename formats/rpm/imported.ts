@@ -1,14 +1,12 @@
 /** An imported package keeps its path if clients can request that. Of the indexes, only those that people write come along. */
-import { pipeline } from 'node:stream'
-import { createGunzip } from 'node:zlib'
+import { easiestForm, unpackList } from '../../protocol/catalogue/unpack-list.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportedFile, type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
-import { copiedChunks } from '../../protocol/runtime/chunks.js'
 import { encodePath } from '../generic/record.js'
 import { checkPackagePath, INDEXES } from './name.js'
 
-const WRITTEN = /(?:^|\/)repodata\/(?:[0-9a-f]+-)?(comps\.xml|modules\.yaml|updateinfo\.xml)(\.gz)?$/
+const WRITTEN = /(?:^|\/)repodata\/(?:[0-9a-f]+-)?(comps\.xml|modules\.yaml|updateinfo\.xml)(\.(?:gz|xz|zst|bz2))?$/
 
 export const imports: ImportSupport = {
   place({ path }) {
@@ -30,13 +28,14 @@ export const imports: ImportSupport = {
 
 function sendWritten(file: ImportedFile, name: string, isPacked: boolean): ClientRequest {
   const path = `/${INDEXES}/${name}`
+  if (!easiestForm([file.item])) throw new RegistryError('invalid', `Unpack it, and upload it as ${INDEXES}/${name}`)
   return isPacked ? { method: 'PUT', path, body: unpacked(file) } : sendWhole('PUT', path, file)
 }
 
 /** The route limits the size. */
-async function* unpacked({ name, bytes, signal }: ImportedFile): AsyncGenerator<Uint8Array, void, undefined> {
+async function* unpacked({ name, bytes }: ImportedFile): AsyncGenerator<Uint8Array, void, undefined> {
   try {
-    yield* pipeline(copiedChunks(bytes.read(undefined, signal)), createGunzip(), () => undefined)
+    yield* unpackList(name, bytes)
   } catch (cause) {
     throw cause instanceof RegistryError ? cause : new RegistryError('invalid', `${name} cannot be unpacked`, { cause })
   }

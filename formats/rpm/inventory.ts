@@ -53,7 +53,6 @@ function writtenFile({ url }: OtherRegistry, { type, href, packed }: NamedFile):
   if (name === undefined) return []
   const [packing = ''] = /\.(?:gz|xz|zst|bz2)$/.exec(href) ?? []
   const path = `repodata/${name}${packing}`
-  if (packing !== '' && packing !== '.gz') return [{ path, refusal: `Unpack it, and upload it as repodata/${name}` }]
   const digests = { [packed.hash ?? 'sha256']: packed.digest }
   return [{ path, location: new URL(href, url).href, size: packed.size, digests }]
 }

@@ -9,7 +9,18 @@ import { INDEXES, isMutable } from './name.js'
 export async function get(call: RouteCall<{ path: string }>): Promise<Reply> {
   const { path } = call.params
   if (path === '' || path.endsWith('/')) return listing(call)
-  return (await call.send(path)) ?? missing(call, path)
+  return (await call.send(path)) ?? fromGiteaPath(path) ?? missing(call, path)
+}
+
+/**
+ * Leads from Gitea's paths, which dnf keeps in its cache for two days, to the imported files. A repository may have files of its own at
+ * these paths, so they cannot be rewritten beforehand.
+ */
+function fromGiteaPath(path: string): Reply | undefined {
+  const [, file] = /^package\/(?:[^/]+\/){3}([^/]+\.rpm)$/.exec(path) ?? []
+  const location =
+    path === 'repository.key' ? `${INDEXES}/repomd.xml.key` : file && `../../../../${encodeURIComponent(file)}`
+  return location ? empty(302, { location, 'cache-control': 'no-cache' }) : undefined
 }
 
 export async function getIndex(call: RouteCall<{ file: string }>): Promise<Reply> {

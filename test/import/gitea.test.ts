@@ -160,6 +160,19 @@ describe('importing from Gitea', { skip }, () => {
     assert.match(await reasons(), /^Another group has this version with other bytes.*$/)
   })
 
+  it("a deleted package that Gitea's index still lists is removed without a failure", async () => {
+    await send('DELETE', 'v1/packages/Acme/rpm/leaf/1.0-1')
+    await upload('rpm/el9/upload', rpmPackage({ name: 'stem' }))
+    await job.round()
+    assert.deepEqual([await job.report(), await here.status('acme-rpm/leaf-1.0-1.noarch.rpm')], [[], 404])
+  })
+
+  it('a job replaces a generic file by deleting it first, as at Gitea', async () => {
+    const path = '/api/packages/Acme/generic/docs/2/a+b.txt'
+    assert.equal(await here.status(path, undefined, { method: 'DELETE' }), 204)
+    assert.equal(await here.status(path, undefined, { method: 'PUT', body: 'other' }), 201)
+  })
+
   it("the queries in the command's help bring Gitea's passwords and tokens, with the rights of each team", async () => {
     for (const query of SECRET_QUERIES.Gitea) {
       const file = await succeeds(SQLITE, ['-csv', '-header', '-cmd', '.timeout 60000', gitea.database, query], where)

@@ -41,9 +41,16 @@ function assertSays(status: ImportStatus, ...patterns: RegExp[]): void {
 
 describe('importing from Nexus', () => {
   const assets = nexusAssets()
+  /** Delays the pages of a repository. */
+  let hold = async (_: string | null): Promise<void> => undefined
   let [job, done, address] = [] as unknown as [TestImport, ImportStatus, string]
   before(async () => {
-    address = (await serve(nexusAnswers(assets, images), { server: 'Nexus/3.70.1-02 (OSS)' })).url
+    const answer = nexusAnswers(assets, images)
+    address = (
+      await serve((request) => hold(request.query.get('repository')).then(() => answer(request)), {
+        server: 'Nexus/3.70.1-02 (OSS)',
+      })
+    ).url
     job = new TestImport(fleet, 'nexus')
     done = await job.run({ address, auth })
   })
@@ -102,6 +109,16 @@ describe('importing from Nexus', () => {
   it('a strict Maven repository of Nexus is listed by its components', () => {
     const lists = servers[0]?.asked.flatMap(({ path }) => /(\w+)\?repository=Releases/.exec(path)?.[1] ?? [])
     assert.deepEqual([...new Set(lists)], ['components'])
+  })
+
+  it("a round lists Nexus's repositories side by side", async () => {
+    const begun = new Set<string | null>()
+    hold = async (repository) => {
+      begun.add(repository)
+      if (repository === 'Releases') await until(async () => begun.has('nx-raw'))
+    }
+    await job.round()
+    assert.ok(begun.has('Releases'))
   })
 
   it('the tag latest stays movable where Nexus forbids redeploying all others', async () => {
@@ -204,7 +221,7 @@ for (const edition of ['pro', 'free'] as const)
       const deployer = await here.as('deployer')
       const put = (path: string, body: string) => here.status(at(path), deployer, { method: 'PUT', body })
       const jar = 'com/acme/lib/2.0/lib-2.0.jar'
-      for (const body of ['first', 'second']) assert.equal(await put(`libs/${jar}`, body), 201)
+      for (const body of ['first', 'second']) assert.equal(await put(`all/${jar}`, body), 201)
       assert.equal(await here.text(at(`libs/${jar}`)), 'second')
       // Another publisher of this repository may not delete.
       assert.equal(await put('files/top.txt', 'other'), 409)

@@ -27,8 +27,11 @@ const TYPES = [
 ]
 const NOTES: Record<string, string[]> = {
   cargo: ['Clients that use the Git index (_cargo-index.git) must change to the sparse one'],
+  debian: ['Packages have other paths here, so clients must run apt update after the switch'],
   generic: ['Everybody who publishes at Gitea may delete a file and upload another, so the plan allows redeploying'],
+  go: ['Jobs that publish to go/upload must send the zip to go/MODULE/@v/VERSION.zip'],
   rpm: [
+    'Cairn has no rpm.repo, so new machines need a copy of that file',
     'Groups of packages become one repository with one index, so clients must leave the group out of their URL',
     "If Gitea has signed packages, save its repository.key for your clients: that address gives Cairn's key after the switch",
   ],

@@ -29,6 +29,7 @@ export const nexus: SourceKind = {
           (await all()).find(({ name }) => name === repository.name),
         )
       },
+      hasSerialListings: true,
       read: ({ format }, item) => readItem(place, format, item),
       people: async () => nexusPeople(place, await all()),
     }

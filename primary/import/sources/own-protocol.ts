@@ -4,6 +4,8 @@ import type { Inventory, OtherRegistry, OtherRepository } from '../../../protoco
 import type { Format } from '../../../protocol/format.js'
 import type { Source, SourceAddress, SourceKind, SourceRepository } from '../source.js'
 import { refusalOf, type SourceRequest } from '../source-http.js'
+import { oldAddress } from './old-address.js'
+import { sentences } from './product/api.js'
 
 /** Returns the credentials that every request carries. */
 type SignedIn = () => Promise<Pick<SourceRequest, 'bearer' | 'isAnonymous'>>
@@ -112,11 +114,10 @@ function describe(
   isReadable: boolean | undefined,
 ): SourceRepository {
   const type = upstream === undefined ? 'local' : 'remote'
-  // Clients of a registry that is the root of its host, as those for images are, name no repository.
-  const hosts = format.root !== undefined && ['/', `/${format.root}/`].includes(url.pathname) ? ['*'] : undefined
+  const { note, ...names } = oldAddress(url, format)
   // An open server may rely on its network for protection, so only the administrator makes its repository public.
-  const settings = { upstream, hosts, public: isReadable ? undefined : isReadable }
-  return { name, type, format: format.name, settings, refusal, losses: isReadable ? [OPEN, ...losses] : losses }
+  const settings = { upstream, ...names, public: isReadable ? undefined : isReadable }
+  return { name, type, format: format.name, settings, refusal, losses: sentences(isReadable && OPEN, note, ...losses) }
 }
 
 /** The last meaningful segment of the address, or else a name that is derived from the format. */

@@ -55,8 +55,10 @@ export async function* locatedByIndexes(
   for await (const [name, item] of listedIn(place, type, root, kind)) {
     const digest = item.digests?.sha256
     const known = byDigest.get(digest)
-    known?.found.add(item.location)
-    const located = known ? { ...known.file, location: item.location, fields: item.fields } : item
+    // A package that was deleted in Gitea's web interface stays in its indexes.
+    if (!known) continue
+    known.found.add(item.location)
+    const located = { ...known.file, location: item.location, fields: item.fields }
     if (!taken.has(located.path)) {
       if (kind === GROUPS) taken.set(located.path, digest)
       yield located
