@@ -29,11 +29,14 @@ import { headed } from './page-head.js'
 import { pages } from './pages/index.js'
 import type { AdminPage, FormResult, FormSubmission, LiveContext } from './pages/page.js'
 import type { RepositoryStanding } from './pages/repositories/tabs.js'
+import { ownerNote } from './pages/settings/configuration.js'
 import { api, relay, restClient, restReader } from './rest.js'
 import type { ConsoleSiteSource, PageSource } from './site-source.js'
 
 /** A refused form shows what was typed, except for a pasted file that is longer than this. */
 const LONGEST_SHOWN_AGAIN = 1024 * 1024
+/** These tabs of a repository show further fields of its settings. */
+const SETTING_TABS: readonly AdminPage['tab'][] = ['rules', 'signatures', 'retention']
 
 export interface PageContent {
   title: string
@@ -287,7 +290,10 @@ async function renderPage(
         ...(isWaiting && { hasQuarantine: true }),
       }),
     })
-    const whole = html`${head}${!after && noticeIn(context.query, visitor)}${forms.unshownProblem}${content}`
+    const isSetting = page.tab !== undefined && SETTING_TABS.includes(page.tab)
+    const owner =
+      audits && (await ownerNote(context.rest, isSetting ? `/browse/${params.repository}/settings` : request.path))
+    const whole = html`${head}${!after && noticeIn(context.query, visitor)}${forms.unshownProblem}${owner}${content}`
     if (!after) return frame.page({ title, content: whole, status: shown.status, areas })
     // Screen readers read the title first.
     return frame.page({ title: `Error: ${title}`, content: whole, status: after.status, headers: after.headers, areas })

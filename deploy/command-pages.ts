@@ -50,6 +50,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'operating/monitoring': ['status'],
   'operating/doctor': ['doctor'],
   'operating/jobs': ['job'],
+  'operating/apply': ['apply'],
   'operating/webhooks': ['webhook'],
   'operating/messages': ['notify'],
   'operating/upgrade': ['downgrade'],

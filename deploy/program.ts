@@ -6,6 +6,7 @@ import { manualPath } from '../protocol/manual.js'
 import { pageOfCommand } from './command-pages.js'
 import { loginCommand, logoutCommand, whoamiCommand } from './commands/account.js'
 import { advisoryCommand } from './commands/advisory.js'
+import { applyCommand } from './commands/apply.js'
 import { assessCommand } from './commands/assess.js'
 import { auditCommand } from './commands/audit.js'
 import { backupCommand } from './commands/backup.js'
@@ -83,6 +84,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     rmCommand(terminal),
     uploadCommand(terminal),
     importCommand(terminal),
+    applyCommand(terminal, ended),
     repoCommand(terminal),
     protectionCommand(terminal),
     quarantineCommand(terminal),

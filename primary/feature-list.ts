@@ -8,7 +8,7 @@ import type { Metrics } from '../protocol/observe/metrics.js'
 import type { Principal } from '../protocol/ports.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import { DeclaredState } from './database/declared-state.js'
-import type { EndpointMaker, Feature, ProtectionQuestion } from './feature.js'
+import type { EndpointMaker, Feature, FeatureConfiguration, ProtectionQuestion } from './feature.js'
 
 /** The parts that any of the functions takes. */
 type PartsOf<Maker> = [Maker] extends [(parts: infer Parts) => unknown] ? Parts : never
@@ -23,7 +23,7 @@ export class FeatureList<Given extends object, Parts extends Given = Given, Make
   }
 
   add<Own, More extends EndpointMaker = never>(
-    entry: Feature<Parts, Own, More>,
+    entry: Feature<Parts, Own, More, NoInfer<Parts & Own>>,
   ): FeatureList<Given, Parts & Own, Maker | More> {
     return new FeatureList([...this.#entries, entry])
   }
@@ -50,6 +50,10 @@ export class FeatureList<Given extends object, Parts extends Given = Given, Make
 
   endpoints(parts: PartsOf<Maker>): ApiEndpoint[] {
     return this.#entries.flatMap(({ endpoints = [] }) => endpoints.flatMap((make) => make(parts)))
+  }
+
+  configurations(): Promise<FeatureConfiguration<unknown>[]> {
+    return Promise.all(this.#entries.flatMap(({ configuration }) => configuration?.() ?? []))
   }
 
   observe(parts: Parts, metrics: Metrics): void {

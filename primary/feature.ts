@@ -15,6 +15,7 @@ import type { Logger } from '../protocol/observe/log.js'
 import type { Metrics } from '../protocol/observe/metrics.js'
 import type { Principal } from '../protocol/ports.js'
 import type { RepositoryRecord } from '../protocol/records/repositories.js'
+import type { AttachedField, ConfigurationSection } from '../protocol/resources/section.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import type { DeclaredState } from './database/declared-state.js'
@@ -49,13 +50,24 @@ export interface ProtectionQuestion {
 /** Makes endpoints. It runs after all features are open, so it may also use the parts of later ones. */
 export type EndpointMaker = (parts: never) => ApiEndpoint | ApiEndpoint[]
 
-export interface Feature<Needs, Own, Maker> {
+/** What a feature's file `configuration.ts` exports (integrations/configuration/README.md). */
+export interface FeatureConfiguration<Parts> {
+  sections: (parts: Parts) => (ConfigurationSection | AttachedField)[]
+  /** The tables that the handlers of these sections use. */
+  tables?: readonly string[]
+  /** Makes the parts through which those handlers change something again, over the `metadata`, `ledger` and `pool` of a rehearsal. */
+  rehearse?: (parts: Parts) => object | Promise<object>
+}
+
+export interface Feature<Needs, Own, Maker, Configured = unknown> {
   /** Creates the feature's parts, defines its jobs and starts its periodic work. Nothing answers requests yet. */
   open?: (parts: Needs) => Own | Promise<Own>
   /** Runs when both ports answer. */
   start?: (parts: NoInfer<Needs & Own>) => void | Promise<void>
   endpoints?: readonly Maker[]
   state?: FeatureState
+  /** Loads the feature's sections of `cairn apply`. */
+  configuration?: () => Promise<FeatureConfiguration<Configured>>
   observe?: (parts: NoInfer<Needs & Own>, metrics: Metrics) => void
   /** Quick checks may ask only the database and the bucket, because the console shows them all the time. Thorough ones try other machines. */
   checks?: (parts: NoInfer<Needs & Own>, visit: DoctorVisit) => DoctorChecks
@@ -69,8 +81,13 @@ export interface Feature<Needs, Own, Maker> {
   impairment?: (parts: NoInfer<Needs & Own>) => string | undefined | Promise<string | undefined>
 }
 
-export function feature<Needs = unknown, Own = unknown, const Makers extends readonly EndpointMaker[] = []>(
-  entry: Feature<Needs, Own, EndpointMaker> & { endpoints?: Makers },
-): Feature<Needs, Own, Makers[number]> {
+export function feature<
+  Needs = unknown,
+  Own = unknown,
+  const Makers extends readonly EndpointMaker[] = [],
+  Configured = unknown,
+>(
+  entry: Feature<Needs, Own, EndpointMaker, Configured> & { endpoints?: Makers },
+): Feature<Needs, Own, Makers[number], Configured> {
   return entry
 }

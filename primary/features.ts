@@ -11,6 +11,8 @@ import type { ProcessParts } from './feature.js'
 import { FeatureList } from './feature-list.js'
 import { fleetFeature } from './fleet/feature.js'
 import { importFeature } from './import/feature.js'
+import { configurationFeature } from './integrations/configuration/feature.js'
+import type { ConfigurableFeatures } from './integrations/configuration/target.js'
 import { messagesFeature } from './integrations/messages/feature.js'
 import { pluginsFeature } from './integrations/plugins/feature.js'
 import { webhooksFeature } from './integrations/webhooks/feature.js'
@@ -41,6 +43,8 @@ import { usageFeature } from './storage/usage/feature.js'
 
 export interface GivenParts extends ProcessParts, OpenStorageParts {
   formats: readonly Format[]
+  /** This list itself. */
+  features: ConfigurableFeatures
   /** How other machines are reached. */
   outside: UpstreamClientOptions
   /** See `PrimaryProgram`. */
@@ -81,6 +85,7 @@ export const FEATURES = new FeatureList<GivenParts>()
   .add(rescueFeature)
   .add(usageFeature)
   .add(browsingFeature)
+  .add(configurationFeature)
 
 export const DECLARED: DeclaredState = FEATURES.declaredState()
 

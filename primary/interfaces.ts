@@ -26,7 +26,9 @@ export async function openInterfaces(parts: PrimaryParts): Promise<Interfaces> {
     guards: (question) => FEATURES.guards(parts, question),
     inbox: (principal) => FEATURES.inbox(parts, principal),
   }
-  const api = primaryApi({ ...parts, doctor, protection, isOpen: settings.anonymous })
+  const api = primaryApi({ ...parts, doctor, protection, isOpen: settings.anonymous }, (path) =>
+    parts.configuring.claims.release(path),
+  )
   const site = await openConsoleSite({
     metadata,
     gate,

@@ -48,6 +48,7 @@ async function compose(
     root,
     version,
     declared: DECLARED,
+    features: FEATURES,
     startedAtMs,
     log,
     life,

@@ -11,9 +11,17 @@ import { type ProtectionOverviewParts, protectionOverviewEndpoints } from './pro
 
 export type PrimaryApiOptions = Parameters<typeof FEATURES.endpoints>[0] & ProtectionOverviewParts & { doctor: Doctor }
 
-export function primaryApi(options: PrimaryApiOptions): Api {
+/** `onRemoved`: receives the path of each resource that a request has removed. */
+export function primaryApi(options: PrimaryApiOptions, onRemoved?: (path: string) => Promise<void>): Api {
   const { metadata, gate, audit } = options
-  return serveApi(primaryEndpoints(options), { metadata, gate, audit: (entry) => audit.record(entry) })
+  return serveApi(primaryEndpoints(options), {
+    metadata,
+    gate,
+    audit: async (entry) => {
+      await audit.record(entry)
+      if (entry.outcome === 'ok' && entry.action.endsWith('.delete')) await onRemoved?.(entry.subject)
+    },
+  })
 }
 
 export function primaryEndpoints(options: PrimaryApiOptions): ApiEndpoint[] {

@@ -63,6 +63,8 @@ export interface PrimarySettings extends PartSettings {
   tokens: TokenLifetime
   /** File with forbidden passwords, in addition to the built-in list. */
   passwordList: string | undefined
+  /** A configuration file, or a folder of them, that is applied at the start. */
+  apply?: string | undefined
   /** Syslog server that also receives the audit trail: `udp://`, `tcp://` or `tls://` with host and port; undefined: none. */
   syslog: string | undefined
   /** Mail server for messages: `smtp://` or `smtps://`, with its credentials; undefined: the saved one, if any. */

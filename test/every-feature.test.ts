@@ -35,6 +35,7 @@ const QUICK_TESTS: Record<string, string> = {
   import: HERE,
   'integrations/messages': 'messages',
   'integrations/plugins': HERE,
+  'integrations/configuration': 'primary/integrations/configuration/apply',
   'integrations/webhooks': 'webhooks',
   jobs: 'storage',
   packages: 'primary/home-pages',

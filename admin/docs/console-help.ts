@@ -65,6 +65,7 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/admin/usage': 'repositories/quotas',
   '/admin/users': 'people/users-and-groups',
   '/admin/mail-server': 'operating/messages',
+  '/admin/configuration': 'operating/apply-owners',
   '/admin/webhooks': 'operating/webhooks',
   '/admin/who-uses': 'protection/who-uses',
 }

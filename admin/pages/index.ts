@@ -58,6 +58,7 @@ import { snapshotPages } from './repositories/snapshots.js'
 import { spacePages } from './repositories/space.js'
 import { uploadPages } from './repositories/upload.js'
 import { upstreamPages } from './repositories/upstreams.js'
+import { configurationPages } from './settings/configuration.js'
 import { mailServerPages } from './settings/mail-server.js'
 import { newProviderPages } from './settings/new-provider.js'
 import { pluginPages } from './settings/plugins.js'
@@ -145,7 +146,14 @@ export const areas: readonly Area[] = [
   },
   {
     title: 'Settings',
-    pages: [...providerPages, ...newProviderPages, ...trustPages, ...webhookPages, ...mailServerPages],
+    pages: [
+      ...providerPages,
+      ...newProviderPages,
+      ...trustPages,
+      ...webhookPages,
+      ...configurationPages,
+      ...mailServerPages,
+    ],
   },
 ]
 

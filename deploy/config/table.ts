@@ -75,6 +75,9 @@ export const SETTINGS = {
   passwordList: optional(kinds.file, PRIMARY, 'none', {
     help: 'File with forbidden passwords, one per line, besides the 4,000 most common ones',
   }),
+  apply: optional(kinds.file, PRIMARY, 'none', {
+    help: 'Configuration file, or folder of them, that the primary applies at its start',
+  }),
   syslog: optional(kinds.syslog, PRIMARY, 'nowhere', {
     help: 'Syslog server that gets a copy of the audit trail (RFC 5424)',
   }),

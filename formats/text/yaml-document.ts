@@ -2,7 +2,17 @@
  * Parses YAML within limits. The library builds a document by a function that calls itself for each level, and V8 ends the whole process if
  * the stack is full while it compiles a regular expression, so the depth is checked before that.
  */
-import { Composer, type CST, type Document, Lexer, type ParseOptions, Parser, type SchemaOptions } from 'yaml'
+import {
+  Composer,
+  type CST,
+  type Document,
+  isScalar,
+  Lexer,
+  type ParseOptions,
+  Parser,
+  type SchemaOptions,
+  type YAMLMap,
+} from 'yaml'
 
 const MAX_DEPTH = 100
 /** Parsing this many takes about 0.3 s. The specification of a gem with 400 dependencies has 50,000. */
@@ -35,4 +45,15 @@ function* tokensOf(text: string, broken: (how: string) => Error): Generator<CST.
     yield* parser.next(lexeme)
   }
   yield* parser.end()
+}
+
+/** The offset of the first key that the map has already. */
+export function placeOfRepeatedKey({ items }: YAMLMap): number | undefined {
+  const seen = new Set<unknown>()
+  for (const { key } of items) {
+    if (!isScalar(key)) continue
+    if (seen.has(key.value)) return key.range?.[0] ?? 0
+    seen.add(key.value)
+  }
+  return undefined
 }

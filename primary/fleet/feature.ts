@@ -35,6 +35,7 @@ export const fleetFeature = feature({
     proofEndpoints,
     overviewEndpoint,
   ],
+  configuration: () => import('./configuration.js'),
   observe: (parts, metrics) => {
     observeFleet(metrics, parts)
     metrics.gauge(

@@ -85,6 +85,11 @@ export class Nodes implements FleetMembers {
     this.#acquaintances = new PeerDirectory(options.pool, this.#nowMs)
   }
 
+  /** The nodes of a rehearsal. */
+  over(copy: Pick<NodesOptions, 'pool' | 'metadata' | 'ledger'>): Nodes {
+    return new Nodes({ ...this.#options, ...copy })
+  }
+
   /** Makes a join token, which is shown once and valid for a day, or a join key, which is valid for as long as the draft says. */
   async create(
     { name, repositories, ephemeral: key }: NodeDraft,

@@ -1,6 +1,7 @@
 /** Reads the text of a plan. Each look at an import needs its plan, and YAML is slow, so the last few plans are remembered. */
 
-import { isScalar, LineCounter, parseDocument, visit, type YAMLMap } from 'yaml'
+import { LineCounter, parseDocument, visit } from 'yaml'
+import { placeOfRepeatedKey } from '../../formats/text/yaml-document.js'
 import { ownFormatName } from '../../protocol/format/own-name.js'
 import { reader } from '../../protocol/reading/reader.js'
 import { lru } from '../../protocol/runtime/lru.js'
@@ -52,13 +53,3 @@ export const readPlan = reader({
     return checkPlan(value)
   },
 })
-
-function placeOfRepeatedKey({ items }: YAMLMap): number | undefined {
-  const seen = new Set<unknown>()
-  for (const { key } of items) {
-    if (!isScalar(key)) continue
-    if (seen.has(key.value)) return key.range?.[0] ?? 0
-    seen.add(key.value)
-  }
-  return undefined
-}

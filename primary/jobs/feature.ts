@@ -18,6 +18,7 @@ export const jobsFeature = feature({
     life.onClose(() => jobs.close())
   },
   endpoints: [jobEndpoints],
+  configuration: () => import('./configuration.js'),
   observe: ({ jobs }, metrics) =>
     metrics.gauge('cairn_jobs_failed', 'Kinds of jobs whose last run failed.', () => jobs.failing()),
   checks: ({ jobs }) => ({ jobs: () => checkJobs(jobs) }),

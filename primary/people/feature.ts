@@ -43,6 +43,7 @@ export const peopleFeature = feature({
     expiringEndpoints,
     auditEndpoints,
   ],
+  configuration: () => import('./configuration.js'),
   observe: ({ expiring }, metrics) =>
     metrics.gauge(
       'cairn_credentials_due',

@@ -94,6 +94,13 @@ const fields = {
     hint: 'A secret header that the receiver demands, such as "Authorization: Bearer …"',
     empty: 'no secret header is sent',
   },
+  secret: {
+    type: z
+      .string()
+      .regex(/^whsec_[A-Za-z0-9+/]{32,86}={0,2}$/, 'must be whsec_ and 24 to 64 bytes in base64')
+      .optional(),
+    hint: 'The secret that signs the requests. Default: a new one',
+  },
   may_block: {
     type: z.boolean().default(false),
     option: '--plugin',

@@ -144,6 +144,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/who-uses': { shows: 'authenticated', does: all('administrator', 'block unblock') },
   '/admin/builds': { shows: 'authenticated', does: {} },
   '/admin/builds/{name}': { shows: 'authenticated', does: {} },
+  '/admin/configuration': { shows: 'auditor', does: {} },
   '/admin/expiring': { shows: 'auditor', does: {} },
   '/admin/usage': { shows: 'auditor', does: {} },
   '/browse/{repository}/space': { shows: 'audits a repository', does: {} },

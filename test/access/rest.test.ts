@@ -35,6 +35,7 @@ type Asks = Standing | { repository: Need } | { project: 'see' | 'manage' }
 
 /** Endpoints whose requirement does not follow from their path. */
 const ASKS: Record<string, Asks> = {
+  'configuration.export': 'administrator',
   'artifacts.list': { repository: 'see' },
   'artifacts.get': { repository: 'look' },
   'artifacts.download': { repository: 'read' },

@@ -47,7 +47,7 @@ import { LogTree } from '../../protocol/log/tree.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { Registry } from '../../protocol/serving/registry.js'
-import { over } from '../access/over.js'
+import { apiParts, over } from '../access/over.js'
 import { testIdentity } from '../support/identity.js'
 import { MemoryBlobs } from '../support/memory-blobs.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
@@ -805,6 +805,7 @@ async function build({ pool }: TestDatabase) {
     handleFor: (principal, request) => registry.handleFor(principal, request),
     assess: async () => assert.fail(),
     restoreDays: 30,
+    configuring: apiParts({}).configuring,
     backups: { list: async () => [], isOn: false, isLate: false, newestAt: null, refresh: async () => undefined },
     backupSetup: over({}) as BackupSetup,
     mailSetup: over({}) as MailSetup,

@@ -24,7 +24,7 @@ export async function openReceiver(): Promise<Receiver> {
   const server = createServer(async (request, response) => {
     let text = ''
     for await (const chunk of request.setEncoding('utf8')) text += chunk
-    const got = { path: request.url ?? '', headers: request.headers, text, event: JSON.parse(text) }
+    const got = { path: request.url ?? '', headers: request.headers, text, event: JSON.parse(text || '{}') }
     receiver.received.push(got)
     receiver.answer(response, got)
   })

@@ -18,6 +18,7 @@ export const releasesFeature = feature({
     releases: openReleases({ ...parts, lists: parts.knownAdvisories.lists }),
   }),
   endpoints: [stageEndpoints, releaseEndpoints, releaseSbomEndpoint],
+  configuration: () => import('./configuration.js'),
   guards: stageGuards,
   inbox: approvalItems,
 })

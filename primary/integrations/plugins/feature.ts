@@ -11,6 +11,7 @@ import { pluginEndpoints } from './plugins.endpoints.js'
 export const pluginsFeature = feature({
   open: async (parts: OpenPluginsParts) => ({ plugins: await openPlugins(parts) }),
   endpoints: [pluginEndpoints, pluginFactsEndpoint],
+  configuration: () => import('./configuration.js'),
   observe: ({ plugins }, metrics) =>
     metrics.gauge('cairn_plugins_failing', 'Plugins whose last run failed.', () => plugins.runtime.failing),
   checks: ({ plugins }) => ({

@@ -16,6 +16,7 @@ export const webhooksFeature = feature({
   open: (parts: ProcessParts & OpenWebhooksParts) => ({ webhooks: openWebhooks(parts.settings, parts) }),
   start: ({ webhooks }) => webhooks.start(),
   endpoints: [webhookEndpoints],
+  configuration: () => import('./configuration.js'),
   observe: ({ webhooks }, metrics) =>
     metrics.gauge('cairn_webhooks_failing', 'Webhooks whose receiver fails, paused ones included.', () =>
       webhooks.failing(),

@@ -20,7 +20,7 @@ export interface WebhooksParts extends Omit<OutboxParts, 'draft' | 'send' | 'onP
   onPaused: (webhook: string, reason: string) => void
 }
 
-export type WebhookChanges = Partial<WebhookSettings & Pick<Webhook, 'url' | 'isEnabled' | 'header'>>
+export type WebhookChanges = Partial<WebhookSettings & Pick<Webhook, 'url' | 'isEnabled' | 'header' | 'secret'>>
 
 const MOST_WEBHOOKS = 50
 
@@ -31,6 +31,13 @@ export class Webhooks {
 
   constructor(parts: WebhooksParts) {
     this.#parts = parts
+  }
+
+  /** The webhooks of a rehearsal, which send nothing. */
+  over(table: WebhooksParts['table']): Webhooks {
+    const copy = new Webhooks({ ...this.#parts, table })
+    copy.#stop.abort()
+    return copy
   }
 
   /** Continues where the last primary stopped. */
@@ -60,14 +67,22 @@ export class Webhooks {
     name,
     url,
     ...draft
-  }: WebhookSettings & Pick<Webhook, 'name' | 'url' | 'isEnabled' | 'header'>): Promise<Webhook> {
+  }: WebhookSettings &
+    Pick<Webhook, 'name' | 'url' | 'isEnabled' | 'header'> & { secret?: string | undefined }): Promise<Webhook> {
     const { table, logReader } = this.#parts
     if ((await table.names()).length >= MOST_WEBHOOKS)
       throw new RegistryError('conflict', `There are ${MOST_WEBHOOKS} webhooks already`)
     const createdAt = this.#now()
-    const webhook = { name, url: checkedUrl(url), ...draft, secret: newSecret(), createdAt, position: logReader.head }
+    const webhook = {
+      name,
+      url: checkedUrl(url),
+      ...draft,
+      secret: draft.secret ?? newSecret(),
+      createdAt,
+      position: logReader.head,
+    }
     if (!(await table.add(webhook))) throw new RegistryError('conflict', `There is a webhook ${name} already`)
-    this.#outbox(name).wake()
+    this.#wake(name)
     return this.get(name)
   }
 
@@ -78,7 +93,7 @@ export class Webhooks {
       { ...before, ...changes, url: url === undefined ? before.url : checkedUrl(url) },
       this.#now(),
     )
-    this.#outbox(name).wake()
+    this.#wake(name)
     return this.get(name)
   }
 
@@ -149,6 +164,10 @@ export class Webhooks {
   /** Number of webhooks that are paused, or whose last attempt failed. */
   failing(): Promise<number> {
     return this.#parts.table.failing()
+  }
+
+  #wake(name: string): void {
+    if (!this.#stop.signal.aborted) this.#outbox(name).wake()
   }
 
   #now(): string {

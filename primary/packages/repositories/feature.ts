@@ -37,6 +37,7 @@ const STATISTICS = { is: 'lost', as: 'counts of downloads, who downloaded, and o
 export const repositoriesFeature = feature({
   open,
   endpoints: [repositoryEndpoints, artifactEndpoints, removedEndpoint, uploadEndpoints],
+  configuration: () => import('./configuration.js'),
   observe: ({ storage, maintenance, traffic }, metrics) => {
     metrics.gauge('cairn_repositories', 'Repositories.', () => storage.state.repositories().length)
     metrics.gauge(

@@ -64,6 +64,12 @@ export class Repositories {
     this.#turn = options.turn ?? new SerialQueue()
   }
 
+  /** The repositories of a rehearsal. */
+  over(copy: Required<Pick<RepositoriesOptions, 'metadata' | 'ledger' | 'credentials'>>): Repositories {
+    const { forget: _, turn: __, ...offered } = this.#options
+    return new Repositories({ ...offered, ...copy })
+  }
+
   create(draft: RepositoryDraft, by: string): Promise<RepositoryRecord> {
     return this.#turn.run(async () => {
       checkDraft(draft, this.#options)

@@ -11,6 +11,7 @@ const REMOVALS = { is: 'lost', as: 'the list of what retention removed' } as con
 export const retentionFeature = feature({
   open: (parts: ProcessParts & OpenRetentionsParts) => ({ retentions: openRetentions(parts.settings, parts) }),
   endpoints: [retentionEndpoints],
+  configuration: () => import('./configuration.js'),
   state: {
     tables: {
       retention_removal: { ...REMOVALS, repository: { adopted: [] } },

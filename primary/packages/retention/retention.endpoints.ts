@@ -198,7 +198,7 @@ function policyOf({ keep_tags, keep_packages, rules }: z.output<typeof policySha
   }
 }
 
-function policyJson(policy: RetentionPolicy | undefined): z.input<typeof policyShape> {
+export function policyJson(policy: RetentionPolicy | undefined): z.input<typeof policyShape> {
   const { keepTags = [], keepPackages = [], rules = [] } = policy ?? {}
   return {
     keep_tags: keepTags,

@@ -55,6 +55,19 @@ export class PostgresCredentials implements UpstreamCredentials {
     return new Set(rows.map(({ scope }) => scope))
   }
 
+  /** All credentials by scope, without those whose key was lost. */
+  async all(): Promise<Map<string, UpstreamCredential>> {
+    const { rows } = await this.#pool.query<{ scope: string; sealed: Buffer }>('select * from upstream_credential')
+    const readable = rows.flatMap(({ scope, sealed }): [string, UpstreamCredential][] => {
+      try {
+        return [[scope, (JSON.parse(unseal(this.#key, scope, sealed)) as OriginCredential).credential]]
+      } catch {
+        return []
+      }
+    })
+    return new Map(readable)
+  }
+
   async set(scope: string, kept: OriginCredential | undefined): Promise<void> {
     this.#changes++
     if (kept === undefined) await this.#pool.query('delete from upstream_credential where scope = $1', [scope])

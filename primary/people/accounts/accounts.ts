@@ -41,7 +41,7 @@ import { FOR_EVER, type Rotation, type TokenDraft, Tokens } from './tokens.js'
 import { Users } from './users.js'
 
 export interface PrimaryAccountsOptions {
-  declared: DeclaredState
+  declared: Pick<DeclaredState, 'forgetUser'>
   pool: pg.Pool
   ledger: Ledger
   metadata: Metadata

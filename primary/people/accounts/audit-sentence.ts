@@ -67,6 +67,8 @@ const PHRASES: Readonly<Record<string, string>> = {
   'rules.set_threshold': 'add {what} to {holder}: {rule}',
   'rules.delete': 'remove {what} of {holder}: {rule}',
   'rules.enforce': 'enforce a rule of {holder}: {rule}',
+  'configuration.apply': 'submit the configuration {source}',
+  'configuration.plan': 'check the configuration {source}',
   'safeguards.update': 'change the safeguards',
   'who_uses.block': 'block {q} everywhere',
   'who_uses.unblock': 'unblock {q} everywhere',

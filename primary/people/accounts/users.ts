@@ -42,7 +42,7 @@ export interface UsersParts {
   hashes: PasswordHashes
   breached: BreachedPasswords
   factor: SecondFactor
-  declared: DeclaredState
+  declared: Pick<DeclaredState, 'forgetUser'>
   nowMs: () => number
 }
 
@@ -61,7 +61,7 @@ export class Users {
   readonly #hashes: PasswordHashes
   readonly #breached: BreachedPasswords
   readonly #factor: SecondFactor
-  readonly #declared: DeclaredState
+  readonly #declared: UsersParts['declared']
   readonly #nowMs: () => number
 
   constructor({ pool, directory, sessions, hashes, breached, factor, declared, nowMs }: UsersParts) {

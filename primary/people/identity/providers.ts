@@ -73,6 +73,12 @@ export class IdentityProviders {
     this.#onFault = onFault
   }
 
+  /** The providers of a rehearsal. Their settings are tested as usual, but nobody can log in with them. */
+  over(copy: Pick<ProviderParts, 'pool' | 'federation'>): IdentityProviders {
+    const kinds = this.#kinds.map((kind) => ({ ...kind, open: () => ({}) }))
+    return new IdentityProviders(kinds, { ...this.#parts, ...copy }, this.#onFault)
+  }
+
   /** Opens all configured providers. A provider that fails is skipped and reported. */
   async start(): Promise<void> {
     const { rows } = await this.#parts.pool.query<Row>('select * from identity_provider order by key')
@@ -96,6 +102,10 @@ export class IdentityProviders {
 
   get(key: string): ProviderRecord {
     return this.#existing(key).record
+  }
+
+  settingsWithSecrets(key: string): object {
+    return this.#existing(key).settings
   }
 
   admission(key: string): Admission {

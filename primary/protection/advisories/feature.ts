@@ -30,6 +30,7 @@ export const advisoriesFeature = feature({
     advisories: await openAdvisories(parts.settings, parts),
   }),
   endpoints: [advisoryEndpoints, advisorySourceEndpoints, advisoryPolicyEndpoints, advisoryExceptionEndpoints],
+  configuration: () => import('./configuration.js'),
   observe: ({ advisories }, metrics) => advisories.observe(metrics),
   checks: ({ advisories }) => ({
     advisories: () => [

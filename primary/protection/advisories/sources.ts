@@ -65,9 +65,19 @@ const CONFIRM_MS = 86_400_000
 
 export class AdvisorySources {
   readonly #parts: AdvisorySourcesParts
+  #isRehearsal = false
 
   constructor(parts: AdvisorySourcesParts) {
     this.#parts = parts
+  }
+
+  /** The sources of a rehearsal, which stores no list and matches no version. */
+  over(
+    copy: Pick<AdvisorySourcesParts, 'metadata' | 'ledger'>,
+  ): Pick<AdvisorySources, 'get' | 'save' | 'declare' | 'remove'> {
+    const sources = new AdvisorySources({ ...this.#parts, ...copy })
+    sources.#isRehearsal = true
+    return sources
   }
 
   all(): AdvisorySourceRecord[] {
@@ -104,6 +114,7 @@ export class AdvisorySources {
   remove(name: string, by: string): Promise<void> {
     return this.#change(async () => {
       this.get(name)
+      if (this.#isRehearsal) return this.#commit(name, null, by)
       // A listing cannot be removed, so an empty one releases the list's bytes.
       await this.#commit(name, null, by, await this.#store(Buffer.from('\n')))
       await this.#parts.lists.refresh()
@@ -204,6 +215,7 @@ export class AdvisorySources {
   }
 
   #change(work: () => Promise<void>): Promise<void> {
+    if (this.#isRehearsal) return work()
     return this.#parts.matcher.catchUp(() => work().then(() => undefined))
   }
 

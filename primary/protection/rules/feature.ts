@@ -34,4 +34,5 @@ export const rulesFeature = feature({
     }
   },
   endpoints: [ruleEndpoints, ruleReportEndpoints, safeguardEndpoints, withheldEndpoint],
+  configuration: () => import('./configuration.js'),
 })

@@ -19,6 +19,7 @@ export const signaturesFeature = feature({
     signatures: openSignatures({ admission, jobs, pool, metadata, blobs, origin: upstreams.origin, now }),
   }),
   endpoints: [signaturePolicyEndpoints, signatureVerdictEndpoints, trustRootEndpoints],
+  configuration: () => import('./configuration.js'),
   state: {
     tables: {
       signature_result: { ...VERDICTS, repository: { adopted: ['package', 'version'] } },

@@ -112,10 +112,8 @@ async function settingsJson(
   return {
     policy: policy
       ? {
-          mode: policy.mode,
-          needs_provenance: policy.needsProvenance,
+          ...signaturePolicyJson(policy),
           signers: policy.signers.map((one, i) => ({ ...one, key_names: keyNames[i] ?? [] })),
-          exempt: policy.exempt,
         }
       : null,
     warnings: [...new Set(parsed.flatMap((one) => warningsOf(one, nowMs())))],
@@ -123,4 +121,11 @@ async function settingsJson(
     why_not: whyNot,
     has_trust_root: metadata.access('trustRoot', 'sigstore') !== undefined,
   }
+}
+
+export function signaturePolicyJson({
+  needsProvenance,
+  ...same
+}: SignaturePolicy): z.output<typeof signaturePolicyShape> {
+  return { ...same, needs_provenance: needsProvenance }
 }

@@ -1,0 +1,37 @@
+/** Stages in configuration files. */
+import { type ConfigurationSection, sectionOf } from '../../../protocol/resources/section.js'
+import { stageResource } from '../../../protocol/resources/stage.js'
+import { ReleaseContext, type ReleaseContextParts } from './context.js'
+import type { OpenReleases } from './open.js'
+import { Stages, type StagesParts } from './stages.js'
+
+type StageConfigurationParts = StagesParts &
+  Omit<ReleaseContextParts, 'stages' | 'history'> & { releases: OpenReleases }
+
+export async function rehearse(parts: StageConfigurationParts): Promise<object> {
+  const { history } = (await parts.releases.load()).context
+  // The registry knows only real repositories. Members matter only for the gaps of a stage, which no file has.
+  const registry = { recorded: parts.registry.recorded.bind(parts.registry), members: () => [] }
+  const context = new ReleaseContext({ ...parts, stages: new Stages(parts), history, registry })
+  return { releases: { load: async () => ({ context }) } }
+}
+
+export function sections(): ConfigurationSection[] {
+  return [
+    {
+      ...sectionOf(stageResource),
+      read: async (get) =>
+        (await get('stages.list')).map((stage) => ({
+          ...stage,
+          repositories: stageResource.shape.shape.repositories
+            .parse(stage.repositories)
+            .map(({ key }) => key)
+            .sort(),
+        })),
+      mentions: ({ approvers, validators = [] }) => [
+        ['groups', approvers],
+        ...[validators].flat().map((name): [string, unknown] => ['plugins', name]),
+      ],
+    },
+  ]
+}

@@ -1,0 +1,73 @@
+/** Plugins in configuration files. A file that has the code itself agrees to it, and needs no digest. */
+import type { Metadata } from '../../../protocol/ports.js'
+import { type ConfigurationSection, replacingSettings } from '../../../protocol/resources/section.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
+import type { OpenPlugins } from './open.js'
+import { DEFAULT_CHOICES } from './plugin.js'
+import { Plugins } from './plugins.js'
+
+export async function rehearse(parts: {
+  plugins: OpenPlugins
+  metadata: Metadata
+  nowMs: () => number
+}): Promise<object> {
+  const { plugins, metadata, nowMs } = parts
+  const nothing = async () => undefined
+  const table = { all: async () => plugins.installed.list(), save: nothing, remove: nothing }
+  const installed = new Plugins({
+    table,
+    runtime: { put: nothing, close: nothing },
+    judgeAgain: nothing,
+    metadata,
+    nowMs,
+  })
+  await installed.start()
+  return { plugins: { ...plugins, installed } }
+}
+
+export function sections({ plugins: { installed } }: { plugins: OpenPlugins }): ConfigurationSection[] {
+  const { repositories, deadlineMs, whenBroken } = DEFAULT_CHOICES
+  return [
+    {
+      name: 'plugins',
+      noun: 'plugin',
+      key: ['name'],
+      read: async (get) =>
+        (await get('plugins.list')).map((shown) => {
+          const { source, settings, secrets, manifest } = installed.get(String(shown.name))
+          return { ...shown, source, settings: { ...settings, ...secrets }, declared: manifest.settings }
+        }),
+      create: 'plugins.install',
+      update: 'plugins.configure',
+      remove: 'plugins.delete',
+      covers: ['plugins.update'],
+      normalize: (wanted) =>
+        typeof wanted.source === 'string' ? { sha256: sha256(wanted.source), ...wanted } : wanted,
+      defaults: () => ({ repositories, deadline_ms: deadlineMs, when_broken: whenBroken }),
+      // The digest alone says whether a URL has other code.
+      amend: (
+        { source: edited, url: _, signed_by: __, ...changed },
+        { source, url, signed_by, sha256: digest },
+        stored,
+      ) => ({
+        ...changed,
+        ...(changed.sha256 || edited ? { source, url, signed_by, sha256: digest } : {}),
+        ...('settings' in changed && { settings: replacingSettings(changed.settings, stored.settings) }),
+      }),
+      calls: (body, stored) => (stored && body.sha256 ? [{ operation: 'plugins.update', body }] : undefined),
+      secrets: ({ declared }) => settingsOfType('secret', declared),
+      sensitive: ({ declared }) => settingsOfType('url', declared),
+      exported: ({ sha256: _, ...plugin }) => plugin,
+      fault: (wanted) => {
+        const misnamed = wanted.find(({ name }) => !installed.find(String(name)))
+        return misnamed && `The code of the plugin ${misnamed.name} gives it another name`
+      },
+      page: '/admin/plugins/{name}',
+    },
+  ]
+}
+
+function settingsOfType(wanted: string, declared: unknown): string[] {
+  const all = Object.entries<{ type: string }>(Object(declared))
+  return all.filter(([, { type }]) => type === wanted).map(([name]) => `settings.${name}`)
+}

@@ -1,0 +1,37 @@
+/** Webhooks in configuration files. */
+import type pg from 'pg'
+import { type ConfigurationSection, sectionOf } from '../../../protocol/resources/section.js'
+import { webhookResource } from '../../../protocol/resources/webhook.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import { WebhookTable } from './webhook-table.js'
+import type { Webhooks } from './webhooks.js'
+
+export const tables = ['webhook', 'webhook_delivery']
+
+export function rehearse(parts: { webhooks: Webhooks; pool: pg.Pool; storage: PrimaryStorage }): object {
+  return { webhooks: parts.webhooks.over(new WebhookTable(parts.pool, parts.storage.sealingKey)) }
+}
+
+export function sections({ webhooks }: { webhooks: Webhooks }): ConfigurationSection[] {
+  return [
+    {
+      ...sectionOf(webhookResource),
+      read: async (get) => {
+        const stored = await webhooks.list()
+        return (await get('webhooks.list')).map((shown) => {
+          const { header, secret } = stored.find(({ name }) => name === shown.name) ?? {}
+          return { ...shown, secret, header: header ? `${header.name}: ${header.value}` : null }
+        })
+      },
+      secrets: () => ['header', 'secret'],
+      // The addresses of chats and many other services contain a credential.
+      sensitive: () => ['url'],
+      // Most receivers never asked for the generated secret, so a rebuilt registry must not demand it.
+      exported: ({ secret: _, ...webhook }) => webhook,
+      mentions: ({ repository, project }) => [
+        ['repositories', repository],
+        ['projects', project],
+      ],
+    },
+  ]
+}

@@ -1,0 +1,29 @@
+/** Schedules in configuration files. A schedule cannot be removed, only paused. */
+import type { ConfigurationSection } from '../../protocol/resources/section.js'
+import { Jobs, type JobsOptions } from './jobs.js'
+
+export const tables = ['job', 'job_schedule']
+
+/** The copy is never started, so none of its jobs runs. */
+export function rehearse(parts: JobsOptions & { jobs: Jobs }): object {
+  const jobs = new Jobs(parts)
+  for (const kind of parts.jobs.kinds) jobs.define(kind)
+  return { jobs }
+}
+
+export function sections({ jobs }: { jobs: Jobs }): ConfigurationSection[] {
+  const kindOf = (kind: unknown) => jobs.kinds.find(({ name }) => name === kind)
+  return [
+    {
+      name: 'schedules',
+      noun: 'schedule',
+      key: ['kind'],
+      read: 'job_schedules.list',
+      create: 'job_schedules.update',
+      update: 'job_schedules.update',
+      defaults: ({ kind }) => ({ every_seconds: kindOf(kind)?.schedule?.everySeconds }),
+      exported: (stored) => kindOf(stored.kind) && stored,
+      page: '/admin/jobs/schedules/{kind}',
+    },
+  ]
+}

@@ -1,0 +1,144 @@
+/** Repositories in configuration files. Snapshots are contents, which files can name but not make. */
+import { isDeepStrictEqual } from 'node:util'
+import type pg from 'pg'
+import { z } from 'zod'
+import { repositoryJson } from '../../../protocol/api/shapes.js'
+import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { ownFormatName } from '../../../protocol/format/own-name.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import { pace } from '../../../protocol/reading/pace.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import {
+  type ConfigurationSection,
+  type FieldValues,
+  type OperationCall,
+  replacingSettings,
+} from '../../../protocol/resources/section.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import { PostgresCredentials, type UpstreamCredential } from '../upstream/credentials.js'
+import type { Repositories } from './repositories.js'
+
+interface RepositoryConfigurationParts {
+  repositories: Repositories
+  storage: PrimaryStorage
+  metadata: Metadata
+  ledger: Ledger
+  pool: pg.Pool
+  formats: readonly Format[]
+}
+
+const keys = z.array(z.string())
+
+export const tables = ['upstream_credential']
+
+export function rehearse({ repositories, storage, metadata, ledger, pool }: RepositoryConfigurationParts): object {
+  const credentials = new PostgresCredentials(pool, storage.sealingKey)
+  return { repositories: repositories.over({ metadata, ledger, credentials }) }
+}
+
+export function sections(parts: RepositoryConfigurationParts): ConfigurationSection[] {
+  const { formats } = parts
+  return [
+    {
+      name: 'repositories',
+      noun: 'repository',
+      key: ['key'],
+      read: () => readRepositories(parts),
+      create: 'repositories.create',
+      update: 'repositories.update',
+      remove: 'repositories.delete',
+      covers: ['members.add', 'members.remove'],
+      omitted: ['as_read', 'created_at', 'snapshot_of', 'url', 'used_bytes'],
+      fields: {
+        members: { calls: memberCalls },
+        publish_to: {
+          calls: (wanted, stored) =>
+            isDeepStrictEqual(wanted.members, stored?.members) ? memberCalls(wanted, stored) : [],
+        },
+      },
+      normalize: (wanted) =>
+        typeof wanted.format === 'string' ? { ...wanted, format: ownFormatName(formats, wanted.format) } : wanted,
+      defaults: ({ key, format, repo_type }) => ({
+        name: key,
+        merge_remote_members:
+          repo_type === 'virtual' && formats.find(({ name }) => name === format)?.upstream?.isSpread === true,
+      }),
+      amend: (changed, { upstream_auth }, stored) => ({
+        ...changed,
+        // REST cannot unset this field, but a minute has the same effect.
+        ...(changed.metadata_ttl_seconds === null && { metadata_ttl_seconds: 60 }),
+        ...('settings' in changed && { settings: replacingSettings(changed.settings, stored.settings) }),
+        // A repository loses its credential when its upstream moves to another host.
+        ...('upstream_url' in changed && upstream_auth !== undefined && { upstream_auth }),
+      }),
+      secrets: () => ['password', 'token', 'value'].map((name) => `upstream_auth.${name}`),
+      exported: (stored) => (stored.snapshot_of === undefined ? stored : undefined),
+      whyKept: ({ key }) => whyKept(String(key), parts),
+      page: '/browse/{key}/settings',
+    },
+  ]
+}
+
+async function readRepositories({ metadata, pool, storage }: RepositoryConfigurationParts): Promise<FieldValues[]> {
+  const credentials = await new PostgresCredentials(pool, storage.sealingKey).all()
+  const all: FieldValues[] = []
+  for (const record of metadata.repositories()) {
+    if (pace.isDue) await pace.rest()
+    const shown = repositoryJson(record, { origin: '', inspects: true, members: record.members })
+    all.push(Object.assign(unshownFields(record, credentials.get(record.scope)), shown, FOREIGN_FIELDS[record.type]))
+  }
+  return all
+}
+
+/** REST shows these fields for every repository, although they can be set only for other types. */
+const FOREIGN_FIELDS = {
+  local: {
+    upstream_url: undefined,
+    members: undefined,
+    merged_names: undefined,
+    reserved_names: undefined,
+    minimum_age_days: undefined,
+  },
+  remote: { members: undefined, merged_names: undefined },
+  virtual: { upstream_url: undefined, quarantine_new_versions: undefined },
+}
+
+/** The fields that REST never shows, or only while they are set. */
+function unshownFields({ type, upstreamKeys }: RepositoryRecord, credential: UpstreamCredential | undefined): object {
+  const upstream_auth = credential ? { ...credential, kind: undefined } : null
+  return {
+    project: null,
+    former_names: [],
+    hosts: [],
+    mirror_of: [],
+    settings: {},
+    ...(type === 'local' && { immutable_tags: [] }),
+    ...(type === 'remote' && { upstream_mirrors: [], upstream_auth, upstream_keys: upstreamKeys || null }),
+  }
+}
+
+/** Publishes can go only to a member, so they move after the new members have come and before the old ones go. */
+function memberCalls({ members = [], publish_to }: FieldValues, stored: FieldValues = {}): OperationCall[] {
+  const [wanted, before] = [keys.parse(members), keys.parse(stored.members ?? [])]
+  const placed = isDeepStrictEqual(wanted, before) ? [] : wanted
+  return [
+    ...placed.map((member_key, i) => ({ operation: 'members.add', body: { member_key, priority: i + 1 } })),
+    ...(publish_to === stored.publish_to ? [] : [{ operation: 'repositories.update', body: { publish_to } }]),
+    ...before
+      .filter((key) => !wanted.includes(key))
+      .map((member_key) => ({ operation: 'members.remove', params: { member_key } })),
+  ]
+}
+
+/** Removed files count, since they can be restored, and so do cached ones, which the upstream may have lost. */
+async function whyKept(key: string, { metadata, storage }: RepositoryConfigurationParts): Promise<string | undefined> {
+  const scope = metadata.repository(key)?.scope
+  if (scope === undefined) return undefined
+  for (const table of ['file', 'version'] as const)
+    for await (const { value } of storage.rows.scan(table, scope, {}))
+      if (!isIndexSet(value.package)) return `It has contents; \`cairn repo delete ${key}\` removes it with them`
+  const stage = metadata.accessAll('stage').find(({ repositories }) => repositories.includes(key))
+  return stage && `It belongs to the stage ${stage.id}`
+}

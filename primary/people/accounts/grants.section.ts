@@ -1,0 +1,44 @@
+/** Grants in configuration files. A grant is named by its effect, its subject, its repository and its path. Denies for single tokens are left out. */
+import { grantSource } from '../../../protocol/access/rule.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { ConfigurationSection } from '../../../protocol/resources/section.js'
+
+export function grantSection(metadata: Metadata): ConfigurationSection {
+  return {
+    name: 'grants',
+    noun: 'grant',
+    key: ['repository'],
+    describe: ({ effect, user, group, repository, path }) => {
+      const subject = user === undefined ? `group ${group ?? ''}` : `user ${user}`
+      return `${effect === 'deny' ? 'that denies' : 'to'} ${subject} on ${repository}${path ? `/${path}` : ''}`
+    },
+    read: () =>
+      metadata
+        .accessAll('grant')
+        .filter(({ subject }) => subject.kind !== 'token')
+        .map((grant) => {
+          const { id, subject, repository, role, effect = 'allow' } = grant
+          const { path, exact = false, actions } = grantSource(grant, metadata)
+          const rights = role === undefined ? { actions: actions.toSorted() } : { role }
+          return {
+            id,
+            [subject.kind]: subject.name,
+            repository,
+            effect,
+            ...(path && { path, is_exact: exact }),
+            ...rights,
+          }
+        }),
+    create: 'grants.create',
+    update: 'grants.update',
+    remove: 'grants.delete',
+    omitted: ['token', 'pattern'],
+    normalize: (grant) => (Array.isArray(grant.actions) ? { ...grant, actions: grant.actions.toSorted() } : grant),
+    defaults: ({ effect }) => ({ is_exact: effect !== 'deny' }),
+    mentions: ({ group, repository }) => [
+      ['groups', group],
+      ['repositories', repository],
+    ],
+    page: '/admin/grants',
+  }
+}

@@ -1,0 +1,47 @@
+/** Advisories in configuration files: their policy, and the sources that follow a URL. Uploaded sources are contents. */
+import { z } from 'zod'
+import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { ConfigurationSection } from '../../../protocol/resources/section.js'
+import type { Advisories } from './advisories.js'
+
+export function rehearse(parts: { advisories: Advisories; metadata: Metadata; ledger: Ledger }): object {
+  const { advisories, metadata, ledger } = parts
+  return { advisories: { updates: advisories.updates, sources: advisories.sources.over({ metadata, ledger }) } }
+}
+
+export function sections({ metadata }: { metadata: Metadata }): ConfigurationSection[] {
+  return [
+    {
+      name: 'advisory_policy',
+      noun: 'advisory policy',
+      key: [],
+      read: 'advisory_policy.get',
+      update: 'advisory_policy.update',
+      defaults: () => ({ block_from: DEFAULT_POLICY.blockFrom }),
+      page: '/admin/advisories',
+    },
+    {
+      name: 'advisory_sources',
+      noun: 'advisory source',
+      key: ['name'],
+      read: () =>
+        metadata.accessAll('advisorySource').map(({ id, url, declared = {} }) => ({ name: id, url, declared })),
+      create: 'advisory_sources.put',
+      update: 'advisory_sources.put',
+      remove: 'advisory_sources.delete',
+      covers: ['advisory_sources.declare'],
+      fields: {
+        declared: {
+          type: z.record(z.string(), z.string()).meta({ description: 'What the source covers, by format' }),
+          calls: ({ declared }) => [{ operation: 'advisory_sources.declare', body: { declared } }],
+        },
+      },
+      // The query of a signed URL is a credential.
+      sensitive: ({ url }) => (String(url).includes('?') ? ['url'] : []),
+      exported: (source) => (source.url === undefined ? undefined : source),
+      page: '/admin/advisories',
+    },
+  ]
+}

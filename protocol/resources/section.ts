@@ -1,0 +1,100 @@
+/**
+ * A section of a configuration file, such as `repositories`. It names the REST operations that change its resources, and its fields are
+ * those of their bodies. primary/integrations/configuration/README.md explains how sections are applied.
+ */
+import type { z } from 'zod'
+import type { Resource } from './resource.js'
+
+/** A resource, by the names of its fields in REST. */
+export type FieldValues = Readonly<Record<string, unknown>>
+
+export interface OperationCall {
+  /** The name of an endpoint, such as 'roles.create'. */
+  operation: string
+  /** Parameters of the path. The others are taken from the resource's fields of the same name. */
+  params?: FieldValues
+  /** A text is sent as it is. */
+  body?: unknown
+}
+
+/** Calls a GET endpoint by its name. It returns the items of all pages, or the one document of an endpoint that is no list. */
+export type ReadOperation = (operation: string) => Promise<FieldValues[]>
+
+export interface ConfigurationSection {
+  name: string
+  noun: string
+  /** The fields that name a resource. Without any, the section is one object and not a list. */
+  key: readonly string[]
+  /** Names resources that have only an id in REST. Several of them may have the same name. */
+  describe?: (resource: FieldValues) => string
+  /** A GET endpoint, or a function that returns the resources with their secrets. `id` or `created_at` tells one from its successor. */
+  read: string | ((get: ReadOperation) => FieldValues[] | Promise<FieldValues[]>)
+  create?: string
+  /** A PATCH gets the fields that differ, and a PUT gets all. */
+  update?: string
+  remove?: string
+  /** Further operations that the section calls, or whose effect it has. */
+  covers?: readonly string[]
+  /** The fields that fill parameters of paths, where their names differ. */
+  params?: Readonly<Record<string, string>>
+  /** Fields that the bodies lack, or that have operations of their own. */
+  fields?: Readonly<Record<string, SectionField>>
+  /** Fields of the bodies that are no configuration. */
+  omitted?: readonly string[]
+  /** The values of fields that a file has stopped naming, where those are neither the schema's default nor empty. */
+  defaults?: (stored: FieldValues) => FieldValues
+  /** Spells an entry as `read` would. It is needed only for names, and where a needless request is costly. May throw `invalid`. */
+  normalize?: (wanted: FieldValues) => FieldValues
+  /** Amends the fields that differ before they are sent. */
+  amend?: (changed: FieldValues, wanted: FieldValues, stored: FieldValues) => FieldValues
+  /** Replaces the usual calls of `create` and `update`, unless it returns undefined. */
+  calls?: (changed: FieldValues, stored: FieldValues | undefined) => OperationCall[] | undefined
+  /** Paths such as 'upstream_auth.token', which files may give only as references. */
+  secrets?: (resource: FieldValues) => readonly string[]
+  /** Paths that files may spell out, but that differences and exports treat as secrets. */
+  sensitive?: (resource: FieldValues) => readonly string[]
+  /** Other resources that must exist although the handlers do not demand it, as pairs of a section and a name. */
+  mentions?: (resource: FieldValues) => [section: string, name: unknown][]
+  /** The part of a resource that an export has; undefined: none. */
+  exported?: (stored: FieldValues) => FieldValues | undefined
+  /** The reason why pruning must leave a resource, if there is one. `by`: the user who applies. */
+  whyKept?: (stored: FieldValues, by: string) => string | undefined | Promise<string | undefined>
+  /** A sentence about a state that applying must not bring about. */
+  fault?: (wanted: readonly FieldValues[]) => string | undefined | Promise<string | undefined>
+  /** The path of the console's page that shows a resource, with fields in braces. */
+  page: string
+}
+
+export interface SectionField {
+  /** A schema, or the name of the endpoint whose body the field is. Default: the type in the bodies of the section. */
+  type?: z.ZodType | string
+  /** The calls that set the field, unless it is sent with `create`. */
+  calls?: (resource: FieldValues, stored: FieldValues | undefined) => OperationCall[]
+  /** For a secret that `read` leaves out: whether the resource has this value. It is asked only when the file's value is new. */
+  holds?: (stored: FieldValues, value: string) => Promise<boolean>
+}
+
+/** A field that one feature adds to the section of another. Its value is the body of `set`, or null. */
+export interface AttachedField {
+  to: string
+  name: string
+  set: string
+  /** Default: `set` with an empty body. */
+  remove?: string
+  valueIn: (stored: FieldValues) => unknown
+}
+
+/** The section of a described resource. */
+export function sectionOf({ name, noun, key, path }: Resource): ConfigurationSection {
+  const operations = { read: `${name}.list`, create: `${name}.create`, update: `${name}.update` }
+  return { name, noun, key: [key], ...operations, remove: `${name}.delete`, page: `/admin${path}/{${key}}` }
+}
+
+export function isFieldValues(value: unknown): value is FieldValues {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** For operations that merge settings: the wanted ones, and null for each of the others. */
+export function replacingSettings(wanted: unknown, stored: unknown): FieldValues {
+  return { ...Object.fromEntries(Object.keys(stored ?? {}).map((name) => [name, null])), ...Object(wanted) }
+}

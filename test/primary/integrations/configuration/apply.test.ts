@@ -1,0 +1,217 @@
+/** `cairn apply` against a real primary: differences, problems, secrets, owners, pruning, and the start. */
+import assert from 'node:assert/strict'
+import { symlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { consoleSession } from '../../../support/console-session.js'
+import { ADMIN_PASSWORD } from '../../../support/fleet.js'
+import { type ApplySite, applySite } from './site.js'
+
+const repositories = (...keys: string[]) =>
+  `repositories:\n${keys.map((key) => `  - {key: ${key}, format: generic}\n`).join('')}`
+
+describe('cairn apply', () => {
+  let site: ApplySite
+  before(async () => {
+    site = await applySite()
+  })
+  after(() => site.close())
+  const isMissing = (path: string) => assert.rejects(site.get(path), /404/)
+
+  it('a dry run shows drift and ends with 8, and applying undoes only the fields that the file names', async () => {
+    await site.apply('drift.yaml', 'repositories: [{key: drift, format: generic, is_public: false}]')
+    await site.api('PATCH', '/api/v1/repositories/drift', { is_public: true, description: 'by hand' })
+    assert.deepEqual(await site.run('drift.yaml', '--dry-run'), {
+      code: 8,
+      out: '~ repository drift\n    is_public: true -> false\n0 to create, 1 to update, 0 to remove, 0 unchanged\n',
+      err: '',
+    })
+    assert.equal((await site.get('/repositories/drift')).is_public, true)
+    await site.run('drift.yaml')
+    const { is_public, description } = await site.get('/repositories/drift')
+    assert.deepEqual([is_public, description], [false, 'by hand'])
+    assert.match(JSON.stringify(await site.get('/admin/audit?action=repositories.update')), /drift\.yaml/)
+  })
+
+  it('a field that is deleted from the file returns to its default', async () => {
+    const fields = 'name: N, is_public: true, quota_bytes: 9, retention: {keep_tags: [a]}'
+    await site.apply('reset.yaml', `repositories: [{key: reset, format: generic, ${fields}}]`)
+    await site.apply('reset.yaml', repositories('reset'))
+    const { name, is_public, quota_bytes } = await site.get('/repositories/reset')
+    assert.deepEqual([name, is_public, quota_bytes], ['reset', false, null])
+    assert.deepEqual((await site.get('/repositories/reset/retention')).keep_tags, [])
+  })
+
+  it('another spelling of a format or an address is no drift', async () => {
+    const text = 'repositories: [{key: spelled, format: docker, hosts: ["Images.Example:443"]}]'
+    await site.apply('spelled.yaml', text)
+    assert.equal(await site.apply('spelled.yaml', text, '--dry-run'), 'No changes, 1 unchanged\n')
+  })
+
+  it('a virtual repository swaps the member that takes its publishes in one run', async () => {
+    const text = (member: string) =>
+      `${repositories('m1', 'm2')}  - {key: m, format: generic, repo_type: virtual, members: [${member}], publish_to: ${member}}`
+    await site.apply('members.yaml', text('m1'))
+    await site.apply('members.yaml', text('m2'))
+    const { members, publish_to } = await site.get('/repositories/m')
+    assert.deepEqual([members, publish_to], [['m2'], 'm2'])
+  })
+
+  it('a changed grant or rule replaces the earlier one without pruning', async () => {
+    const text = (rights: string, rule: string) => `users: [{username: narrow}]
+grants: [{user: narrow, repository: "*", ${rights}}]
+rules: [{kind: block, format: npm, name: left-pad, ${rule}}]`
+    await site.apply('narrow.yaml', text('role: maintainer', 'reason: a, only_reports: true'))
+    await site.apply('narrow.yaml', text('actions: [write, read]', 'reason: a'))
+    await site.apply('narrow.yaml', text('actions: [read]', 'reason: b'))
+    const grants = JSON.stringify(await site.get('/grants?user=narrow'))
+    assert.deepEqual(grants.match(/"actions":\[.*?\]/g), ['"actions":["read"]'])
+    assert.deepEqual(JSON.stringify(await site.get('/rules')).match(/"reason":"\w"/g), ['"reason":"b"'])
+    assert.match(await site.apply('narrow.yaml', '{}', '--prune'), /3 removed/)
+  })
+
+  for (const [what, text, expected] of [
+    ['an unknown section', 'repos: []', /:3: There is no section repos/],
+    ['an unknown field', '  - key: b\n    formt: npm', /:4: repository b: There is no field formt/],
+    ['a wrong type', '  - key: b\n    is_public: maybe', /:4: repository b: is_public: /],
+    ['a missing field', '  - key: b', /:3: repository b: format/],
+    ['a repeated entry', '  - {key: first, format: npm}', /:3: repository first: It is described twice/],
+    ['a repeated key', 'repositories: []', /:3: .*a key is given twice/],
+    ['a tab', 'users:\n\t- username: a', /:4: .*tab/],
+    ['an alias of itself', 'x-a: &a [*a]', /:3: .*alias/],
+    ['an unknown project', '  - key: b\n    format: npm\n    project: no1', /:5: .*There is no project no1/],
+    ['an unknown group', 'grants:\n  - repository: first\n    group: no1\n    role: reader', /:5: .*no group no1/],
+    [
+      'a refusal of a handler',
+      '  - {key: b, format: npm, repo_type: virtual, members: [first]}',
+      /:3: .*holds generic/,
+    ],
+    ['a cycle', 'stages: [{name: a, after: b}, {name: b, after: a}]', /:3: stage a: There is no stage b/],
+    ['a name with a slash', 'schedules: [{kind: a/b}]', /:3: .*cannot be a name/],
+    ['a spelled secret', 'users: [{username: a, password: in-the-file}]', /:3: user a: password is a secret/],
+    ['an unset variable', 'users: [{username: a, password: {env: NO}}]', /:3: .*variable NO is not set/],
+    [
+      'no administrator who can log in',
+      'users: [{username: admin, is_admin: false}, {username: b, is_admin: true}]',
+      /:3: No administrator could log in/,
+    ],
+  ] as const)
+    it(`a file with ${what} is refused with its line, and changes nothing`, async () => {
+      const errors = await site.refused('bad.yaml', repositories('first') + text)
+      assert.match(errors, new RegExp(`bad\\.yaml${expected.source}`))
+      assert.doesNotMatch(errors, /in-the-file/)
+      await isMissing('/repositories/first')
+    })
+
+  it('a rotated password is applied once, and appears neither in the difference nor in the audit trail', async () => {
+    const text = 'users: [{username: rotated, password: {file: password.txt}}]'
+    for (const password of ['first hush-hush words', 'second hush-hush words']) {
+      await site.write('people/password.txt', `${password}\r\n`)
+      assert.match(await site.apply('people/users.yaml', text), /password: ("\(secret\)" -> )?"\(secret\)"\n/)
+      await site.api('POST', '/api/v1/auth/login', { username: 'rotated', password })
+      assert.match(await site.apply('people/users.yaml', text), /^No changes/)
+    }
+    assert.doesNotMatch(JSON.stringify(await site.get('/admin/audit')), /hush-hush/)
+  })
+
+  it("a handler's refusal does not quote the value of a reference", async () => {
+    site.environment.HIDDEN = 'hush-hush'
+    const errors = await site.refused('quoted.yaml', 'repositories: [{key: q, format: {env: HIDDEN}}]')
+    assert.match(errors, /There is no format "\(secret\)"/)
+  })
+
+  it('a stored credential does not follow its repository to another upstream', async () => {
+    const text = (url: string) =>
+      `repositories: [{key: up, format: generic, repo_type: remote, upstream_url: "${url}", upstream_auth: {token: {env: UP, or_stored: true}}}]`
+    site.environment.UP = 'hush-hush'
+    await site.apply('up.yaml', text(`${site.primaryUrl}/a/`))
+    site.environment.UP = ''
+    assert.match(
+      await site.refused('up.yaml', text(`${site.primaryUrl}/b/`)),
+      /UP is not set, and this change needs it/,
+    )
+  })
+
+  it("references in a request are not looked up in the primary's environment or files", async () => {
+    await site.write('local.txt', 'a text on the disk of the primary')
+    for (const description of [{ env: 'PATH' }, { file: join(site.dir, 'local.txt') }]) {
+      const documents = [{ file: 'a', content: { groups: [{ name: 'curious', description }] } }]
+      await assert.rejects(
+        site.api('POST', '/api/v1/configuration/apply', { source: 'a', documents }),
+        /422.*(not set|missing)/,
+      )
+    }
+  })
+
+  it('pruning leaves contents, and whatever the file did not make', async () => {
+    const create = (key: string) => site.api('POST', '/api/v1/repositories', { key, format: 'generic' })
+    await create('found')
+    await site.apply('other/prune.yaml', repositories('foreign'))
+    const more = '  - {key: indexed, format: debian}\nroles: [{name: again, actions: [read]}]'
+    await site.apply('prune.yaml', repositories('found', 'full', 'empty', 'again') + more)
+    await site.api('PUT', '/repository/full/a.json', {})
+    for (const kind of ['repositories', 'roles']) await site.api('DELETE', `/api/v1/${kind}/again`)
+    await create('again')
+    await site.api('POST', '/api/v1/roles', { name: 'again', actions: ['read'] })
+    assert.match(await site.apply('prune.yaml', 'repositories:'), /empty is no longer described.*No changes/s)
+    assert.match(await site.refused('prune.yaml', '', '--prune'), /holds no configuration/)
+    const out = await site.apply('prune.yaml', 'repositories:', '--prune')
+    assert.deepEqual(out.match(/^- .*/gm), ['- repository empty', '- repository indexed'])
+    assert.match(out, /The repository full is kept: It has contents/)
+    await isMissing('/repositories/empty')
+    for (const key of ['found', 'full', 'again', 'foreign']) await site.get(`/repositories/${key}`)
+  })
+
+  it('pruning is refused if it would take along a grant that somebody else made', async () => {
+    await site.apply('along.yaml', 'users: [{username: along}]')
+    await site.api('POST', '/api/v1/grants', { user: 'along', repository: '*', role: 'reader' })
+    assert.match(await site.refused('along.yaml', 'prune: true'), /would also remove the grant to user along/)
+    await site.get('/users/along')
+  })
+
+  it('a file changes what another one owns only by taking it over, and the console names the owner', async () => {
+    await site.apply('one.yaml', `owner: team-one\n${repositories('shared')}`)
+    const text = 'owner: <two>\nrepositories: [{key: shared, description: ours}]'
+    assert.match(await site.refused('two.yaml', text), /two\.yaml:2: repository shared: It belongs to team-one/)
+    await site.apply('two.yaml', text, '--take-over')
+    assert.match(await site.apply('one.yaml', 'owner: team-one', '--prune'), /^No changes/)
+    const session = await consoleSession(site.primaryUrl, 'admin', ADMIN_PASSWORD)
+    for (const page of ['/browse/shared/settings', '/browse/shared/retention', '/admin/configuration'])
+      assert.match((await session.get(page)).text, /two\.yaml.{1,80}&#60;two&#62;/s)
+  })
+
+  it('two applies at once create a grant only once', async () => {
+    await site.write('twice.yaml', 'groups: [{name: twice}]\ngrants: [{group: twice, repository: "*", role: reader}]')
+    const both = await Promise.all([site.run('twice.yaml'), site.run('twice.yaml')])
+    assert.deepEqual(both.map(({ out }) => /2 created|No changes/.exec(out)?.[0]).sort(), ['2 created', 'No changes'])
+  })
+
+  it('a folder is read with UTF-16, CRLF, several documents, anchors and JSON', async () => {
+    const text =
+      '\ufeffx-a: &a {description: Grüße}\r\ngroups: [{<<: *a, name: g1}]\r\n---\r\ngroups: [{name: g2}]\r\n---\r\n'
+    await site.write('saved/a.YML', Buffer.from(text, 'utf16le'))
+    await site.write('saved/deep/b.json', '\ufeff{\n\t"groups": [\n\t\t{"name": "g3"}\n\t]\n}')
+    await site.write('saved/README.md', '# Ours')
+    await site.run('--schema', 'saved/cairn.schema.json')
+    assert.match((await site.run('saved')).out, /"Grüße".*3 created/s)
+  })
+
+  it('the primary applies a mounted ConfigMap at its start, and starts in spite of a bad one', async () => {
+    const apply = join(site.dir, 'mount')
+    const restartWith = async (text: string) => {
+      await site.write('mount/..2026_01_01/cairn.yaml', text)
+      await site.stopPrimary()
+      await site.startPrimary({ apply })
+    }
+    await site.write('mount/..2026_01_01/cairn.yaml', '')
+    await symlink('..2026_01_01', join(apply, '..data'))
+    await symlink('..data/cairn.yaml', join(apply, 'cairn.yaml'))
+    await restartWith(repositories('mounted', 'Bad'))
+    await isMissing('/repositories/mounted')
+    assert.match(JSON.stringify(await site.get('/doctor')), /cairn\.yaml:3: repository Bad/)
+    await restartWith(repositories('mounted', 'dropped'))
+    await restartWith('prune: true\nrepositories: [{key: mounted, format: generic, is_public: true}]')
+    assert.equal((await site.get('/repositories/mounted')).is_public, true)
+    await isMissing('/repositories/dropped')
+  })
+})
