@@ -58,6 +58,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'operating/restore': ['backup restore'],
   'operating/rescue': ['rescue'],
   'operating/signed-log': ['log', 'verify', 'node witness'],
+  'moving-in/verify': ['import verify'],
   'moving-in/moving-in': ['import'],
   'moving-in/people': ['import secrets'],
   'moving-in/export': ['export'],

@@ -83,7 +83,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     lsCommand(terminal),
     rmCommand(terminal),
     uploadCommand(terminal),
-    importCommand(terminal),
+    importCommand(terminal, ended),
     applyCommand(terminal, ended),
     repoCommand(terminal),
     protectionCommand(terminal),

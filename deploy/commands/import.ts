@@ -3,9 +3,10 @@ import { Command } from 'commander'
 import { type ClientFlags, connect, type Terminal } from '../terminal.js'
 import type { ImportConversation, ImportFlags } from '../transfer/import.js'
 import { importSecrets } from './import-secrets.js'
+import { importVerify } from './import-verify.js'
 import { byteSize, clientCommand, repeatable, wholeNumber } from './options.js'
 
-export function importCommand(terminal: Terminal): Command {
+export function importCommand(terminal: Terminal, ended: (code: number) => void): Command {
   // Loaded only here, so that other commands start quickly.
   const talk = async (flags: ClientFlags): Promise<ImportConversation> => {
     const { ImportConversation } = await import('../transfer/import.js')
@@ -55,6 +56,7 @@ export function importCommand(terminal: Terminal): Command {
       )
       .option('--undo', 'no longer accept them')
       .action(async (name: string, names: string[], flags: ImportFlags) => (await talk(flags)).accept(name, names)),
+    importVerify(terminal, ended),
     named('since', 'list what was published here since the import began, for the way back').action(
       async (name: string, flags: ImportFlags) => (await talk(flags)).since(name),
     ),

@@ -9,6 +9,7 @@ import { importEndpoints } from './imports.endpoints.js'
 import { openImports } from './open.js'
 import type { ImportParts } from './parts.js'
 import { importGuards } from './protection.js'
+import { verifyEndpoint } from './verify/verify.endpoints.js'
 
 interface ImportFeatureParts extends Omit<ImportParts, 'sealingKey' | 'credentials'> {
   storage: PrimaryStorage
@@ -21,7 +22,7 @@ export const importFeature = feature({
   open: (parts: ImportFeatureParts) => ({
     imports: openImports({ ...parts, sealingKey: parts.storage.sealingKey, credentials: parts.upstreams.credentials }),
   }),
-  endpoints: [importEndpoints, exportEndpoint],
+  endpoints: [importEndpoints, verifyEndpoint, exportEndpoint],
   guards: importGuards,
   state: {
     tables: {

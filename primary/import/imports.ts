@@ -5,6 +5,7 @@
 import type { z } from 'zod'
 import type { ImportStatus, importReport } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { Slots } from '../../protocol/runtime/slots.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { JobData, RunningJob } from '../jobs/job.js'
 import type { JobRecord } from '../jobs/job-table.js'
@@ -30,6 +31,7 @@ import { AgreedSettings } from './source-settings.js'
 import { type ImportSummary, isBusy, repositoryStatus, summaryOf, whyIncomplete } from './status.js'
 import { survey } from './survey.js'
 import { validatorsNote } from './validators.js'
+import { type VerifyRequest, verify } from './verify/verification.js'
 import { ImportVisibility } from './visibility.js'
 import { publishedHere } from './way-back.js'
 
@@ -47,6 +49,8 @@ export class Imports {
   readonly #turn = new SerialQueue()
   /** The progress of the jobs that run in this process, by import. */
   readonly #running = new Map<string, RoundProgress>()
+  /** Jobs and verifications take turns at the source of each import. */
+  readonly #sourceTurns = new Map<string, Slots>()
 
   constructor(parts: ImportParts) {
     this.#parts = parts
@@ -184,6 +188,21 @@ export class Imports {
     return publishedHere(this.#parts, record, await this.#journals(record), page)
   }
 
+  /** A replay continues an earlier request, so it waits for a round that has begun in between. */
+  async verify(name: string, request: VerifyRequest): Promise<void> {
+    const record = await this.#existing(name)
+    const plan = await appliedPlan(record)
+    if (!request.options.reads && (await this.#jobOf(record))?.state === 'running')
+      throw new RegistryError('conflict', `The import ${name} is at work; verify it afterwards`, {
+        code: 'import_busy',
+      })
+    await verify(
+      this.#parts,
+      { plan, credential: await this.#table.credential(name), turn: this.#sourceTurn(name) },
+      request,
+    )
+  }
+
   async runPlan({ name, source: given, limits: asked }: PlanInput, job: RunningJob): Promise<JobData> {
     const { signal } = job
     const { plan: applied } = await this.#ownedBy(job, name)
@@ -277,12 +296,20 @@ export class Imports {
         total ? { left: total.files - done.files } : undefined,
       )
     })
+    await this.#sourceTurn(name).enter(job.signal)
     this.#running.set(name, progress)
     try {
       return await work(progress)
     } finally {
       this.#running.delete(name)
+      this.#sourceTurn(name).leave()
     }
+  }
+
+  #sourceTurn(name: string): Slots {
+    const turn = this.#sourceTurns.get(name) ?? new Slots(1, Number.POSITIVE_INFINITY)
+    this.#sourceTurns.set(name, turn)
+    return turn
   }
 
   async #startRound(name: string, options: RoundOptions, by: string, dueAt?: string): Promise<void> {
