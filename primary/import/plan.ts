@@ -73,6 +73,12 @@ export function checkPlan(value: unknown): ImportPlan {
     if (seen.has(from)) throw invalidPlan(`names the repository ${from} twice`)
     seen.add(from)
   }
+  // `publish_to` may name a member as the source does, so it stays right when the member's key is edited.
+  const keys = new Map(plan.repositories.map(({ from, key }) => [from, key]))
+  for (const planned of plan.repositories) {
+    const { publish_to: named, members = [] } = planned
+    if (named !== undefined && !members.includes(named)) planned.publish_to = keys.get(named) ?? named
+  }
   return plan
 }
 
