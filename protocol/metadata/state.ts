@@ -52,7 +52,7 @@ export class MetadataState implements Metadata {
     mostBytes: KEPT_TAG_BYTES,
   })
   readonly #repositories = new Map<string, RepositoryRecord>()
-  /** The same records in the order of their keys; undefined after a change. */
+  /** The same records in the order of their keys; undefined after a change of all. */
   #sorted: RepositoryRecord[] | undefined
   readonly #scopes = new Map<string, RepositoryRecord>()
   /** Log numbers of the changes that last configured each repository, by scope. */
@@ -99,6 +99,7 @@ export class MetadataState implements Metadata {
     this.#rows = rows
     this.head = head
     this.#repositories.clear()
+    this.#sorted = undefined
     this.#scopes.clear()
     this.#numbers.clear()
     this.#loggedCopies.clear()
@@ -338,7 +339,7 @@ export class MetadataState implements Metadata {
     if (record && number !== undefined) this.#numbers.set(record.scope, number)
     if (record) this.#repositories.set(key, record)
     else this.#repositories.delete(key)
-    this.#sorted = undefined
+    this.#sorted?.splice(placeOf(key, this.#sorted), before ? 1 : 0, ...(record ? [record] : []))
     this.configured++
   }
 
@@ -367,4 +368,15 @@ export class MetadataState implements Metadata {
     this.#access.set(kind, map)
     return map as Map<string, FleetRecords[K]>
   }
+}
+
+/** The index at which a repository with this key is, or belongs. */
+function placeOf(key: string, sorted: readonly RepositoryRecord[]): number {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if ((sorted[middle]?.key ?? key) < key) low = middle + 1
+    else high = middle
+  }
+  return low
 }

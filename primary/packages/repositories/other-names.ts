@@ -31,7 +31,9 @@ export function withOtherNames(
       'invalid',
       `Clients of ${record.format} do not say which registry they mean: leave out mirror_of`,
     )
-  for (const other of all) {
+  // Keys differ from each other, so a clash needs another name on one side.
+  const isNamed = FIELDS.some((field) => record[field])
+  for (const other of isNamed ? all : all.filter((one) => one.formerNames ?? one.mirrorOf)) {
     const taken = other.key === record.key ? undefined : sharedName(record, other, formatOf)
     if (taken !== undefined)
       throw new RegistryError('conflict', `${taken} leads to ${other.key} already`, { code: 'address_taken' })

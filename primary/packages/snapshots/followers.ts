@@ -26,6 +26,8 @@ type Configuration = Pick<Metadata, 'repositories' | 'scope' | 'accessAll'>
 const CHANGEABLE = { name: '', description: '', public: false, project: '', formerNames: [], hosts: [], mirrorOf: [] }
 
 export function withFollowers(steps: Step[], metadata: Configuration): Step[] {
+  const addsSnapshot = steps.some((step) => step.kind === 'repository' && step.record?.snapshot)
+  if (!addsSnapshot && !metadata.repositories().some(isSnapshot)) return steps
   const before = new Map(metadata.repositories().map((record) => [record.key, record]))
   const after = new Map(before)
   const others = steps.filter((step) => step.kind !== 'repository')
@@ -33,7 +35,6 @@ export function withFollowers(steps: Step[], metadata: Configuration): Step[] {
   for (const { key, record } of proposed)
     if (record) after.set(key, record)
     else after.delete(key)
-  if (![...before.values(), ...after.values()].some(isSnapshot)) return steps
 
   const grants: Step[] = []
   for (const record of [...after.values()].filter(isSnapshot)) {

@@ -239,12 +239,17 @@ function pathOf(
 function unknownIn(
   { subject, repository }: GrantRecord,
   metadata: Metadata,
-  groups = groupNames(metadata),
+  groups?: Set<string>,
 ): { code: string; sentence: string }[] {
-  const isKnown = repository === '*' || metadata.repositories().some(({ key }) => matches(repository, key))
+  const isKnown =
+    repository === '*' ||
+    metadata.repository(repository) !== undefined ||
+    metadata.repositories().some(({ key }) => matches(repository, key))
   const some = repository.includes('*') ? 'repository that matches' : 'repository'
   return [
-    ...(subject.kind !== 'group' || groups.has(subject.name)
+    ...(subject.kind !== 'group' ||
+    metadata.access('group', subject.name) ||
+    (groups ?? groupNames(metadata)).has(subject.name)
       ? []
       : [{ code: 'group_missing', sentence: `There is no group ${subject.name}` }]),
     ...(isKnown ? [] : [{ code: 'repository_missing', sentence: `There is no ${some} ${repository}` }]),
