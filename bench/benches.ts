@@ -2,6 +2,7 @@
 
 import type { Bench } from './bench.js'
 import { advisories } from './rows/advisories.js'
+import { apply } from './rows/apply.js'
 import { backups } from './rows/backup.js'
 import { budgets } from './rows/budgets.js'
 import { catchUp } from './rows/catch-up.js'
@@ -46,6 +47,7 @@ export const benches: readonly Bench[] = [
   guards,
   whoUses,
   sbom,
+  apply,
   budgets,
   promotion,
   fanout,

@@ -45,6 +45,7 @@ async function open(
 export const backupsFeature = feature({
   open,
   endpoints: [backupEndpoints, backupSettingsEndpoints],
+  configuration: () => import('./configuration.js'),
   observe: ({ backups }, metrics) => {
     metrics.gauge(
       'cairn_backup_missing',

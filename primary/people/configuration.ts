@@ -30,6 +30,7 @@ const hashes = new PasswordHashes(2)
 export const tables = [
   ...['password', 'refresh_token', 'console_session'],
   ...['identity_provider', 'identity', 'identity_grant', 'trust_rule'],
+  ...['scim_user', 'scim_group', 'scim_promise'],
 ]
 
 export async function rehearse(parts: PeopleConfigurationParts): Promise<object> {

@@ -90,6 +90,22 @@ export function sectionOf({ name, noun, key, path }: Resource): ConfigurationSec
   return { name, noun, key: [key], ...operations, remove: `${name}.delete`, page: `/admin${path}/{${key}}` }
 }
 
+/** The section of a described resource of which there is one at most, with the operations `set` and `delete`. */
+export function settingsSectionOf({ name, noun, path }: Resource, secret: string): Omit<ConfigurationSection, 'read'> {
+  return {
+    name,
+    noun,
+    key: [],
+    create: `${name}.set`,
+    update: `${name}.set`,
+    remove: `${name}.delete`,
+    secrets: () => [secret],
+    // The stored secret is never sent along, since only the handler knows whether it may be used with the new settings.
+    amend: (changed, wanted) => (Object.keys(changed).length > 0 ? { ...changed, [secret]: wanted[secret] } : changed),
+    page: `/admin${path}`,
+  }
+}
+
 export function isFieldValues(value: unknown): value is FieldValues {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -29,6 +29,7 @@ const LONG = [
   'plugins.',
   'primary/console.',
   'primary/packages/upstream/npm.',
+  'primary/integrations/configuration/sections.',
   'primary/integrations/plugins/isolation.',
   'primary/saml.',
   'protocol/http/flow.',

@@ -31,6 +31,8 @@ export interface BackupSetupParts extends PlaceTrialParts {
   jobs: Jobs
   log: Logger
   nowMs: () => number
+  /** Set in a rehearsal of `cairn apply`, whose `pool` is a copy: the real database. */
+  rehearsalOf?: PlaceTrialParts['pool']
 }
 
 export class BackupSetup {
@@ -48,6 +50,7 @@ export class BackupSetup {
     const { pool, settings, log } = this.#parts
     this.#saved = await readSaved(pool)
     this.#onChange(this.#inForce(this.#saved))
+    if (this.#parts.rehearsalOf) return
     // A primary must start on a full disk.
     await writeCopy(settings.data, this.#saved).catch((error: unknown) =>
       log.warn(errorFields(error), 'commands on this machine may not find the place for backups'),
@@ -80,7 +83,7 @@ export class BackupSetup {
       const { secret_access_key: _, ...plain } = wanted
       const next = { ...plain, sealed_secret: this.#sealedFor(wanted), is_suspended: false }
       const [before, after] = [this.#inForce(this.#saved), this.#inForce(next)]
-      if (after) await tryPlace(after, this.#parts)
+      if (after) await tryPlace(after, { ...this.#parts, pool: this.#parts.rehearsalOf ?? pool })
       await writeSaved(pool, next)
       await this.load()
       // A new schedule begins with a backup by itself.

@@ -30,7 +30,9 @@ function withReferences(schema: unknown): unknown {
   if (Array.isArray(schema)) return schema.map(withReferences)
   if (!isFieldValues(schema)) return schema
   if ([schema.type].flat().includes('string') && !schema.enum && !schema.const) {
-    const { description, ...text } = schema
+    const { description, pattern, ...rest } = schema
+    // Many validators misread the classes of Unicode.
+    const text = /\\p\{/i.test(String(pattern)) ? rest : { ...rest, pattern }
     return { description, anyOf: [text, { $ref: '#/definitions/Reference' }] }
   }
   return Object.fromEntries(Object.entries(schema).map(([name, inner]) => [name, withReferences(inner)]))

@@ -18,6 +18,7 @@ export const messagesFeature = feature({
     return { mailSetup, subscriptions: await openMessages(parts.settings, { ...parts, mail: () => mailSetup.server }) }
   },
   endpoints: [subscriptionEndpoints, mailServerEndpoints],
+  configuration: () => import('./configuration.js'),
   checks: ({ storage, subscriptions }, { principal }) => ({
     notifications: async () => {
       const { user } = principal

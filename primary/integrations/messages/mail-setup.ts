@@ -53,6 +53,11 @@ export class MailSetup {
     return { url: settings.smtpUrl, from: this.#sender(null), ca: outside.ca }
   }
 
+  /** The saved server, with its password. */
+  get saved(): WantedMailServer | undefined {
+    return this.#saved
+  }
+
   get shown(): ShownMailServer {
     const { smtpUrl, mailFrom } = this.#parts.settings
     const { host, port, security, username, from } = smtpUrl ? described(smtpUrl) : (this.#saved ?? NO_SERVER)

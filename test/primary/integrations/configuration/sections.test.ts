@@ -1,0 +1,235 @@
+/** Every section is rehearsed, applied, exported, rebuilt and pruned, and no changing endpoint is forgotten. */
+import assert from 'node:assert/strict'
+import { generateKeyPairSync } from 'node:crypto'
+import { after, before, describe, it } from 'node:test'
+import { parse } from 'yaml'
+import { z } from 'zod'
+import { formats } from '../../../../formats/index.js'
+import { DECLARED, FEATURES } from '../../../../primary/features.js'
+import { newSecret, signedHeaders } from '../../../../primary/integrations/webhooks/signature.js'
+import { primaryEndpoints } from '../../../../primary/rest.js'
+import { matchesAny } from '../../../../protocol/runtime/glob.js'
+import { apiParts } from '../../../access/over.js'
+import { sigstoreServices } from '../../../releases/signature-services.js'
+import { consoleSession } from '../../../support/console-session.js'
+import { contentsOf } from '../../../support/database-contents.js'
+import { ADMIN_PASSWORD, until } from '../../../support/fleet.js'
+import { openMailServer, type TestMailServer } from '../../../support/mail-server.js'
+import { pluginSource } from '../../../support/plugin.js'
+import { openReceiver, type Receiver } from '../../../support/receiver.js'
+import { type ApplySite, applySite } from './site.js'
+
+/** Operations that change something and belong in no file, by the reason for that. */
+const NO_CONFIGURATION = {
+  contents: `artifacts.* uploads.* builds.* releases.* snapshots.create sbom.* lock_files.* advisory_sources.import
+    retention.restore`,
+  'credentials that Cairn issues, and sessions': `auth.* sessions.end tokens.* service_tokens.* provider_tokens.*
+    password_links.create users.end_sessions users.remove_second_factor users.remove_passkey webhooks.rotate
+    edge_nodes.create edge_nodes.revoke recovery.* *.rotate_key`,
+  'work that is done once': `jobs.* imports.* export.create backups.verify backups.prune backups.restore_repository
+    *.test *.sync upstreams.check signatures.verify webhook_deliveries.send plugins.preview plugins.try lock_surveys.*
+    doctor.run configuration.*`,
+  'decisions about one version, or for some time': 'quarantine.* held.* advisory_exceptions.* leases.*',
+  'shortcuts to what other sections describe': 'who_uses.block who_uses.unblock protection.start',
+  'the choices of one person': 'subscriptions.*',
+}
+
+/** Everything comes before what it needs. */
+const example = (url: string, mailPort: number, dir: string) => `
+nodes: [{name: office, repositories: ["npm-*"], sync_policies: [{repository: npm-own, mode: eager}]}]
+stages:
+  - {name: live, after: dev, repositories: [npm-live], approvals: 1, approvers: team, validators: [gate]}
+  - {name: dev, repositories: [npm-own]}
+plugins: [{name: gate, source: {file: gate.js}, is_enabled: true, settings: {key: {env: PLUGIN_GATE_KEY}, most: 3}}]
+webhooks:
+  - {name: chat, url: {env: WEBHOOK_CHAT_URL}, project: web, header: {env: WEBHOOK_CHAT_HEADER}, secret: {env: SIGNING}}
+schedules: [{kind: retention, at: "04:30", is_paused: true}, {kind: backup, is_paused: true}]
+backup_settings: {place: "${dir}/backups"}
+mail_server: {host: 127.0.0.1, port: ${mailPort}, security: none, username: us, password: {env: MAIL_SERVER_PASSWORD}}
+advisory_sources: [{name: own, url: "${url}/osv.zip", declared: {npm: malware}}]
+advisory_policy: {block_from: high}
+safeguards: {minimum_age_days: 3}
+trust_root: {document: {file: root.json}}
+rules:
+  - {kind: block, format: docker, name: miner, reason: It mines}
+  - {kind: block, project: web, digest: "sha256:${'A'.repeat(64)}", reason: It leaked}
+  - {kind: reserved_name, format: npm, name: "@acme/*"}
+  - {kind: minimum_age, repository: npm-far, days: 9, only_reports: true}
+  - {kind: advisories, block_from: low, only_reports: true}
+trust_rules: [{key: ci, issuer: "${url}", claims: {repository: acme/web}, account: web-ci, scopes: [read]}]
+grants:
+  - {group: team, repository: "npm-*", role: cleaner}
+  - {group: team, repository: "npm-*", actions: [write, read]}
+  - {user: ann, repository: images, path: private, effect: deny, actions: [read]}
+  - {group: later, repository: images, path: public, role: reader, unknown: accept}
+repositories:
+  - {key: npm-all, format: npm, repo_type: virtual, members: [npm-own, npm-far], publish_to: npm-own}
+  - {key: npm-own, format: npm, project: web, quota_bytes: 1000, retention: {rules: [{name: old, keep_days: 9}]}}
+  - {key: npm-live, format: npm, quarantine_new_versions: true}
+  - key: npm-far
+    format: npm
+    repo_type: remote
+    upstream_url: ${url}
+    upstream_auth: {username: us, password: {env: REPOSITORY_NPM_FAR_PASSWORD}}
+    blocked: [{name: left-pad, reason: It is gone}]
+  - {key: images, format: oci, immutable_tags: ["v*"], signature_policy: {signers: [{key: {file: cosign.pub}}]}}
+service_accounts: [{project: web, username: web-ci, role: developer}]
+projects: [{key: web, members: [{user: ann, role: admin}, {group: team, role: cleaner}], retention: {keep_tags: [latest]}}]
+users:
+  - {username: ann, password: {env: ANN}, groups: [team], is_disabled: true}
+  - {username: bob, identities: [{provider: forge, subject: a/7}]}
+identity_providers:
+  - key: forge
+    kind: oauth2
+    settings: {preset: gitlab, url: "${url}", allow_http: true, client_id: c, client_secret: {env: IDENTITY_PROVIDER_FORGE_CLIENT_SECRET}}
+groups: [{name: team, description: "yes: #1"}]
+roles: [{name: cleaner, actions: [read, delete]}]
+`
+
+it('every endpoint that changes something is in a section, or is declared to be no configuration', async () => {
+  const parts = apiParts({ formats })
+  const covered = (await FEATURES.configurations())
+    .flatMap(({ sections }) => sections(parts))
+    .flatMap((one) =>
+      'to' in one ? [one.set, one.remove] : [one.create, one.update, one.remove, ...(one.covers ?? [])],
+    )
+  const others = Object.values(NO_CONFIGURATION).flatMap((names) => names.split(/\s+/))
+  const changing = primaryEndpoints(parts).filter(({ method, asks }) => method !== 'GET' && !asks)
+  assert.deepEqual(
+    changing.map(({ name }) => name).filter((name) => covered.includes(name) === matchesAny(others, name)),
+    [],
+  )
+})
+
+describe('a configuration with every section', () => {
+  let site: ApplySite
+  let empty: ApplySite
+  let receiver: Receiver
+  let mail: TestMailServer
+  const secrets = (edition: string) => ({
+    ANN: `hush-hush words ${edition}`,
+    MAIL_SERVER_PASSWORD: `hush-hush-${edition}`,
+    SIGNING: newSecret(),
+    PLUGIN_GATE_KEY: `hush-hush-${edition}`,
+    WEBHOOK_CHAT_URL: `${receiver.url}/hush-hush-${edition}`,
+    WEBHOOK_CHAT_HEADER: `X-Key: hush-hush-${edition}`,
+    REPOSITORY_NPM_FAR_PASSWORD: `hush-hush-${edition}`,
+    IDENTITY_PROVIDER_FORGE_CLIENT_SECRET: `hush-hush-${edition}`,
+  })
+
+  before(async () => {
+    ;[site, empty, receiver] = await Promise.all([applySite(), applySite(), openReceiver()])
+    mail = await openMailServer({
+      disabledCommands: ['STARTTLS'],
+      allowInsecureAuth: true,
+      onAuth: (_, __, done) => done(null, { user: 'us' }),
+    })
+    receiver.answer = (response) => void response.writeHead(200).end()
+    const sigstore = await sigstoreServices()
+    await sigstore.server.close()
+    const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+    const settings = { key: { type: 'secret', about: 'A key' }, most: { type: 'number', about: 'A limit' } }
+    await site.write('root.json', JSON.stringify(sigstore.trustRoot))
+    await site.write('cosign.pub', publicKey.export({ type: 'spki', format: 'pem' }))
+    await site.write('gate.js', pluginSource({ name: 'gate', settings }, 'export function validate() {}'))
+    await site.write('all.yaml', example(receiver.url, mail.port, site.dir))
+    for (const one of [site, empty]) {
+      await one.api('POST', '/api/v1/edge-nodes', { name: 'office' })
+      // The schedules are complete once a job has run.
+      const { id } = Object(await one.api('POST', '/api/v1/jobs', { kind: 'retention' }))
+      await until(async () => (await one.get(`/jobs/${id}`)).ended_at !== null)
+      one.environment = secrets('1')
+    }
+  })
+  after(() => Promise.all([site.close(), empty.close(), receiver.close(), mail.close()]))
+
+  /** Checks that the dry run changes nothing, that it foretells the changes, and that those leave no difference. */
+  async function rehearseAndApply(...flags: string[]): Promise<{ section: string; action: string }[]> {
+    // Work in the background writes to these two.
+    const isQuiet = (name: string) =>
+      DECLARED.tables.get(name)?.is === 'carried' && !/^(webhook|job_schedule)$/.test(name)
+    const state = async () => [
+      await site.get('/configuration'),
+      [...(await contentsOf(site.databaseUrl))].filter(([name]) => isQuiet(name)),
+    ]
+    const earlier = await state()
+    const dry = await site.run('all.yaml', '--json', '--dry-run', ...flags)
+    assert.equal(dry.code, 8, dry.err)
+    assert.deepEqual(await state(), earlier)
+    assert.doesNotMatch(dry.out, /hush-hush|whsec_/)
+    assert.deepEqual(await site.run('all.yaml', '--json', ...flags), { ...dry, code: 0 })
+    assert.match((await site.run('all.yaml', '--dry-run', ...flags)).out, /^No changes/)
+    return JSON.parse(dry.out).changes
+  }
+
+  it('is applied in the order of its dependencies, as its dry run foretold', async () => {
+    const changed = new Set((await rehearseAndApply()).map(({ section }) => section))
+    const {
+      $schema: _,
+      owner: __,
+      prune: ___,
+      ...sections
+    } = Object((await site.get('/configuration/schema')).properties)
+    assert.deepEqual([...changed].sort(), Object.keys(sections).sort())
+  })
+
+  it('is named on the page of each resource in the console', async () => {
+    const session = await consoleSession(site.primaryUrl, 'admin', ADMIN_PASSWORD)
+    for (const { page } of Object((await site.get('/configuration/resources')).items))
+      assert.ok((await session.get(page)).text.includes('all.yaml</code> owns'), page)
+  })
+
+  it('is exported without secrets, and the export changes nothing and rebuilds an empty registry', async () => {
+    site.environment = {}
+    const { out } = await site.run('--export')
+    assert.doesNotMatch(out, /hush-hush|whsec_/)
+    assert.match(await site.apply('export.yaml', out), /^No changes/)
+    await empty.apply('export.yaml', out)
+    assert.deepEqual(await empty.get('/configuration'), parse(out))
+  })
+
+  it('fits the JSON schema, unlike a mistyped field', async () => {
+    const schema = z.fromJSONSchema(await site.get('/configuration/schema'))
+    schema.parse(parse(example(receiver.url, mail.port, site.dir)))
+    schema.parse(await site.get('/configuration'))
+    assert.throws(() => schema.parse({ repositories: [{ key: 'a', formt: 'npm' }] }))
+  })
+
+  it('sends rotated secrets to upstreams and receivers, and keeps them out of the audit trail', async () => {
+    site.environment = secrets('2')
+    const sections = (await rehearseAndApply()).map(({ section }) => section)
+    assert.deepEqual(sections.sort(), [
+      'identity_providers',
+      'mail_server',
+      'plugins',
+      'repositories',
+      'users',
+      'webhooks',
+    ])
+    await site.api('POST', '/api/v1/upstreams/npm-far/check')
+    await site.api('POST', '/api/v1/webhooks/chat/test')
+    assert.ok(receiver.received.some(({ headers }) => headers.authorization === `Basic ${btoa('us:hush-hush-2')}`))
+    const { headers, text: body } =
+      receiver.received.findLast(({ path }) => path.endsWith('hush-hush-2')) ?? assert.fail()
+    const message = { id: String(headers['webhook-id']), atMs: Number(headers['webhook-timestamp']) * 1000, body }
+    assert.equal(
+      headers['webhook-signature'],
+      signedHeaders([site.environment.SIGNING ?? ''], message)['webhook-signature'],
+    )
+    assert.doesNotMatch(JSON.stringify(await site.get('/admin/audit?limit=1000')), /hush-hush|whsec_/)
+  })
+
+  it('does not send the stored password of the mail server with other settings', async () => {
+    assert.match(await site.refused('mail.yaml', 'mail_server: {username: other}', '--take-over'), /Enter the password/)
+  })
+
+  it('is pruned in one run', async () => {
+    await site.write('all.yaml', '{}')
+    await rehearseAndApply('--prune')
+    const lists = Object.entries(await site.get('/configuration')).filter(([, value]) => Array.isArray(value))
+    assert.deepEqual(
+      lists.map(([name]) => name),
+      ['schedules', 'users', 'nodes'],
+    )
+  })
+})
