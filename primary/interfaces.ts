@@ -1,10 +1,15 @@
 /** The interfaces for people and their tools, which show all features together: REST with the doctor, and the console. */
+
 import type { ConsoleSite } from '../admin/site.js'
 import { openConsoleSite } from '../admin/site.js'
 import { formats } from '../formats/index.js'
 import type { Doctor } from '../protocol/api/doctor.js'
 import type { Api } from '../protocol/api/serve.js'
+import type { AppHandler } from '../protocol/app/app.js'
 import { examine } from '../protocol/doctor/examine.js'
+import { isChecksumDeploy, withKnownBytes } from '../protocol/foreign/artifactory/checksum-deploy.js'
+import { foreignInterfaces } from '../protocol/foreign/interfaces.js'
+import { empty } from '../protocol/http/reply.js'
 import type { PrimaryParts } from './features.js'
 import { FEATURES } from './features.js'
 import { consoleAccounts } from './people/accounts/console-accounts.js'
@@ -14,6 +19,8 @@ export interface Interfaces {
   /** Below `/api/v1/`. */
   api: Api
   site: ConsoleSite
+  /** The calls of Artifactory and Nexus. */
+  foreign: AppHandler
 }
 
 /** A page waits for the doctor's quick checks. */
@@ -39,5 +46,13 @@ export async function openInterfaces(parts: PrimaryParts): Promise<Interfaces> {
     rest: api,
     console: consoleAccounts({ accounts, audit, metadata, providers }),
   })
-  return { api, site }
+  return { api, site, foreign: foreignHandler({ ...parts, api }) }
+}
+
+function foreignHandler(parts: PrimaryParts & { api: Api }): AppHandler {
+  const calls = foreignInterfaces(parts)
+  return (request) => {
+    if (!isChecksumDeploy(request)) return calls(request)
+    return withKnownBytes(parts, request).then((upload) => parts.registry.handle(upload) ?? empty(404))
+  }
 }

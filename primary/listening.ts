@@ -52,6 +52,7 @@ export interface ListenParts extends Omit<AppOptions, 'handlers'> {
   api: (request: HttpRequest, principal: Principal) => Promise<Reply> | undefined
   site: ConsoleSite
   scim: AppHandler
+  foreign: AppHandler
   signedIn: (request: HttpRequest) => Principal | Promise<Principal>
 }
 
@@ -82,7 +83,7 @@ export async function listen(
     ...answering,
     health,
     seesHosts: (request) => hasAuditorToken(request, answering),
-    handlers: [webInterfaces(answering), scim],
+    handlers: [webInterfaces(answering), scim, answering.foreign],
     unknown: pagesOf(answering),
   })
   const userOf = (authorization: string) => gate.known(authorization)?.name

@@ -31,6 +31,7 @@ export const REFUSAL_PAGES: Readonly<Record<string, readonly string[]>> = {
   'repositories/promotion': ['release_conflict', 'stage_skipped'],
   'repositories/stages': ['conditions_unmet', 'stage_sealed'],
   'repositories/snapshots': ['snapshot_read_only'],
+  'moving-in/pipelines': ['not_offered', 'search_too_wide'],
   'people/rights': ['forbidden'],
   'people/paths': ['access'],
   'people/tokens': ['scope_exceeded'],

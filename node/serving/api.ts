@@ -16,6 +16,7 @@ import { type Api, serveApi } from '../../protocol/api/serve.js'
 import type { AppHandler } from '../../protocol/app/app.js'
 import type { Blobs } from '../../protocol/blobs/store.js'
 import type { Catalogue } from '../../protocol/catalogue/catalogue.js'
+import { foreignInterfaces } from '../../protocol/foreign/interfaces.js'
 import { parsePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
@@ -78,11 +79,22 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     if ((principal !== gate.anonymous || parts.anonymous) && isForPrimary(request)) return forwarding(request)
     return api(request, principal) ?? forwarding(request)
   }
+  const foreign = foreignInterfaces({
+    ...known,
+    api,
+    forwarded: (request, principal, writes) => {
+      const lacksRecords = parts.isStalled() || replica.isBorrowing || !replica.isComplete
+      return writes || (lacksRecords && (principal !== gate.anonymous || parts.anonymous))
+        ? forwarding(request)
+        : undefined
+    },
+    doubted: (error) => incompleteRecordsError(error, replica.isComplete),
+  })
   const handler: AppHandler = (sent) => {
     const request = withOwnApiPath(sent, state)
     // User provisioning (SCIM) reads and writes at the primary.
     if (request.path.startsWith('/scim/')) return forwarding(request)
-    if (!request.path.startsWith('/api/v1/')) return undefined
+    if (!request.path.startsWith('/api/v1/')) return foreign(request)
     const reading = request.method === 'GET' || request.method === 'HEAD'
     if (!reading && asked.match(request.method, parsePath(request.path).path).kind === 'none')
       return forwarding(request)

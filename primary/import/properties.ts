@@ -1,5 +1,5 @@
 /** Carries properties over to Cairn's rules for them, and writes them into the entries of versions. */
-import { type Properties, readProperties, writeProperties } from '../../protocol/api/properties.js'
+import { type Properties, propertyName, readProperties, writeProperties } from '../../protocol/api/properties.js'
 import type { ImportSupport } from '../../protocol/format/imported-file.js'
 import type { SourceItem } from './source.js'
 
@@ -18,7 +18,9 @@ export function propertiesOf(item: SourceItem | undefined, support: ImportSuppor
     ...(tags.length === 0 || support.checkTag ? [] : [['tags', tags.join(',')]]),
     ...Object.entries(properties),
   ]
-  const entries = all.slice(0, MOST).map(([name = '', value = '']) => [nameOf(name), value.slice(0, VALUE_CHARACTERS)])
+  const entries = all
+    .slice(0, MOST)
+    .map(([name = '', value = '']) => [propertyName(name), value.slice(0, VALUE_CHARACTERS)])
   return Object.fromEntries(entries)
 }
 
@@ -49,9 +51,4 @@ export function waivedFor(meta: string, file: string): string[] {
 
 function waivedLines(meta: string): string[] {
   return readProperties(meta)[WAIVED]?.split('\n') ?? []
-}
-
-function nameOf(given: string): string {
-  const name = given.replace(/[^A-Za-z0-9._-]/g, '_').slice(0, 99)
-  return /^[A-Za-z0-9]/.test(name) ? name : `x${name}`
 }

@@ -63,7 +63,8 @@ export function validate<T>(value: unknown, schema: z.ZodType<T>, what: string):
   })
 }
 
-async function readAll(request: HttpRequest, limit: number): Promise<Buffer> {
+/** Throws `too_large`, or `invalid` if the body takes too long. */
+export async function readAll(request: HttpRequest, limit: number): Promise<Buffer> {
   if ((request.length ?? 0) > limit) throw new RegistryError('too_large', `The body is larger than ${limit} bytes`)
   const late = new AbortController()
   const timer = setTimeout(

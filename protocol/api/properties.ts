@@ -49,3 +49,9 @@ export function writeProperties(meta: string, changes: Record<string, string | n
     properties.size === 0 ? rest : { ...rest, [FIELD]: { properties: Object.fromEntries(properties) } },
   )
 }
+
+/** The name that a property of another registry has here. */
+export function propertyName(given: string): string {
+  const name = given.replace(/[^A-Za-z0-9._-]/g, '_').slice(0, 99)
+  return /^[A-Za-z0-9]/.test(name) ? name : `x${name}`
+}

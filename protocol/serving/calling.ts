@@ -77,6 +77,8 @@ export class RepositoryCall implements RouteCall {
   made: { reply: Reply; repeatable: Repeatable; drawnFrom: string } | undefined
   /** Why the version that this call has published is quarantined. */
   quarantineNotice: string | undefined
+  /** Sees the steps of each commit that the handler attempts. */
+  onCommit: Parameters<PublishTarget['checking']>[0] | undefined
   /** Whether an upstream could not be asked a question of this call. The handler may have answered without it. */
   lacksUpstream = false
   /** Whether the handler has read advisories, which change without a new stamp. */
@@ -125,7 +127,8 @@ export class RepositoryCall implements RouteCall {
         `${record.key} is a ${record.type} repository: publish to a local one${other}`,
       )
     }
-    const knowing = stored ? target.knowing(stored) : target
+    const watched = this.onCommit ? target.checking(this.onCommit) : target
+    const knowing = stored ? watched.knowing(stored) : watched
     const { access: gate, metadata, action, through } = this.#parts
     const own = guardedTarget({ gate, metadata }, this.principal, knowing, action)
     const checking = through ? guardedTarget({ gate, metadata }, this.principal, own, action, through) : own

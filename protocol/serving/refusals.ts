@@ -45,7 +45,7 @@ export function refusalOf(
 }
 
 /** Package clients print the sentence of an error and no other field, so the link to the manual becomes its end. */
-function withManualLink(error: RegistryError, request: HttpRequest): RegistryError {
+export function withManualLink(error: RegistryError, request: HttpRequest): RegistryError {
   const link = manualUrlFor(error, siteUrl(request))
   if (link === undefined) return error
   const { kind, message, code, retryAfter } = error

@@ -19,6 +19,7 @@ import {
 import { RepositoryAudit } from '../advisories/audit.js'
 import { inBuildStep } from '../builds.js'
 import { RegistryError } from '../errors.js'
+import { isArtifactoryWrite, writeAsArtifactory } from '../foreign/artifactory/deploy.js'
 import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
 import type { IndexFile } from '../http/index-file.js'
@@ -307,7 +308,9 @@ export class Registry {
     const { configured } = metadata
     let reply: Reply | undefined
     try {
-      reply = await (route ? route.handle(call) : call.send(path.slice(1)))
+      if (route?.writes && isArtifactoryWrite(request, address))
+        reply = await writeAsArtifactory(call, route, target, address)
+      else reply = await (route ? route.handle(call) : call.send(path.slice(1)))
     } catch (error) {
       const lacksCatalogue = error instanceof RegistryError && error.code === 'catalogue_incomplete'
       if (lacksCatalogue && isRead(request) && this.#options.primary?.reachable) return this.#forwarding.send(request)

@@ -67,7 +67,7 @@ const FORMS: readonly UrlForm[] = [
 ]
 
 /** Properties that are a segment of their own take their slash with them. */
-const PROPERTIES = /\/?;[\w.-]+=[^/]*/g
+const PROPERTIES = /\/?;[\w.%+-]+=[^/]*/g
 /** What clients put between a repository's URL and a path. */
 const JOINT = /^\/(?:\/(?!\/)|\.\/(?!\.?\/))/
 
@@ -88,6 +88,11 @@ export function singleSlashed(raw: string, find: (path: string) => RepositoryAdd
   const path = raw.replace(/^\/\/(?!\/)/, '/')
   const found = find(path)
   return found && JOINT.test(found.rest) ? found.root + path.slice(found.root.length).replace(JOINT, '/') : path
+}
+
+/** The properties in a path of Artifactory's form, each as `name=values` and still encoded. */
+export function propertiesInPath(raw: string): string[] {
+  return (raw.match(PROPERTIES) ?? []).flatMap((run) => run.split(';').slice(1).filter(Boolean))
 }
 
 export function firstSegment(path: string): string {

@@ -1,0 +1,51 @@
+/** Decides whether an item meets the criteria of a query, and where such items can be. */
+import { prefixesToSearch, withoutNestedPrefixes } from '../../access/path.js'
+import { literalPrefix, matchesWildcards } from '../wildcards.js'
+import type { AqlComparison, AqlCriterion } from './aql.js'
+
+/** The values of a field or a property; undefined: they have not been read. */
+export type FieldValues = (field: string) => readonly string[] | undefined
+
+/** undefined: it depends on values that have not been read. A negated comparison holds if no value matches. */
+export function meets(criterion: AqlCriterion, valuesOf: FieldValues): boolean | undefined {
+  if ('field' in criterion) {
+    const values = valuesOf(criterion.field)
+    return values && values.some((value) => isMatch(criterion, value)) !== criterion.isNegated
+  }
+  const decisive = criterion.join === '$or'
+  let result: boolean | undefined = !decisive
+  for (const part of criterion.of) {
+    const met = meets(part, valuesOf)
+    if (met === decisive) return met
+    if (met === undefined) result = undefined
+  }
+  return result
+}
+
+export function comparisonsIn(criterion: AqlCriterion): AqlComparison[] {
+  return 'field' in criterion ? [criterion] : criterion.of.flatMap(comparisonsIn)
+}
+
+/** Prefixes that cover the paths of all matching items, in a repository with these names. */
+export function prefixesOf(criterion: AqlCriterion, names: readonly string[]): string[] {
+  if ('field' in criterion) {
+    if (criterion.field === 'repo') return meets(criterion, () => names) ? [''] : []
+    const isAnywhere = criterion.field !== 'path' || criterion.isNegated || isMatch(criterion, '.')
+    return [isAnywhere ? '' : beginningOf(criterion)]
+  }
+  const parts = criterion.of.map((part) => prefixesOf(part, names))
+  if (criterion.join === '$or') return withoutNestedPrefixes(parts.flat())
+  const required = criterion.of.filter((part): part is AqlComparison => 'field' in part && !part.isNegated)
+  const folder = required.find(({ field, isPattern }) => field === 'path' && !isPattern)
+  const name = required.find(({ field }) => field === 'name')
+  const inFolder = folder ? (folder.value === '.' ? '' : `${folder.value}/`) + (name ? beginningOf(name) : '') : ''
+  return parts.reduce((common, part) => common.flatMap((one) => prefixesToSearch(part, one, undefined)), [inFolder])
+}
+
+function isMatch({ value, isPattern }: AqlComparison, text: string): boolean {
+  return isPattern ? matchesWildcards(value, text) : value === text
+}
+
+function beginningOf({ value, isPattern }: AqlComparison): string {
+  return isPattern ? literalPrefix(value) : value
+}

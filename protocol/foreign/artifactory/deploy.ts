@@ -1,0 +1,105 @@
+/**
+ * What Artifactory adds to an upload at /artifactory/KEY/PATH: the properties in the URL are stored, and the reply describes the file. The
+ * format's own route does the rest. This runs wherever the upload is accepted, so also at a node that has the name on lease.
+ */
+
+import { validate } from '../../api/body.js'
+import { type Properties, propertyChanges, readProperties, writeProperties } from '../../api/properties.js'
+import { RegistryError } from '../../errors.js'
+import type { FormatRoute } from '../../format/route.js'
+import type { Reply } from '../../http/reply.js'
+import { type HttpRequest, siteUrl } from '../../http/request.js'
+import { changePackage } from '../../kinds/change-package.js'
+import type { FileRecord, VersionKey } from '../../records/packages.js'
+import { jsonIn } from '../../runtime/json-in.js'
+import type { RepositoryCall } from '../../serving/calling.js'
+import type { RequestTarget } from '../../serving/resolver.js'
+import { propertiesInPath, type RepositoryAddress } from '../../serving/url-forms.js'
+import { notOffered } from '../call.js'
+import { laidOut } from '../layout.js'
+import { unlessRefused } from './checksum-deploy.js'
+import { fileInfo } from './items.js'
+import { ownProperties, splitPair } from './property-lists.js'
+import { removeFolder } from './remove-folder.js'
+
+/** `jf` uploads a symbolic link as an empty file with these properties. A file that replaces it must lose them. */
+const NO_LINK = { 'symlink.dest': null, 'symlink.destsha1': null }
+const NOT_STORED = '299 - "The properties were not stored"'
+
+export function isArtifactoryWrite({ method }: HttpRequest, { root, format }: RepositoryAddress): boolean {
+  return (method === 'PUT' || method === 'DELETE') && format === undefined && root.startsWith('/artifactory/')
+}
+
+export async function writeAsArtifactory(
+  call: RepositoryCall,
+  route: FormatRoute,
+  target: RequestTarget,
+  address: RepositoryAddress,
+): Promise<Reply> {
+  const { request, repository } = call
+  const { format, path } = target
+  const isFolder = format.isPlain && path.endsWith('/')
+  if (request.method === 'DELETE') return isFolder ? removeFolder(call, target) : route.handle(call)
+  if (isFolder) throw notOffered('empty folders', 'Upload a file with its whole path, and its folders exist')
+  if (
+    ['x-explode-archive', 'x-explode-archive-atomic'].some(
+      (name) => request.headers.get(name)?.toLowerCase() === 'true',
+    )
+  )
+    throw notOffered(
+      'unpacking an upload',
+      'Unpack the archive and upload its files, with "jf rt upload" or "cairn put"',
+    )
+  const properties = propertiesOf(request)
+  // Some formats choose the path of a package themselves.
+  let stored = path.slice(1)
+  call.onCommit = async (steps) => {
+    const files = steps.flatMap((step) => (step.kind === 'publish' ? step.manifest.files : []))
+    if (files[0] && !files.some((file) => file.path === stored)) stored = files[0].path
+  }
+  const reply = await route.handle(call)
+  if (reply.status !== 200 && reply.status !== 201) return reply
+  const file = (await fileAt(call, path.slice(1))) ?? (await fileAt(call, stored))
+  const hasProperties = Object.keys(properties).length > 0
+  if (!file) return hasProperties ? { ...reply, headers: { ...reply.headers, warning: NOT_STORED } } : reply
+  if (hasProperties || (format.isPlain && repository.record.redeploy)) await storeProperties(call, file, properties)
+  // The format's own fields take precedence, since programs read them.
+  const own = typeof reply.body === 'string' ? jsonIn(reply.body) : undefined
+  const info = Object.assign(fileInfo(`${siteUrl(request)}/artifactory`, address.name ?? address.key, file), own)
+  return { ...reply, headers: { ...reply.headers, 'content-type': 'application/json' }, body: laidOut(info) }
+}
+
+/** Throws `invalid` before the body is read. The properties that place a Debian package are the format's. */
+function propertiesOf({ path }: HttpRequest): Properties {
+  const pairs = propertiesInPath(path)
+    .map(splitPair)
+    .filter(([name]) => !name.startsWith('deb.'))
+  const properties = ownProperties(pairs.map(([name, values]) => [decoded(name), values.split(',').map(decoded)]))
+  return readProperties(writeProperties('', validate(properties, propertyChanges, 'path')))
+}
+
+function decoded(text: string): string {
+  const value = new URLSearchParams(`=${text.replaceAll('&', '%26')}`).get('') ?? ''
+  if (value.includes('\0')) throw new RegistryError('invalid', 'A property must not hold NUL')
+  return value
+}
+
+async function storeProperties(
+  call: RepositoryCall,
+  { package: name, version }: VersionKey,
+  properties: Properties,
+): Promise<void> {
+  const changes = { ...NO_LINK, ...properties }
+  await changePackage(call, name, async () => {
+    const found = await call.repository.version(name, version)
+    if (!found) throw new RegistryError('conflict', 'The file was removed or blocked before its properties were stored')
+    const present = readProperties(found.meta)
+    if (Object.entries(changes).every(([key, value]) => (present[key] ?? null) === value)) return undefined
+    return { steps: [{ kind: 'amend', package: name, version, meta: writeProperties(found.meta, changes) }] }
+  })
+}
+
+/** Unlike `Repository.file`, this does not throw for a file that a rule withholds. */
+async function fileAt({ repository }: RepositoryCall, path: string): Promise<FileRecord | undefined> {
+  return repository.file(path).catch(unlessRefused)
+}

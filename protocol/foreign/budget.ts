@@ -1,0 +1,79 @@
+/** Bounds the work and the reply of one request. A request that needs more is refused, so that no result is cut without a word. */
+import { RegistryError } from '../errors.js'
+import type { Reply } from '../http/reply.js'
+import { pace } from '../reading/pace.js'
+import type { Slots } from '../runtime/slots.js'
+import { laidOut } from './layout.js'
+
+export const SEARCH_LIMITS = { files: 500_000, results: 100_000, replyBytes: 64 * 1024 * 1024, ms: 60_000 }
+export type SearchLimits = typeof SEARCH_LIMITS
+
+/** A request that has read more files than this needs one of a few slots, which bounds the memory of all requests together. */
+const FEW_FILES = 5000
+
+export class SearchBudget {
+  readonly #limits: SearchLimits
+  readonly #slots: Slots
+  readonly #signal: AbortSignal
+  readonly #beganMs = performance.now()
+  #files = 0
+  #slot: Promise<void> | undefined
+  #isClosed = false
+
+  constructor(limits: SearchLimits, slots: Slots, signal: AbortSignal) {
+    this.#limits = limits
+    this.#slots = slots
+    this.#signal = signal
+  }
+
+  /** Counts records that were read, and lets other requests in. Throws `too_large` or `throttled`. */
+  async spend(files = 0): Promise<void> {
+    this.#files += files
+    if (this.#files > this.#limits.files) throw tooWide(`looks at more than ${this.#limits.files} files`)
+    if (this.#files > FEW_FILES && !this.#isClosed) this.#slot ??= this.#slots.enter(this.#signal)
+    await this.#slot
+    if (pace.isDue) await pace.rest()
+    this.#signal.throwIfAborted()
+    if (performance.now() - this.#beganMs > this.#limits.ms)
+      throw tooWide(`takes more than ${this.#limits.ms / 1000} s`)
+  }
+
+  /** Throws `too_large`. */
+  checkResults(count: number): void {
+    if (count > this.#limits.results) throw tooWide(`has more than ${this.#limits.results} results`)
+  }
+
+  /** A JSON object that begins with a long list. It is complete before its first byte is sent, so that a refusal still has a status. */
+  async listReply(
+    name: string,
+    items: AsyncIterable<object>,
+    others: (count: number) => object = () => ({}),
+  ): Promise<Reply> {
+    const chunks = [Buffer.from(`{\n  "${name}" : [`)]
+    let [count, bytes] = [0, 0]
+    for await (const item of items) {
+      const chunk = Buffer.from(`${count++ > 0 ? ',' : ''}${laidOut(item)}`)
+      bytes += chunk.length
+      this.checkResults(count)
+      if (bytes > this.#limits.replyBytes) throw tooWide(`has more than ${this.#limits.replyBytes} bytes of results`)
+      chunks.push(chunk)
+      if (pace.isDue) await this.spend()
+    }
+    const rest = laidOut(others(count)).slice(1)
+    chunks.push(Buffer.from(rest === '}' ? ']}' : `],${rest}`))
+    return { status: 200, headers: { 'content-type': 'application/json' }, body: Buffer.concat(chunks) }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#slot?.then(
+      () => this.#slots.leave(),
+      () => undefined,
+    )
+  }
+}
+
+function tooWide(how: string): RegistryError {
+  const sentence = `This search ${how}. Name a repository and a narrower folder, or page through GET /api/v1/search/artifacts`
+  return new RegistryError('too_large', sentence, { code: 'search_too_wide' })
+}
