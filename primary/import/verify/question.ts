@@ -42,9 +42,10 @@ export async function askEveryone<T>(
   }
   const isAtSource = asked.some(({ source }) => source < 300)
   const absence = isAtSource ? undefined : asked.find(({ source }) => !REFUSALS.includes(source))
-  const { status } = asked.some(({ cairn }) => cairn < 300)
-    ? { status: 200 }
-    : await question.ask(administrator.cairn, 'cairn', true)
+  // The administrator sees whether Cairn has what it refuses all users.
+  const telling =
+    asked.find(({ cairn }) => cairn < 300) ?? asked.find(({ caller, cairn }) => !caller.principal || cairn >= 500)
+  const status = telling?.cairn ?? (await question.ask(administrator.cairn, 'cairn', true)).status
   if (absence && status >= 300) return 'neither'
   if (absence || (isAtSource && status >= 300)) {
     const only = absence ? 'cairn' : 'source'

@@ -107,6 +107,9 @@ async function compareSetUp(
     })
     await differs(':members', 'The members are', [...new Set(keys)].join(', '), record.members.join(', ') || 'none')
   }
+  const publishTo = plan.repositories.find(({ from }) => from === settings.publishTo)?.key
+  if (publishTo !== undefined)
+    await differs(':publish_to', 'Publishes go to', publishTo, record.publishTo ?? 'no member')
   if (record.type !== 'remote') return
   const shown = (address = '') =>
     URL.canParse(address) ? new URL(address).origin + folderOf(address).pathname : 'unknown'
