@@ -104,6 +104,7 @@ describe('importing from Nexus', () => {
 
   it('a group of Nexus publishes to its writable member', async () => {
     assert.equal((await here.json('repositories/nx-npm-all')).publish_to, 'nx-npm')
+    assertSays(done, /the role through-group needs a grant to write in nx-npm\./)
   })
 
   it('a strict Maven repository of Nexus is listed by its components', () => {

@@ -84,7 +84,7 @@ const SECURITY: Record<string, unknown> = {
     { id: 'nx-anonymous', privileges: ['read-npm', 'read-docker'] },
     { id: 'acme-dev', privileges: ['acme', 'jars'], roles: ['ops'] },
     { id: 'ops', privileges: ['read-docker', 'browse-raw'], roles: ['acme-dev-loop'] },
-    { id: 'through-group', privileges: ['read-public'] },
+    { id: 'through-group', privileges: ['read-public', 'add-npm-all'] },
   ],
   privileges: [
     { type: 'wildcard', name: 'nx-all', pattern: 'nexus:*' },
@@ -92,6 +92,7 @@ const SECURITY: Record<string, unknown> = {
     view('read-docker', 'nx-docker', ['READ']),
     view('browse-raw', 'nx-raw', ['BROWSE']),
     view('read-public', 'maven-public', ['READ']),
+    view('add-npm-all', 'nx-npm-all', ['ADD']),
     selector('acme', '*-maven2'),
     selector('jars', 'Releases'),
   ],

@@ -44,6 +44,8 @@ const ACTIONS: Record<string, Action> = {
   d: 'delete',
 }
 const ANY: Record<string, string[]> = { ANY: ['local', 'remote'], 'ANY LOCAL': ['local'], 'ANY REMOTE': ['remote'] }
+/** Formats whose indexes name all packages of a repository. */
+const SHARED_INDEXES = ['debian', 'helm', 'rpm', 'rubygems']
 const BUILT_IN = ['anonymous', 'access-admin', '_internal']
 
 export async function artifactoryPeople(
@@ -171,13 +173,13 @@ function toVirtual(
 ): SourceRight[] {
   return repositories
     .filter(({ type }) => type === 'virtual')
-    .flatMap(({ name: repository }) => {
+    .flatMap(({ name: repository, format }) => {
       const members = membersBelow(repository, repositories)
       const reading = rights.filter((right) => members.has(right.repository) && right.actions.includes('read'))
       for (const { paths, origin } of reading)
-        if (paths?.every(({ path }) => path !== ''))
+        if (SHARED_INDEXES.includes(format) && paths?.every(({ path }) => path !== ''))
           losses.add(
-            `Virtual repositories show a member only to those who may read all of it, which ${origin} does not allow.`,
+            `The index of ${repository} takes the right to read all of each member, which ${origin} does not allow.`,
           )
       return reading.map(({ holder, origin, except }): SourceRight => {
         const narrowed = holder.kind === 'everybody' && except?.length ? { kind: 'users' as const } : holder

@@ -76,6 +76,7 @@ export async function nexusPeople(
     losses.add(
       'Nexus lists at most 100 users of a directory. The others keep the roles that are named like their groups.',
     )
+  noteGroupPublishers(rights, reader)
   const external = new Set(accounts.flatMap(({ externalRoles }) => externalRoles))
   const groups = [...roles.values()].map(({ id: name, description }) => {
     const isExternal = external.has(name) && !users.some(({ groups }) => groups.includes(name))
@@ -179,4 +180,19 @@ function throughGroups(
     )
     return []
   })
+}
+
+/** A publish to a virtual repository takes the right to write in the member that receives it. */
+function noteGroupPublishers(rights: readonly SourceRight[], { repositories, losses }: RightsReader): void {
+  const writers = (name: string) =>
+    new Set(
+      rights.filter((one) => one.repository === name && one.actions.includes('write')).map(({ origin }) => origin),
+    )
+  for (const { name, group } of repositories) {
+    if (!group?.writableMember) continue
+    const allowed = writers(group.writableMember)
+    for (const origin of writers(name))
+      if (!allowed.has(origin))
+        losses.add(`To publish to ${name}, ${origin} needs a grant to write in ${group.writableMember}.`)
+  }
 }
