@@ -94,7 +94,7 @@ export function recoveryEndpoints({ metadata, ledger, escrow, keys, nowMs }: Rec
       reply: wholeRecoveryKeyShape,
       handle: async () => {
         refuseSecond()
-        return { recovery_key: newRecoveryKey(keys.newest.publicKey) }
+        return { recovery_key: newRecoveryKey(keys.newest) }
       },
     }),
     endpoint({

@@ -72,6 +72,8 @@ const PHRASES: Readonly<Record<string, string>> = {
   'safeguards.update': 'change the safeguards',
   'who_uses.block': 'block {q} everywhere',
   'who_uses.unblock': 'unblock {q} everywhere',
+  'recovery.generate': 'create a draft of the recovery key',
+  'recovery.confirm': 'set the recovery key',
   'recovery.set': 'set the recovery key',
   'releases.approve': 'approve the release $2 for {stage}',
   'releases.promote': 'promote the release {release} to {stage}',
