@@ -24,6 +24,7 @@ import { openAbsences } from '../protocol/kinds/absences.js'
 import { ListingCache } from '../protocol/kinds/listings.js'
 import { publicKeyObject } from '../protocol/log/checkpoint.js'
 import { Prover } from '../protocol/log/prover.js'
+import { keepingWarnings, keptWarnings } from '../protocol/observe/kept-warnings.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
 import { Metrics } from '../protocol/observe/metrics.js'
 import { openTracing } from '../protocol/observe/open-tracing.js'
@@ -53,6 +54,7 @@ import { OwnIdentity } from './membership/own-identity.js'
 import { NodeRemoval } from './membership/removal.js'
 import { reporting } from './membership/reporting.js'
 import { rescueHandler } from './membership/rescuing.js'
+import { TrafficHistory } from './membership/traffic-history.js'
 import { BandwidthLimits } from './mesh/bandwidth-limits.js'
 import { Mesh } from './mesh/mesh.js'
 import { cachedEntitlement } from './mesh/serving/entitlements.js'
@@ -77,6 +79,7 @@ import { openRepositories } from './serving/repositories.js'
 const GRACE_MS = 5_000
 const KEEP_DOWNLOADS_MS = 5_000
 const MAX_COUNTED_PATHS = 100_000
+const KEEP_TRAFFIC_MS = 15_000
 
 export interface NodeProgram {
   version: string
@@ -93,7 +96,7 @@ export interface NodeProgram {
 }
 
 export async function startNode(settings: NodeSettings, program: NodeProgram): Promise<RunningPart> {
-  const log = logger('node', settings.logLevel, program.logTo)
+  const log = logger('node', settings.logLevel, keepingWarnings(settings.data, program.logTo))
   const life = new Lifetime((failure, error) => log.warn(errorFields(error), failure))
   return life.begin(() => compose(settings, program, log, life))
 }
@@ -257,10 +260,15 @@ async function compose(
   // Only this node applies its limit to some repositories, and only it can record the downloads of a build step.
   const mayPassReadsOn = () => own.current.repositories.includes('*') && !buildStep
   const isStalled = () => replica.refusal !== undefined && !replica.current && link.reachable && mayPassReadsOn()
+  // Bytes that reach the node past the mesh, which counts all others.
+  const relayed = { fromPrimary: 0, fromUpstreams: 0 }
   const forwarding = (request: HttpRequest) =>
     forward(buildStep?.mark(request) ?? request, {
       link,
       reached: async (position, timeoutMs) => isStalled() || replica.reached(position, timeoutMs),
+      onDownload: (bytes) => {
+        relayed.fromPrimary += bytes
+      },
     })
   // Repositories, and publishes under leases
   const publishes = await publishing(settings, {
@@ -296,6 +304,9 @@ async function compose(
       link,
       blobs,
       hosted: publishes.hosted,
+      onArrived: (bytes) => {
+        relayed.fromUpstreams += bytes
+      },
       absences,
       listings,
       onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
@@ -388,6 +399,7 @@ async function compose(
     lists: advisories.lists,
   })
   const rest = restApi({
+    warnings: () => keptWarnings(settings.data),
     doctor: nodeDoctor(settings, health),
     findFiles: nodeFileSearch({ borrowed, replica, link, pending }),
     state,
@@ -420,6 +432,17 @@ async function compose(
   }
   const served = new TrafficTally()
   observeDownloads(metrics, served)
+  const counters = () => ({
+    toClients: served.bytes,
+    toPeers: blobs.served,
+    fromPrimary: primary.received + relayed.fromPrimary,
+    fromUpstreams: relayed.fromUpstreams,
+    fromPeers: blobs.received,
+  })
+  const history = new TrafficHistory({ dir: settings.data, disk: machineDisk, counters, nowMs: Date.now })
+  await history.load()
+  life.onClose(() => history.keep())
+  life.regularly(() => history.keep(), KEEP_TRAFFIC_MS, 'the record of traffic was not kept')
   const port = clientPort(settings, { engine: engine.engine, metrics, log, hot })
   const observe = (line: AccessLogEntry) => {
     port.log(line)
@@ -449,6 +472,7 @@ async function compose(
     downloads,
     refusals,
     served,
+    history,
     uses,
     log,
     url,

@@ -2,6 +2,7 @@
 
 import { formats } from '../formats/index.js'
 import { drainPorts } from '../protocol/app/drain.js'
+import { keepingWarnings } from '../protocol/observe/kept-warnings.js'
 import { errorFields, type Logger, logger } from '../protocol/observe/log.js'
 import { Metrics } from '../protocol/observe/metrics.js'
 import { openTracing } from '../protocol/observe/open-tracing.js'
@@ -19,7 +20,7 @@ import { observeRole } from './standby/role-metric.js'
 import { type ActiveRole, standBy } from './standby/standby.js'
 
 export async function startPrimary(settings: PrimarySettings, program: PrimaryProgram): Promise<PrimaryRunning> {
-  const log = logger('primary', settings.logLevel, program.logTo)
+  const log = logger('primary', settings.logLevel, keepingWarnings(settings.data, program.logTo))
   const life = new Lifetime((failure, error) => log.warn(errorFields(error), failure))
   const { several } = settings
   if (several === undefined) return life.begin(() => compose(settings, program, log, life))

@@ -1,7 +1,7 @@
 /** The complete REST interface of the primary: the endpoints of all features, the overview of protection, the doctor, and the OpenAPI document. */
 
-import type { Doctor } from '../protocol/api/doctor.js'
-import { doctorEndpoint, thoroughDoctorEndpoint } from '../protocol/api/doctor.js'
+import type { Doctor, WarningsParts } from '../protocol/api/doctor.js'
+import { doctorEndpoint, thoroughDoctorEndpoint, warningsEndpoint } from '../protocol/api/doctor.js'
 import type { ApiEndpoint } from '../protocol/api/endpoint.js'
 import { openApiEndpoint } from '../protocol/api/openapi.js'
 import type { Api } from '../protocol/api/serve.js'
@@ -9,7 +9,9 @@ import { serveApi } from '../protocol/api/serve.js'
 import { FEATURES } from './features.js'
 import { type ProtectionOverviewParts, protectionOverviewEndpoints } from './protection/overview/overview.endpoints.js'
 
-export type PrimaryApiOptions = Parameters<typeof FEATURES.endpoints>[0] & ProtectionOverviewParts & { doctor: Doctor }
+export type PrimaryApiOptions = Parameters<typeof FEATURES.endpoints>[0] &
+  ProtectionOverviewParts &
+  WarningsParts & { doctor: Doctor }
 
 /** `onRemoved`: receives the path of each resource that a request has removed. */
 export function primaryApi(options: PrimaryApiOptions, onRemoved?: (path: string) => Promise<void>): Api {
@@ -31,6 +33,7 @@ export function primaryEndpoints(options: PrimaryApiOptions): ApiEndpoint[] {
     ...protectionOverviewEndpoints(options),
     doctorEndpoint(options),
     thoroughDoctorEndpoint(options),
+    warningsEndpoint(options),
   ]
   const document: ApiEndpoint = openApiEndpoint(() => ({ version, endpoints: [...endpoints, document] }))
   return [...endpoints, document]

@@ -1,13 +1,15 @@
 /**
  * The support bundle: one JSON file that people can read before they pass it on. It holds findings, versions, settings, metrics, the state of
- * nodes, upstreams and jobs, and the end of the log if there is a file. Every text in it is censored, wherever it came from.
+ * nodes, upstreams and jobs, and the end of the log or its last warnings. Every text in it is censored, wherever it came from.
  */
+
 import { createReadStream } from 'node:fs'
 import { rm, stat, writeFile } from 'node:fs/promises'
 import { availableParallelism, release, totalmem } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { reasonOf } from '../../protocol/doctor/examine.js'
+import { keptWarnings } from '../../protocol/observe/kept-warnings.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { type Client, readText, record, records } from '../client.js'
 import { configRows } from '../commands/config.js'
@@ -36,7 +38,7 @@ export async function makeBundle(
     findings,
     settings: local && Object.fromEntries(configRows(local.resolved).map(({ name, value }) => [name, value])),
     ...(client && (await stateOf(client))),
-    log: local && (await endOfLog(local.settings.data).catch(() => undefined)),
+    log: await logOf(local, client),
   }
   const secrets = [
     ...KEYS.flatMap((key) => (SETTINGS[key].secret ? (local?.resolved.origins[key].text ?? []) : [])),
@@ -74,8 +76,13 @@ async function stateOf(client: Client): Promise<Record<string, unknown>> {
   return Object.fromEntries(await Promise.all(answers))
 }
 
+async function logOf(local: LocalPart | undefined, client: Client | undefined): Promise<unknown> {
+  if (local) return await endOfLog(local.settings.data).catch(() => keptWarnings(local.settings.data))
+  return await client?.json('GET', '/api/v1/doctor/warnings').then((reply) => record(reply).lines, reasonOf)
+}
+
 /**
- * Only `cairn up` keeps logs in files. The first line is dropped if it may be truncated, since the censor would not recognise half a
+ * Only `cairn up` keeps whole logs in files. The first line is dropped if it may be truncated, since the censor would not recognise half a
  * secret.
  */
 async function endOfLog(data: string): Promise<string[]> {

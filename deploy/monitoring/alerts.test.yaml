@@ -17,6 +17,7 @@ tests:
       - { series: 'cairn_disk_size_bytes{instance="p", part="primary"}', values: 10000+0x400 }
       - { series: 'cairn_disk_free_bytes{instance="p", part="primary"}', values: 9000-1x400 }
       - { series: 'cairn_disk_refuses_writes', values: 0+0x400 }
+      - { series: 'cairn_backup_missing', values: 1+0x20 0+0x380 }
       - { series: 'cairn_backup_late', values: 0+0x400 }
       - { series: 'cairn_jobs_failed', values: 0+0x400 }
       - { series: 'cairn_credentials_due', values: 0+0x400 }
@@ -115,3 +116,57 @@ tests:
           - { labels: '{alertname="CairnNodeAlarm"}', value: 1 }
           - { labels: '{alertname="CairnLogContradiction"}', value: 1 }
           - { labels: '{alertname="CairnPeerMisbehaves"}', value: 1 }
+
+  - name: a fleet whose nodes have no primary raises an alert for longer than a day, also beside a healthy fleet
+    interval: 1m
+    input_series:
+      - { series: 'cairn_info{instance="n", part="node", fleet="f"}', values: 1+0x1600 }
+      - { series: 'cairn_primary_reachable{instance="n"}', values: 0+0x1600 }
+      - { series: 'cairn_info{instance="p", part="primary", fleet="g"}', values: 1+0x1600 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="CairnPrimaryMissing"}', value: 1 }]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 26h
+        exp_samples: [{ labels: '{alertname="CairnPrimaryMissing"}', value: 1 }]
+
+  - name: a sole primary whose new pod does not start raises an alert for longer than a day
+    interval: 1m
+    input_series:
+      - { series: 'cairn_info{instance="p", part="primary", fleet="f"}', values: 1+0x10 stale }
+      - { series: 'up{instance="new"}', values: 0+0x1600 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{alertname="CairnPrimaryMissing"}', value: 1 }]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 26h
+        exp_samples: [{ labels: '{alertname="CairnAbsent"}', value: 1 }]
+
+  - name: nodes that reach a primary which is not scraped raise no alert
+    interval: 1m
+    input_series:
+      - { series: 'cairn_info{instance="n", part="node", fleet="f"}', values: 1+0x30 }
+      - { series: 'cairn_primary_reachable{instance="n"}', values: 1+0x30 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []
+
+  - name: a missing backup raises an alert after an hour, although the pod was replaced
+    interval: 1m
+    input_series:
+      - { series: 'cairn_info{instance="p", part="primary", fleet="f"}', values: 1+0x70 }
+      - { series: 'cairn_backup_missing{instance="p"}', values: 1+0x40 stale }
+      - { series: 'cairn_backup_missing{instance="new"}', values: _x43 1+0x30 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples: [{ labels: '{alertname="CairnBackupMissing"}', value: 1 }]

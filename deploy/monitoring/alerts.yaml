@@ -11,6 +11,25 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not answer'
           description: 'Run `cairn doctor` on that machine: it also finds out why a primary or node does not start.'
+      # These two need no target that is down: a pod that fails to start has a new address, or none.
+      - alert: CairnPrimaryMissing
+        # A Prometheus that scrapes only nodes stays quiet while one of them reaches the primary.
+        expr: >-
+          count by (fleet) (max_over_time(cairn_info[1d]))
+          unless on (fleet) cairn_info{part="primary"}
+          unless on (fleet) (cairn_info and on (job, instance) cairn_primary_reachable == 1)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: No primary of the fleet {{ $labels.fleet }} answers, so nothing can be published
+          description: Run `cairn doctor` on the machine of the primary, or read the log of its pod. Nodes go on serving what they hold.
+      - alert: CairnAbsent
+        expr: absent(cairn_info)
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: No primary or node answers
+          description: Run `cairn doctor` on the machine of the primary, and check that Prometheus scrapes its /metrics.
       - alert: CairnNoActivePrimary
         expr: sum by (fleet) (cairn_primary_active * on (job, instance) group_left (fleet) cairn_info) == 0
         for: 1m
@@ -73,7 +92,15 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The newest backup is too old
-          description: Read why in `cairn job list`, check the place in CAIRN_BACKUP, and run `cairn backup create`.
+          description: Read why in `cairn job list`, check the place under Operations, Backups, and run `cairn job run backup`.
+      - alert: CairnBackupMissing
+        # The sum has no instance, so a new pod does not begin the hour again.
+        expr: sum by (job) (last_over_time(cairn_backup_missing[10m])) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The registry has no backup
+          description: Set up backups in the console under Operations, Backups. If they are set up, `cairn doctor` says what is wrong.
       - alert: CairnJobFailed
         expr: cairn_jobs_failed > 0
         for: 15m

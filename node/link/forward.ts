@@ -30,9 +30,11 @@ export const NOT_SEEN = { warning: '299 - "not applied at this node yet"' }
 export interface ForwardOptions {
   link: Pick<PrimaryLink, 'request'>
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
+  /** Called with the size of each download that the primary answers. */
+  onDownload?: (bytes: number) => void
 }
 
-export async function forward(request: HttpRequest, { link, reached }: ForwardOptions): Promise<Reply> {
+export async function forward(request: HttpRequest, { link, reached, onDownload }: ForwardOptions): Promise<Reply> {
   const { target, headers } = carried(request)
   const hasBody = request.length !== 0 && (request.length !== undefined || request.headers.has('transfer-encoding'))
   const reply = await link.request(request.method, target, {
@@ -50,6 +52,7 @@ export async function forward(request: HttpRequest, { link, reached }: ForwardOp
   const position = parsePosition(reply.headers[POSITION_HEADER])
   const seen = position === undefined || reply.status >= 400 || (await reached(position, OWN_WRITE_MS))
   const size = Number(reply.headers['content-length'])
+  if (request.method === 'GET' && reply.status < 300 && size > 0) onDownload?.(size)
   return {
     status: reply.status,
     reason: reasonPhrase(reply.reason ?? ''),

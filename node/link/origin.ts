@@ -29,6 +29,8 @@ export interface LinkOriginParts {
   open: (file: FileRecord, scope: string) => Promise<Bytes>
   /** Reads a body to its end, stores it if possible, and returns its digest. */
   take: (body: AsyncIterable<Uint8Array>, size: number | undefined) => Promise<Digest>
+  /** Called with the size of each file that has arrived from an upstream. */
+  onArrived?: (bytes: number) => void
 }
 
 const RECORD_MS = 10_000
@@ -118,6 +120,7 @@ export class LinkOrigin implements RepositoryOrigin {
   ): Promise<FileRecord> {
     const digest = await this.#parts.take(body, size)
     const file = await this.#recorded(scope, path, digest)
+    this.#parts.onArrived?.(file.size)
     if (digest === file.digest) return file
     throw new RegistryError('corrupt', `${path} arrived with other bytes than its record says`)
   }

@@ -18,6 +18,7 @@ import type { Position } from '../../protocol/records/changes.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { NODE_REVOKED } from '../../protocol/wire/identity.js'
+import type { RecentTraffic } from '../../protocol/wire/node-traffic.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import type { PrimaryLink } from '../link/link.js'
@@ -56,6 +57,7 @@ export interface NodeStatus {
   /** The nearest peers first. Older primaries ignore these two. */
   links: { node: string; rttMs?: number | undefined }[]
   traffic: { fromPrimary: number; fromPeers: number; toPeers: number; toClients?: number }
+  recentTraffic?: RecentTraffic
   region?: string | undefined
   hub?: boolean | undefined
   contradiction?: Contradiction | undefined

@@ -22,6 +22,7 @@ import { type HeartbeatReply, HeartbeatSender } from './heartbeat.js'
 import { rejoin } from './identity.js'
 import type { OwnIdentity } from './own-identity.js'
 import type { NodeRemoval } from './removal.js'
+import type { TrafficHistory } from './traffic-history.js'
 import { Witnessing } from './witness.js'
 
 const MOST_LINKS = 64
@@ -43,6 +44,7 @@ export interface ReportingParts {
   downloads: DownloadTally
   refusals: RefusalTally
   served: TrafficTally
+  history: Pick<TrafficHistory, 'recent'>
   uses: TokenUses
   log: Logger
   /** Where clients reach this node. */
@@ -93,8 +95,9 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
         fromPrimary: parts.primary.received,
         fromPeers: parts.blobs.received,
         toPeers: parts.blobs.served,
-        toClients: parts.served.totals.reduce((sum, { bytes }) => sum + bytes, 0),
+        toClients: parts.served.bytes,
       },
+      recentTraffic: parts.history.recent(),
       region: settings.region,
       hub: settings.hub || undefined,
       contradiction: replica.contradiction,

@@ -25,6 +25,8 @@ export interface NodeRepositoriesParts {
   absences: Absences
   listings: ListingCache
   onListingRead: (scope: string, name: string) => void
+  /** See `LinkOriginParts`. */
+  onArrived: (bytes: number) => void
 }
 
 export function openRepositories({
@@ -35,6 +37,7 @@ export function openRepositories({
   absences,
   listings,
   onListingRead,
+  onArrived,
 }: NodeRepositoriesParts): Pick<RegistryOptions, 'open' | 'buildIndexes'> {
   const { state } = replica
   const licences = new FileLicences(archiveReader())
@@ -44,6 +47,7 @@ export function openRepositories({
     recorded: (scope, path, timeoutMs, digest) => replica.recorded(scope, path, timeoutMs, digest),
     open: (file, scope) => blobs.open(file, scope),
     take: (body, size) => blobs.take(body, size),
+    onArrived,
   })
   const open: RegistryOptions['open'] = (record) => {
     const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}

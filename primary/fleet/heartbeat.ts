@@ -1,9 +1,11 @@
 /** The heartbeat: what a node reports every few seconds, and what the primary's list of members answers. */
+
 import { z } from 'zod'
 import { contradictionShape } from '../../protocol/log/contradiction.js'
 import { LONGEST_REFUSED_NAME, STOPPING } from '../../protocol/observe/refusal-tally.js'
 import { TRAFFIC_SOURCES } from '../../protocol/observe/traffic.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
+import { recentTrafficSchema } from '../../protocol/wire/node-traffic.js'
 
 export interface FleetMembers {
   redeem(secret: string, node: { name: string; peer: string; publicKey: string }): Promise<NodeRecord>
@@ -53,6 +55,8 @@ export const heartbeatSchema = z.object({
       toClients: z.number().nonnegative().optional(),
     })
     .optional(),
+  /** Older nodes send none. Wrong statistics are no reason to refuse a heartbeat. */
+  recentTraffic: recentTrafficSchema.optional().catch(undefined),
   /** Random id of this start of the node (clone-detector.ts). Older nodes send none. */
   start: z.string().max(64).optional(),
   /** Set when the node has found a contradiction in the signed log, and rejects it since. */

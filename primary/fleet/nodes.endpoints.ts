@@ -1,4 +1,5 @@
 /** Edge nodes: join tokens, health, sync policies and removal. Only system administrators can change them. */
+
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { pageFrom, pageQuery } from '../../protocol/api/page.js'
@@ -6,6 +7,7 @@ import { API } from '../../protocol/api/reads.js'
 import { whereaboutsShape } from '../../protocol/api/shapes/mesh.js'
 import { joinTokenShape, nodeList, nodeShape, status } from '../../protocol/api/shapes/nodes.js'
 import { time } from '../../protocol/api/shapes.js'
+import type { RecentTraffic } from '../../protocol/wire/node-traffic.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
 import type { Whereabouts } from './whereabouts.js'
@@ -178,6 +180,7 @@ export function nodeJson(node: NodeView): z.input<typeof nodeShape> {
       from_primary_bytes: heartbeat.traffic.fromPrimary,
       from_peers_bytes: heartbeat.traffic.fromPeers,
     },
+    recent_traffic: heartbeat?.recentTraffic ? trafficJson(heartbeat.recentTraffic) : null,
     peers: heartbeat?.peers ?? null,
     site: heartbeat?.site ?? null,
     region: heartbeat?.region ?? null,
@@ -189,5 +192,17 @@ export function nodeJson(node: NodeView): z.input<typeof nodeShape> {
     join_key: node.ephemeral
       ? { used: node.ephemeral.used, uses: node.ephemeral.uses ?? null, expires_at: node.ephemeral.expiresAt }
       : null,
+  }
+}
+
+function trafficJson({ since, toClients, toPeers, fromPrimary, fromUpstreams, fromPeers }: RecentTraffic) {
+  return {
+    since,
+    to_clients_bytes: toClients,
+    to_peers_bytes: toPeers,
+    from_primary_bytes: fromPrimary,
+    from_upstreams_bytes: fromUpstreams,
+    from_peers_bytes: fromPeers,
+    saved_bytes: toClients - fromPrimary - fromUpstreams - fromPeers,
   }
 }

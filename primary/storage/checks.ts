@@ -7,6 +7,8 @@ import type { Diagnosis } from '../../protocol/doctor/examine.js'
 import { advice, failedWith, failure, ok, orOk, reasonOf, timeSpan, warning } from '../../protocol/doctor/examine.js'
 import { checkClock, checkDisk, skewOf } from '../../protocol/doctor/machine.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { abortable } from '../../protocol/runtime/abortable.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { currentBinaries } from '../database/postgres/binaries.js'
 import { refuseNewer } from '../database/postgres/migrate.js'
@@ -15,6 +17,10 @@ import type { PrimaryStorage } from './open.js'
 import { diskForecast } from './usage/disk-forecast.js'
 
 export const PRIMARY_DISK = 'Enlarge the disk, or find what takes the space with `cairn usage` and set retention rules'
+export const DATABASE_SILENT = 'The database does not answer'
+const DATABASE_REMEDY = 'Check that Postgres runs, takes writes and has space; the log of the primary says more'
+/** How much longer than `/ready` the doctor waits. A page waits for the quick check. */
+const PATIENCE_MS = { quick: 2_000, thorough: 15_000 }
 const SOON_MS = 30 * 86_400_000
 const USAGE = '/admin/usage'
 
@@ -41,9 +47,13 @@ export async function checkDatabaseClock(pool: pg.Pool, between: string): Promis
 }
 
 /** `problem`: what `/ready` has found. */
-export async function checkDatabase(storage: PrimaryStorage, problem: string | undefined): Promise<Diagnosis[]> {
-  if (problem !== undefined && !storage.ledger.isBehind)
-    return [failure(problem, 'Check that Postgres runs, takes writes and has space; the log of the primary says more')]
+export async function checkDatabase(
+  storage: PrimaryStorage,
+  problem: string | undefined,
+  isThorough: boolean,
+): Promise<Diagnosis[]> {
+  if (problem === DATABASE_SILENT && !storage.ledger.isBehind) return [await slowOrDead(storage, isThorough)]
+  if (problem !== undefined && !storage.ledger.isBehind) return [failure(problem, DATABASE_REMEDY)]
   const { rows } = await storage.pool.query<{ name: string }>(
     "select name from pg_settings where name in ('fsync', 'full_page_writes') and setting = 'off'",
   )
@@ -51,6 +61,25 @@ export async function checkDatabase(storage: PrimaryStorage, problem: string | u
     advice(`Postgres runs with ${name} off, so a power cut can damage the database`, `Set ${name} = on`),
   )
   return orOk(unsafe, 'The database answers')
+}
+
+/** `/ready` gives up after two seconds, which a busy database can exceed. */
+async function slowOrDead({ pool, ledger }: PrimaryStorage, isThorough: boolean): Promise<Diagnosis> {
+  const signal = deadline(PATIENCE_MS[isThorough ? 'thorough' : 'quick'])
+  const [read, write] = await Promise.allSettled([
+    abortable(pool.query('select 1'), signal),
+    abortable(ledger.check(), signal),
+  ])
+  const remedy =
+    'Check the load of Postgres and its disk, and look for locks in pg_stat_activity. Meanwhile /ready fails'
+  if (write.status === 'fulfilled') return warning('The database is slow: a write took more than 2 seconds', remedy)
+  if (write.reason !== signal.reason)
+    return failure(`The database takes no writes: ${reasonOf(write.reason)}`, DATABASE_REMEDY)
+  if (read.status === 'rejected') return failure(`${DATABASE_SILENT} in time`, DATABASE_REMEDY)
+  return (isThorough ? failure : warning)(
+    'The database is slow: it answers reads, but a write is still waiting',
+    remedy,
+  )
 }
 
 /** For a primary that does not run. `root`: the package's folder. */

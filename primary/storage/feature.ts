@@ -6,7 +6,13 @@ import { withDiskSpace } from '../database/postgres/disk-space.js'
 import { readiness } from '../database/postgres/readiness.js'
 import type { ProcessParts } from '../feature.js'
 import { feature } from '../feature.js'
-import { checkDatabase, checkDatabaseClock, checkPrimaryDisk, checkUnopenedDatabase } from './checks.js'
+import {
+  checkDatabase,
+  checkDatabaseClock,
+  checkPrimaryDisk,
+  checkUnopenedDatabase,
+  DATABASE_SILENT,
+} from './checks.js'
 import type { OpenStorageParts } from './open.js'
 import { openStorage } from './open.js'
 
@@ -18,7 +24,7 @@ async function open(parts: ProcessParts & OpenStorageParts) {
   const embedded = settings.databaseUrl === undefined ? join(settings.data, 'postgres') : undefined
   const databaseProblem = withDiskSpace(
     // The check fails while the ledger waits for the database.
-    readiness(() => ledger.check(), 'The database does not answer'),
+    readiness(() => ledger.check(), DATABASE_SILENT),
     embedded,
   )
   return { storage, pool, metadata, ledger, blobs, signing, keys: signing.publicKeys, databaseProblem }
@@ -45,10 +51,10 @@ export const storageFeature = feature({
       return Number(rows[0]?.bytes ?? 0)
     })
   },
-  checks: ({ settings, storage, databaseProblem }) => ({
+  checks: ({ settings, storage, databaseProblem }, { isThorough }) => ({
     disk: () => checkPrimaryDisk(storage, settings.data),
     clock: () => checkDatabaseClock(storage.pool, 'the primary and the database'),
-    database: async () => checkDatabase(storage, await databaseProblem()),
+    database: async () => checkDatabase(storage, await databaseProblem(), isThorough),
   }),
   checksWhenStopped: (settings, root) => ({ database: () => checkUnopenedDatabase(settings, root) }),
   state: {

@@ -1,4 +1,5 @@
 /** The REST endpoint with the doctor's list. A node answers it about itself. */
+import { z } from 'zod'
 import type { DoctorFinding } from '../doctor/examine.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
@@ -36,6 +37,22 @@ export function thoroughDoctorEndpoint({ doctor }: { doctor: Doctor }): ApiEndpo
     access: 'administrator',
     reply: doctorShape,
     handle: ({ request, principal }) => report(doctor, { request, principal, isThorough: true }),
+  })
+}
+
+export interface WarningsParts {
+  warnings: () => Promise<string[]>
+}
+
+export function warningsEndpoint({ warnings }: WarningsParts): ApiEndpoint {
+  return endpoint({
+    name: 'doctor.warnings',
+    method: 'GET',
+    path: `${API}/doctor/warnings`,
+    summary: 'Returns the last warnings and errors that this primary or node has logged',
+    access: 'administrator',
+    reply: z.object({ lines: z.array(z.string()).meta({ description: 'JSON lines, the oldest first' }) }),
+    handle: async () => ({ lines: await warnings() }),
   })
 }
 

@@ -17,6 +17,11 @@ export class TrafficTally {
   readonly totals: readonly TrafficCount[] = TRAFFIC_SOURCES.map((source) => ({ source, files: 0, bytes: 0 }))
   readonly #counts = new Map<TrafficSource, TrafficCount>()
 
+  /** Bytes from all sources since the start. */
+  get bytes(): number {
+    return this.totals.reduce((sum, { bytes }) => sum + bytes, 0)
+  }
+
   observe({ method, status, bytes, source }: Answered): void {
     const total = source === undefined ? undefined : this.totals.find((one) => one.source === source)
     if (total === undefined || method !== 'GET' || (status !== 200 && status !== 206)) return

@@ -39,6 +39,7 @@ const ASKS: Record<string, Asks> = {
   'artifacts.list': { repository: 'see' },
   'artifacts.get': { repository: 'look' },
   'artifacts.download': { repository: 'read' },
+  'doctor.warnings': 'administrator',
   'folders.get': { repository: 'see' },
   'contents.get': { repository: 'read' },
   'lock_files.save': { repository: 'see' },

@@ -159,6 +159,19 @@ describe('the doctor of a running fleet', () => {
     assert.equal(run.code, 1)
   })
 
+  it('calls a database slow, and not dead, while its writes wait for a lock', async () => {
+    const client = await database.pool.connect()
+    try {
+      await client.query('begin; lock table head in exclusive mode')
+      await until(async () => {
+        const { findings } = doctorShape.parse(await fleet.api('GET', '/api/v1/doctor'))
+        return findings.some(({ state, text }) => state === 'warning' && /^The database is slow/.test(text))
+      })
+    } finally {
+      await client.query('rollback').finally(() => client.release())
+    }
+  })
+
   it('still answers, as the metrics do, while the database is away', async () => {
     const name = (await database.pool.query('select current_database() as name')).rows[0].name
     const server = withDatabase(database.url, 'postgres')

@@ -1,4 +1,5 @@
 /** Edge nodes: which of them is behind, and for each one its status, the repositories that it may hold and its sync policies. */
+
 import type { z } from 'zod'
 import { nodeList, nodeShape } from '../../../protocol/api/shapes/nodes.js'
 import type { FieldChoice } from '../../fields.js'
@@ -10,6 +11,7 @@ import { bytes, count } from '../../units.js'
 import { anywayBox, demandExisting } from '../existing-names.js'
 import { type AdminPage, adminPath, type LiveContext, type PageContext } from '../page.js'
 import { policyForm, policyIn, policyList, policySentence, setPolicy } from './sync-policies.js'
+import { trafficSection } from './traffic.js'
 
 type Node = z.output<typeof nodeShape>
 
@@ -162,14 +164,13 @@ function nodePart(known: Node, { nowMs }: LiveContext): LivePart {
         ['Last heard', heardOf(known, nowMs)],
         ['Site', placeOf(known)],
         ['Cache', cache(known)],
-        ['Served', servedBy(known)],
-        ['Fetched', fetchedBy(known)],
         ['Repositories', repositoriesOf(known)],
         ['Peers', known.peers ?? '—'],
         ['Version', known.version ?? '—'],
         ['URL', known.url ?? '—'],
         ['Created', ago(known.created_at, nowMs)],
       ),
+      trafficSection(known),
     ],
   }
 }
@@ -200,17 +201,6 @@ function lagOf({ lag }: Node): Content {
 
 function cache({ cache_used_bytes: used, cache_limit_bytes: limit }: Node): string {
   return used === null || limit === null ? '—' : `${bytes(used)} of ${bytes(limit)}`
-}
-
-function servedBy({ traffic }: Node): string {
-  if (!traffic) return '—'
-  const clients = traffic.to_clients_bytes === null ? '' : `${bytes(traffic.to_clients_bytes)} to clients and `
-  return `${clients}${bytes(traffic.to_peers_bytes)} to other nodes since it started`
-}
-
-function fetchedBy({ traffic }: Node): string {
-  if (!traffic) return '—'
-  return `${bytes(traffic.from_primary_bytes)} from the primary and ${bytes(traffic.from_peers_bytes)} from other nodes`
 }
 
 function repositoriesOf({ repositories }: Node): string {

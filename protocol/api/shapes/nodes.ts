@@ -42,6 +42,20 @@ export const nodeShape = z
       })
       .optional()
       .meta({ description: 'Bytes of files since the node last started' }),
+    recent_traffic: z
+      .object({
+        since: time,
+        to_clients_bytes: z.number(),
+        to_peers_bytes: z.number(),
+        from_primary_bytes: z.number(),
+        from_upstreams_bytes: z.number(),
+        from_peers_bytes: z.number(),
+        saved_bytes: z
+          .number()
+          .meta({ description: 'Bytes to clients, less all that were fetched. It can be negative' }),
+      })
+      .nullish()
+      .meta({ description: 'Bytes of files in up to 30 days before the last heartbeat. Null: the node does not tell' }),
     cache_used_bytes: z.number().nullable(),
     cache_limit_bytes: z.number().nullable(),
     peers: z.number().nullable(),

@@ -1,0 +1,74 @@
+/** What a node has served and saved. */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { it } from 'node:test'
+import { TrafficHistory } from '../../node/membership/traffic-history.js'
+import { nodeList } from '../../protocol/api/shapes/nodes.js'
+import { consoleSession } from '../support/console-session.js'
+import { ADMIN_PASSWORD, testFleet, until } from '../support/fleet.js'
+import { newDatabase, query } from '../support/shared-postgres.js'
+import { bytes, scriptedUpstream } from '../support/upstream.js'
+
+const KIB = 1024
+
+it('a node’s page says what it served and saved, also before a restart without the primary', async (test) => {
+  const upstream = await scriptedUpstream(bytes(randomBytes(200 * KIB)))
+  const databaseUrl = await newDatabase()
+  const fleet = await testFleet({ nodes: 1, primary: { databaseUrl, upstreamAllow: ['127.0.0.1'] } })
+  test.after(() => fleet.close().then(() => upstream.close()))
+  const common = { format: 'generic', is_public: true }
+  await fleet.api('POST', '/api/v1/repositories', {
+    ...common,
+    key: 'far',
+    repo_type: 'remote',
+    upstream_url: upstream.url,
+  })
+  await fleet.api('POST', '/api/v1/repositories', { ...common, key: 'files' })
+  const put = { method: 'PUT', headers: { authorization: fleet.admin }, body: randomBytes(100 * KIB) }
+  await fetch(`${fleet.primaryUrl}/repository/files/a/1/a.bin`, put)
+  const download = (path: string) =>
+    until(
+      async () => (await (await fetch(`${fleet.nodeUrls[0]}/repository/${path}`)).arrayBuffer()).byteLength > 10 * KIB,
+    )
+  for (const path of ['files/a/1/a.bin', 'far/b.bin', 'far/b.bin']) await download(path)
+  await fleet.stopPrimary()
+  await download('files/a/1/a.bin')
+  await fleet.stopNode(0)
+  await fleet.startPrimary()
+  await fleet.startNode(0)
+
+  const node = async () => nodeList.parse(await fleet.api('GET', '/api/v1/edge-nodes')).items[0]
+  await until(async () => (await node())?.recent_traffic?.to_clients_bytes === 600 * KIB)
+  const { id, recent_traffic: traffic } = (await node()) ?? assert.fail()
+  assert.deepEqual(
+    [traffic?.from_primary_bytes, traffic?.from_upstreams_bytes, traffic?.saved_bytes],
+    [100 * KIB, 200 * KIB, 300 * KIB],
+  )
+  const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+  assert.match((await session.get(`/admin/nodes/${id}`)).text, /Traffic since[\s\S]*50 % of what clients received/)
+
+  // The heartbeats of the previous release lack the field.
+  await fleet.stopNode(0)
+  await query(databaseUrl, "update node_status set status = status::jsonb - 'recentTraffic'")
+  assert.match((await session.get(`/admin/nodes/${id}`)).text, /Saved<\/dt><dd>unknown/)
+})
+
+it('the record of a node’s traffic begins anew after damage, and forgets days that are 30 days old', async () => {
+  let [now, toClients] = ['2026-03-01T10:00:00.000Z', 0]
+  const history = new TrafficHistory({
+    dir: '',
+    disk: { read: async () => '{"since":', replace: async () => undefined },
+    counters: () => ({ toClients, toPeers: 0, fromPrimary: 0, fromUpstreams: 0, fromPeers: 0 }),
+    nowMs: () => Date.parse(now),
+  })
+  await history.load()
+  const after = (time: string, served: number) => {
+    now = time
+    toClients += served
+    const recent = history.recent()
+    return [recent.since, recent.toClients]
+  }
+  assert.deepEqual(after('2026-03-01T11:00Z', 1), ['2026-03-01T10:00:00.000Z', 1])
+  assert.deepEqual(after('2026-03-30T23:59Z', 10), ['2026-03-01T10:00:00.000Z', 11])
+  assert.deepEqual(after('2026-03-31T00:00Z', 100), ['2026-03-02T00:00:00.000Z', 110])
+})
