@@ -10,6 +10,7 @@ import { examine } from '../protocol/doctor/examine.js'
 import { isChecksumDeploy, withKnownBytes } from '../protocol/foreign/artifactory/checksum-deploy.js'
 import { foreignInterfaces } from '../protocol/foreign/interfaces.js'
 import { empty } from '../protocol/http/reply.js'
+import { keptWarnings } from '../protocol/observe/kept-warnings.js'
 import type { PrimaryParts } from './features.js'
 import { FEATURES } from './features.js'
 import { consoleAccounts } from './people/accounts/console-accounts.js'
@@ -33,7 +34,8 @@ export async function openInterfaces(parts: PrimaryParts): Promise<Interfaces> {
     guards: (question) => FEATURES.guards(parts, question),
     inbox: (principal) => FEATURES.inbox(parts, principal),
   }
-  const api = primaryApi({ ...parts, doctor, protection, isOpen: settings.anonymous }, (path) =>
+  const warnings = () => keptWarnings(settings.data)
+  const api = primaryApi({ ...parts, doctor, warnings, protection, isOpen: settings.anonymous }, (path) =>
     parts.configuring.claims.release(path),
   )
   const site = await openConsoleSite({

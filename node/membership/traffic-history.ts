@@ -58,11 +58,11 @@ export class TrafficHistory {
   #sample(): void {
     const [counters, nowMs] = [this.#parts.counters(), this.#parts.nowMs()]
     const [today, first] = [dayOf(nowMs), dayOf(nowMs - (DAYS - 1) * DAY_MS)]
-    const { since } = this.#history
     const days = Object.fromEntries(Object.entries(this.#history.days).filter(([day]) => day >= first))
     days[today] = added(days[today] ?? NOTHING, added(counters, this.#sampled, -1))
     this.#sampled = counters
-    this.#history = { since: since > first ? since : first, days }
+    this.#history.days = days
+    if (this.#history.since < first) this.#history.since = first
   }
 }
 

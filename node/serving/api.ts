@@ -4,7 +4,7 @@ import { archiveReader } from '../../formats/contents.js'
 import { formats } from '../../formats/index.js'
 import type { Gate } from '../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../protocol/advisories/known.js'
-import { type Doctor, doctorEndpoint } from '../../protocol/api/doctor.js'
+import { type Doctor, doctorEndpoint, type WarningsParts, warningsEndpoint } from '../../protocol/api/doctor.js'
 import { withOwnApiPath } from '../../protocol/api/foreign-paths.js'
 import { endpointMatcher } from '../../protocol/api/match.js'
 import { openApiEndpoint } from '../../protocol/api/openapi.js'
@@ -25,7 +25,7 @@ import type { Registry } from '../../protocol/serving/registry.js'
 import type { Replica } from '../replica/replica.js'
 import { incompleteRecordsError } from './incomplete-records.js'
 
-export interface RestParts {
+export interface RestParts extends WarningsParts {
   state: Replica['state']
   gate: Gate
   registry: Registry
@@ -64,12 +64,12 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     authorOf: (number) => prover.authorOf(number),
   }
   const doctor = doctorEndpoint(parts)
-  const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover }), doctor]
+  const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover }), doctor, warningsEndpoint(parts)]
   const api = serveApi([...reads, openApiEndpoint(() => ({ version, endpoints: reads }))], { metadata: state, gate })
   const asked = endpointMatcher(reads.filter(({ asks }) => asks))
   const searches = endpointMatcher(reads.filter(({ name }) => name.startsWith('search.') || name === 'packages.list'))
   const isForPrimary = (request: HttpRequest) => {
-    if (parts.isStalled()) return request.path !== doctor.path
+    if (parts.isStalled()) return !request.path.startsWith(doctor.path)
     // A node that borrows its rows has no catalogue, and must not read whole repositories at the primary.
     return replica.isBorrowing && searches.match(request.method, parsePath(request.path).path).kind !== 'none'
   }

@@ -93,7 +93,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   },
   '/admin/trust-rules': { shows: 'auditor', does: { create: 'administrator' } },
   '/admin/trust-rules/{name}': { shows: 'auditor', does: all('administrator', 'save remove') },
-  '/admin/backups': { shows: 'auditor', does: all('administrator', 'create verify restore') },
+  '/admin/backups': { shows: 'auditor', does: all('administrator', 'create verify restore new-key use-key save stop') },
+  '/admin/mail-server': { shows: 'auditor', does: all('administrator', 'save test remove') },
   '/admin/imports': { shows: 'administrator', does: { plan: 'administrator' } },
   '/admin/imports/{name}': { shows: 'administrator', does: all('administrator', 'round stop forget') },
   '/admin/imports/{name}/plan': { shows: 'administrator', does: { apply: 'administrator' } },
@@ -197,6 +198,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
 
 /** Forms that make tokens. */
 const FRESH = [
+  '/admin/backups new-key',
+  '/admin/backups use-key',
   '/admin/imports/{name}/plan apply',
   '/admin/nodes/join create',
 
