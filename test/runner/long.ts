@@ -32,6 +32,7 @@ const LONG = [
   'primary/integrations/configuration/sections.',
   'primary/integrations/plugins/isolation.',
   'primary/saml.',
+  'protocol/foreign/interfaces.',
   'protocol/http/flow.',
   'protocol/runtime/bzip2.',
   'returns.',
