@@ -116,7 +116,12 @@ export class BoundSection {
 
   #addressed(calls: OperationCall[], resource: FieldValues): OperationCall[] {
     const renamed = Object.entries(this.declared.params ?? {}).map(([param, field]) => [param, resource[field]])
-    return calls.map((call) => ({ ...call, params: { ...resource, ...Object.fromEntries(renamed), ...call.params } }))
+    const own = Object.fromEntries(renamed)
+    return calls.map(({ operation, body, params }) => ({
+      operation,
+      body,
+      params: Object.assign({}, resource, own, params),
+    }))
   }
 
   #shapeOf(operation: string | undefined): Record<string, z.ZodType> {
@@ -136,7 +141,7 @@ export function isBlank(value: unknown): boolean {
 
 /** A copy as it would arrive over the network. */
 export function asJson<T>(value: T): T {
-  return typeof value === 'object' ? JSON.parse(JSON.stringify(value)) : value
+  return typeof value === 'object' && value !== null ? JSON.parse(JSON.stringify(value)) : value
 }
 
 function fieldOf({ name, set, remove }: AttachedField): SectionField {

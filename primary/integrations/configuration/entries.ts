@@ -89,7 +89,7 @@ export class FileEntries {
   }
 
   #readEntry(place: EntryPlace, written: unknown): void {
-    const { section, file } = place
+    const { section, file, document, path } = place
     const { key, describe, normalize } = section.declared
     const { unknown, ...others } = isFieldValues(written) ? written : { unknown: undefined }
     const acceptsUnknown = unknown === 'accept'
@@ -97,7 +97,17 @@ export class FileEntries {
     const name = key
       .flatMap((field) => (typeof values[field] === 'string' ? values[field].slice(0, 200) : []))
       .join('/')
-    const entry: FileEntry = { ...place, name: describe ? '' : name, values, referenced: [], unset: [], acceptsUnknown }
+    const entry: FileEntry = {
+      section,
+      file,
+      document,
+      path,
+      name: describe ? '' : name,
+      values,
+      referenced: [],
+      unset: [],
+      acceptsUnknown,
+    }
     const problems = isFieldValues(written) ? this.#resolve(entry) : [problemOf(entry, 'An entry consists of fields')]
     if (problems.length === 0) problems.push(...parse(entry))
     this.problems.push(...problems)

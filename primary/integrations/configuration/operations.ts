@@ -57,8 +57,19 @@ export class Operations {
     const { method, path: pattern } = this.endpoint(operation)
     const path = filledPath(pattern, params)
     const bytes = Buffer.from(typeof body === 'string' ? body : JSON.stringify(body))
-    const content = { headers: new Map(), length: bytes.length, body: singleChunk(bytes) }
-    const request = { id, remote, origin, prefix, signal, method, path, query, ...content }
+    const request = {
+      id,
+      remote,
+      origin,
+      prefix,
+      signal,
+      method,
+      path,
+      query,
+      headers: new Map(),
+      length: bytes.length,
+      body: singleChunk(bytes),
+    }
     // A slash in a name would lead to another endpoint.
     const hasSlash = !pattern.includes('*') && path.includes('%2F')
     const reply = hasSlash ? undefined : await this.#api(request, principal, true)

@@ -12,9 +12,10 @@ export function pair(
   const free = new Map<string, StoredResource[]>()
   for (const [section, resources] of state)
     for (const stored of resources) {
-      const others = free.get(section.title(stored.name)) ?? []
+      const title = section.title(stored.name)
+      const others = free.get(title) ?? []
       const isFirst = others.length > 0 && isOwn(section, stored)
-      free.set(section.title(stored.name), isFirst ? [stored, ...others] : [...others, stored])
+      free.set(title, isFirst ? [stored, ...others] : [...others, stored])
     }
   const pairs = new Map<FileEntry, StoredResource>()
   for (const fits of [isEqual, () => true])

@@ -19,7 +19,7 @@ export interface ApplySite extends TestFleet {
 }
 
 export async function applySite(): Promise<ApplySite> {
-  const databaseUrl = await newDatabase()
+  const databaseUrl = (await newDatabase()) ?? assert.fail('The tests have no shared Postgres')
   const fleet = await testFleet({ primary: { databaseUrl, upstreamAllow: ['127.0.0.1'] } })
   const login = { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.replace('Bearer ', '') }
   const expecting =
