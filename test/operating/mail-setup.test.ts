@@ -47,7 +47,7 @@ describe('a mail server that is set up while the primary runs', () => {
   const sendTest = () => fleet.api('POST', `${API}/test`, { to: 'bob@corp.example' })
 
   it('saves no server that refuses the log-in, lacks STARTTLS or is not allowed', async () => {
-    await assert.rejects(save({ password: 'a wrong password' }), /refuses the user name or the password/)
+    await assert.rejects(save({ password: 'planted, but wrong' }), /refuses the user name or the password/)
     await assert.rejects(save({ password: PASSWORD, port: servers.none.port }), /offers no STARTTLS/)
     await assert.rejects(save({ password: PASSWORD, host: '127.0.0.1' }), /CAIRN_UPSTREAM_ALLOW/)
     await assert.rejects(sendTest(), /No mail server is set/)

@@ -71,7 +71,7 @@ export const backupPages: readonly AdminPage[] = [
         title: 'Backups',
         content: html`${is_late && html`<p class="problem" role="alert">${newest_at === null ? 'The first backup is overdue' : 'The newest backup is too old'}. The last run of the job says why.</p>`}${missingKey}
 ${newest_at !== null && html`<p>The newest backup was made ${ago(newest_at, nowMs)}.${typeof first === 'string' && html` Any moment from ${moment(first)} to ${moment(newest_at)} can be restored.`}</p>`}
-${schedule && html`<p>Schedule: ${schedule.is_paused ? 'paused' : html`${rhythmOf(schedule)}, next ${ago(schedule.next_at, nowMs)}`}.</p>`}
+${schedule && html`<p>Schedule: ${schedule.is_paused ? 'paused' : html`${rhythmOf(schedule)}. The next run is due at ${moment(schedule.next_at)}`}.</p>`}
 <div class="actions">${administers && !missingKey && [forms.form('create', { button: 'Back up now', isMain: true }), forms.form('create', { button: 'Back up everything anew', of: 'full', hidden: { full: 'yes' } })]}<a class="way" href="${adminPath`/jobs/schedules/backup`}">Schedule and runs</a></div>
 ${table(['Made', 'Kind', numbers('Size'), ''], rows, 'There is no backup yet.')}
 ${items.length > start + SHOWN && html`<p><a href="${path}?from=${start + SHOWN}">Older</a></p>`}
