@@ -144,6 +144,15 @@ describe('pipelines for Artifactory and Nexus', () => {
       )
     })
 
+    it('keeps excluded files when it deletes the folders around them', async () => {
+      await jf('upload', 'in/(*)', 'Old.Files/old/{1}')
+      await jf('delete', 'Old.Files/old/', '--exclusions=*.log', '--quiet')
+      assert.deepEqual(
+        (await search('all/old/')).map(({ path }) => path),
+        ['all/old/sub/deep/e.log'],
+      )
+    })
+
     it('publishes build-info', () => jf('build-publish', 'app', '7').then(() => undefined))
 
     it("shows Cairn's own way for what is not offered", async () => {

@@ -26,6 +26,12 @@ export function comparisonsIn(criterion: AqlCriterion): AqlComparison[] {
   return 'field' in criterion ? [criterion] : criterion.of.flatMap(comparisonsIn)
 }
 
+/** The criteria that `jf` writes for `--exclusions`. */
+export function exclusionsIn(criterion: AqlCriterion): AqlCriterion[] {
+  const excludes = ({ field, isPattern, isNegated }: AqlComparison) => isPattern && isNegated && !field.startsWith('@')
+  return 'of' in criterion ? criterion.of.filter((part) => 'of' in part && comparisonsIn(part).every(excludes)) : []
+}
+
 /** Prefixes that cover the paths of all matching items, in a repository with these names. */
 export function prefixesOf(criterion: AqlCriterion, names: readonly string[]): string[] {
   if ('field' in criterion) {

@@ -10,7 +10,7 @@ import type { FileScan, ScannedRepository } from '../scan.js'
 import { firstSorted } from '../sorted.js'
 import { matchesWildcards } from '../wildcards.js'
 import { type AqlCriterion, type AqlQuery, type ItemField, parseAql } from './aql.js'
-import { comparisonsIn, type FieldValues, meets, prefixesOf } from './criteria.js'
+import { comparisonsIn, exclusionsIn, type FieldValues, meets, prefixesOf } from './criteria.js'
 import { itemsIn, type StoredItem } from './items.js'
 import { type PropertyLists, propertyListsIn } from './property-lists.js'
 
@@ -73,13 +73,24 @@ async function* matching(scan: FileScan, criterion: AqlCriterion): AsyncGenerato
 /** The items that match unless their properties say otherwise. Only a query that names a type finds folders. */
 async function* candidates(scan: FileScan, criterion: AqlCriterion): AsyncGenerator<StoredItem> {
   const withFolders = comparisonsIn(criterion).some(({ field }) => field === 'type')
+  const exclusions = exclusionsIn(criterion)
   for (const repository of repositoriesFor(scan, criterion)) {
     await scan.budget.spend()
     for await (const item of itemsIn(repository, prefixesOf(criterion, namesOf(repository.record)), withFolders)) {
       if (pace.isDue) await scan.budget.spend()
-      if (meets(criterion, valuesIn(item, undefined)) !== false) yield item
+      if (meets(criterion, valuesIn(item, undefined)) === false) continue
+      if (item.file || exclusions.length === 0 || !(await holdsExcluded(item, exclusions))) yield item
     }
   }
+}
+
+/** `jf rt delete` deletes each folder that it finds as a whole, so a folder with an excluded file must not be found. */
+async function holdsExcluded({ repository, path }: StoredItem, exclusions: AqlCriterion[]): Promise<boolean> {
+  for await (const item of itemsIn(repository, [`${path}/`], false)) {
+    if (pace.isDue) await pace.rest()
+    if (!meets({ join: '$and', of: exclusions }, valuesIn(item, undefined))) return true
+  }
+  return false
 }
 
 function repositoriesFor(scan: FileScan, criterion: AqlCriterion): ScannedRepository[] {

@@ -31,8 +31,11 @@ export class AssetReader {
   async of(file: FileRecord): Promise<NexusAsset[]> {
     const repository = this.#repository
     const { format } = repository
+    const isRevision = format.grammar?.release?.(file.package) !== undefined
     const hasComponent =
-      format.isPlain || (file.version !== '' && !isIndexSet(file.package) && format.isVersion?.(file) !== false)
+      isRevision ||
+      format.isPlain ||
+      (file.version !== '' && !isIndexSet(file.package) && format.isVersion?.(file) !== false)
     const asset = { ...coordinatesOf(format, file), repository, file, path: file.path, hasComponent }
     if (hasTagsForVersions(format)) {
       const tags = hasComponent ? await this.#tagsOf(file) : []

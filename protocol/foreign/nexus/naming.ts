@@ -50,6 +50,7 @@ const NAMINGS: Readonly<Record<string, NexusNaming>> = {
   },
   // Cairn's versions end with the architecture.
   rpm: { of: ({ version }) => ({ version: version.replace(/\.\w{1,32}$/, '') }) },
+  conan: { of: ({ path }) => ({ name: path.slice(0, path.indexOf('/')) }) },
   nuget: { of: ({ version }) => ({ isPrerelease: hasSuffix(version) }) },
 }
 
