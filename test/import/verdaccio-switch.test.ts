@@ -117,7 +117,10 @@ describe('switching from Verdaccio', { skip }, () => {
       await send(as('bob'), 'PUT', `${old.url}-/package/tool/dist-tags/${tag}`, '1.0.0')
     await npm('ann', 'deprecate @acme/ui Old')
     await npm('bob', 'install tool @acme/ui far fork@2.0.0 own-fork@npm:fork@1.0.0', { cwd: project })
-    assert.match(notesOf(await job.run({ address: 'old' })), /an uplink's of fork\./)
+    const planned = await job.plan({ address: 'old' })
+    assert.match(notesOf(planned), /an uplink's of fork\./)
+    // The member gets another key, and publish_to is left as it is.
+    await job.apply({ plan: planned.plan?.replace(/(key:|-) verdaccio-local/g, '$1 ours') ?? '' })
   })
 
   it('the last round follows every change that users of Verdaccio can make, and everybody sees the same at both registries', async () => {
@@ -146,6 +149,22 @@ describe('switching from Verdaccio', { skip }, () => {
           [user, name, await stateOf(`${fleet.primaryUrl}/`, user, name)],
           [user, name, await stateOf(old.url, user, name)],
         )
+  })
+
+  it('verify finds no difference from Verdaccio for any user, and then finds a tag that moves there', async () => {
+    const users = Object.entries(passwords).map(([name, password]) => ({ name, auth: { username: name, password } }))
+    const verify = async () => {
+      const body = JSON.stringify({ address: old.url, users })
+      const headers = { authorization: fleet.admin, 'content-type': 'application/json' }
+      const text = await (
+        await fetch(`${fleet.primaryUrl}${job.path}/verify`, { method: 'POST', headers, body })
+      ).text()
+      assert.match(text, /"type":"summary"/)
+      return text.split('\n').filter((line) => /"type":"(?:difference|gap)"/.test(line))
+    }
+    assert.deepEqual(await verify(), [])
+    await send(as('bob'), 'PUT', `${old.url}-/package/tool/dist-tags/stable`, '1.0.0')
+    assert.match((await verify()).join(), /tag stable/)
   })
 
   it("after the switch, npm installs Verdaccio's lock file, and publishes and changes packages at the old address", async () => {
