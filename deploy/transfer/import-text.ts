@@ -63,12 +63,18 @@ export function statusText(status: ImportStatus): string {
   return [...head, ...lines.map(printable)].join('\n')
 }
 
-export function differencesText({ name, differences: { open, accepted, first } }: ImportStatus): string[] {
+export function differencesText({
+  name,
+  rounds: [round],
+  differences: { open, accepted, first },
+}: ImportStatus): string[] {
   if (open + accepted === 0) return []
+  const mayFinish = open === 0 && round?.is_last && round.differences
   return [
     `Differences from the source: ${open} open, ${accepted} accepted`,
     ...first.map(({ difference, reason }) => `  ${difference?.name}: ${reason}`),
     ...(open > first.length ? [`  and ${open - first.length} more: cairn import report ${name}`] : []),
+    ...(mayFinish ? [`To finish: cairn import round ${name} --last`] : []),
   ]
 }
 

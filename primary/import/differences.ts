@@ -34,7 +34,7 @@ export async function compareRepositories(
   }
   const agreed = await AgreedSettings.of(parts, plan.name, plan.repositories)
   const journaled = new Set(journals.map(({ head }) => head.source))
-  for (const { from, key, type } of wantedIn(plan)) {
+  for (const { from, key, type, format } of wantedIn(plan)) {
     const source = offered.get(from)
     const isHere = type === 'local' ? journaled.has(from) : parts.metadata.repository(key) !== undefined
     if (!source) {
@@ -42,8 +42,8 @@ export async function compareRepositories(
       if (isHere && type !== 'local')
         keeps(from, '', `The source no longer has this repository, and ${key} is still here`)
     } else if (!isHere) lacks(from, `${key} was deleted here. To bring it back, apply the plan again`)
-    else if (source.type === 'local' && type !== 'local')
-      lacks(from, `It has files of its own at the source, and ${key} is a ${type} repository`)
+    else if (source.type !== type || source.format !== format)
+      keeps(from, ':type', `It is a ${source.type} ${source.format} repository at the source, and ${key} is not`)
     else
       for (const [field, value] of Object.entries(agreed.compare(source))) {
         const reason =

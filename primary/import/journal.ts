@@ -140,19 +140,23 @@ export class Journal {
    */
   async markUnlisted(round: number, keeping: string | undefined): Promise<void> {
     await this.#query('delete from import_item where repository = $1 and seen < $2 and recorded is null', round)
-    await this.#query(
-      `with unlisted as materialized (select path, seen from import_item where repository = $1 and seen < $2),
-         hidden as (select array_agg(distinct hides) as prefixes from import_item as unread
+    await this.#db.query({
+      text: `with unlisted as materialized (select path, seen from import_item where repository = $1 and seen < $2),
+         hidden as materialized (select array_agg(distinct hides) as prefixes from import_item as unread
            where repository = $1 and ${IS_OPEN} and seen = $2 and hides is not null and (recorded is not null
              or exists (select from unlisted where unlisted.path ^@ unread.hides and unlisted.seen < unread.unread_since)))
        update import_item set state = case when path ^@ any(prefixes) then 'kept' else $3 end,
          reason = case when path ^@ any(prefixes) then $5 else $4 end
        from hidden where repository = $1 and seen < $2`,
-      round,
-      keeping === undefined ? 'gone' : 'kept',
-      keeping ?? null,
-      'The source may have deleted it. It stays until the index or manifest that may list it can be read again',
-    )
+      values: [
+        this.head.id,
+        round,
+        keeping === undefined ? 'gone' : 'kept',
+        keeping ?? null,
+        'The source may have deleted it. It stays until the index or manifest that may list it can be read again',
+      ],
+      ...LONG_QUERY,
+    })
   }
 
   /** Whether the last listing has failed, as a whole or for an index. `path`: only that index counts. */

@@ -80,8 +80,10 @@ describe('repositories that differ from the source of an import', () => {
     assert.deepEqual([rounds[0]?.files, await here.status('former/b'), await openAfter()], [0, 404, []])
   })
 
-  it('a repository that was deleted here is named', async () => {
-    const { openAfter } = await imported('dropped', {})
+  it('a repository that was made anew with another type at the source, or was deleted here, is named', async () => {
+    const { held, openAfter } = await imported('dropped', {})
+    held.type = 'virtual'
+    assert.deepEqual(await openAfter(), ['dropped/:type'])
     await fleet.api('DELETE', '/api/v1/repositories/dropped')
     assert.deepEqual(await openAfter(), ['dropped'])
   })

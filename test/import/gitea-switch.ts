@@ -99,6 +99,12 @@ export async function switchFromGitea(
   const query = ['-csv', '-header', '-cmd', '.timeout 60000', gitea.database, SECRET_QUERIES.Gitea[1]]
   await fleet.api('POST', `${job.path}/secrets`, { file: await succeeds(program('sqlite3'), query, clients.where) })
   await run('round', 'gitea', '--last', '--force-deletions')
+  await writeFile(join(fleet.dir, 'users.txt'), `joiner token:${joiner}\nleaver token:${leaver}\n`)
+  // The earlier tests have made the repositories of Acme differ on purpose.
+  const own = (await job.ended()).repositories.filter(
+    ({ from, copied }) => !from.startsWith('Acme') && copied.files > 0,
+  )
+  await run('verify', 'gitea', '--users', 'users.txt', ...own.map(({ from }) => `--repository=${from}`))
   const answers = async () => {
     const owners = ['shop', 'opened', 'closed', 'latter', 'emptied', 'fresh']
     const paths = [

@@ -18,6 +18,7 @@ import { packageOf } from '../support/nuget-package.js'
 import { writeLayout } from '../support/oci-layout.js'
 import { FORM_TYPE, uploadForm, wheel } from '../support/python-package.js'
 import { rpmPackage } from '../support/rpm-package.js'
+import { switchFromGitea } from './gitea-switch.js'
 import { basic } from './people-world.js'
 import { BOSS, GITEA, type RunningGitea, startGitea } from './products/gitea.js'
 import { visitorOf } from './products/visitor.js'
@@ -216,4 +217,7 @@ describe('importing from Gitea', { skip }, () => {
     await writeFile(join(where.home, 'package.json'), '{}')
     await succeeds(program('npm'), ['install', '--no-audit', '@acme/ui@next'], where)
   })
+
+  it('npm and crane keep working at the old address through a switch, whatever changes at Gitea meanwhile', (t) =>
+    switchFromGitea(t, fleet, gitea, job))
 })

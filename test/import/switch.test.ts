@@ -162,6 +162,10 @@ it('skopeo keeps its image names and digests when Cairn replaces distribution', 
   const atSource = await state()
   assert.deepEqual([atSource.manifests.indexOf(first), atSource.tags], [1, ['again', 'previous', 'stable']])
   await run('round', 'old', '--last')
+  // The old registry has no accounts, and lets everybody pull and push.
+  await fleet.api('PATCH', '/api/v1/repositories/oci-local', { is_public: true })
+  await run('accept', 'old', 'oci-local/:publish/anonymous')
+  await run('verify', 'old')
   await stopOld()
   name.port = port
   assert.deepEqual(await state(), atSource)
