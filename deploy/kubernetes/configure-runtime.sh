@@ -1,5 +1,6 @@
 # Keeps each file that the arguments name below /machine equal to the file of the same name in /wanted, and removes it at the end.
-# The first line of a file says who wrote it. Somebody else's file is never changed.
+# The first line of a file says who wrote it. Somebody else's file is never changed. It is an error, except for the names of Cairn's own
+# Services, which the chart adds by itself and lists in OWN_HOSTS.
 cd /machine
 is_ours() { [ "$(head -n 1 "$1")" = "$(head -n 1 "/wanted/${1##*/}")" ]; }
 remove() {
@@ -14,6 +15,7 @@ trap 'exit 0' TERM
 while true; do
   for file; do
     if [ -e "$file" ] && ! is_ours "$file"; then
+      case " $OWN_HOSTS " in *" ${file%/*} "*) continue ;; esac
       echo "This machine has its own $file. Remove it, or leave that registry out of mirror.registries." >&2
       exit 1
     fi

@@ -12,8 +12,19 @@ secret: cairn
 # Where files lie: s3://BUCKET/PREFIX, with ?endpoint=URL for another service than Amazon's. Empty: on the volume of the only primary.
 bucket: ''
 
-# Where daily backups go, in the same form. They begin after `cairn recovery create`.
+# Where daily backups go: a bucket in the same form, or `volume` for the volume below. They begin after `cairn recovery create`.
+# Without `bucket`, the primary's volume holds the registry's keys, and the database is useless without them. Only a backup has both.
 backup: ''
+
+# The claim RELEASE-backups, which outlives the release, or a claim of your own. Several primaries need one that is ReadWriteMany.
+backupVolume: { gibibytes: 50, storageClass: '', existingClaim: '' }
+
+# A file for `cairn apply`, which the primary applies when it starts: --set-file configuration=registry.yaml, or its contents here.
+# A change restarts the primaries. Give them the secrets that it refers to with `primary.settings` or `primary.extraVolumes`.
+configuration:
+
+# Labels for every object of the release and for its pods.
+commonLabels: {}
 
 # Replaces the primaries with one idle pod that has their settings and the first volume. Nodes go on. Use it for the commands that need
 # a stopped primary: `cairn backup restore`, `cairn rescue` and `cairn downgrade`.
@@ -26,7 +37,10 @@ primary:
   url: ''
   # Nodes outside the cluster need port 9080 of this Service, and its address in CAIRN_FLEET_URL.
   serviceType: ClusterIP
+  serviceAnnotations: {}
+  serviceLabels: {}
   # With a bucket, the volume holds a cache and the newest part of the log, and need not be persistent.
+  # Helm alone cannot enlarge it. An upgrade with more gibibytes stops, and prints the commands that must come first.
   volume: { persistent: true, gibibytes: 20, storageClass: '' }
   # Measured with a small registry: 10m and 160 MiB when idle; 60m and at most 220 MiB under the load of test/platforms/kubernetes/load.ts.
   resources:
@@ -37,6 +51,13 @@ primary:
   settings: {}
   # Further fields of the pods, such as nodeSelector, tolerations, imagePullSecrets, or a serviceAccountName with a cloud's role.
   pod: {}
+  podAnnotations: {}
+  podLabels: {}
+  # Files for settings such as CAIRN_UPSTREAM_CA, CAIRN_TLS_CERT and CAIRN_FORMATS, written as in a pod:
+  #   extraVolumes: [{ name: authority, configMap: { name: authority } }]
+  #   extraVolumeMounts: [{ name: authority, mountPath: /etc/authority }]
+  extraVolumes: []
+  extraVolumeMounts: []
 
 # These mean the same as above.
 nodes:
@@ -45,6 +66,8 @@ nodes:
   replicas: 2
   url: ''
   serviceType: ClusterIP
+  serviceAnnotations: {}
+  serviceLabels: {}
   volume: { persistent: true, gibibytes: 20, storageClass: '' }
   # Measured likewise: 5m when idle, 35m under load, and at most 160 MiB. Catching up with a large registry takes up to 480 MB.
   resources:
@@ -52,6 +75,10 @@ nodes:
     limits: { memory: 1Gi }
   settings: {}
   pod: {}
+  podAnnotations: {}
+  podLabels: {}
+  extraVolumes: []
+  extraVolumeMounts: []
 
 # Makes the nodes a DaemonSet, from which the container runtime of each machine pulls images.
 # `cairn repo mirror REGISTRY...` tells Cairn which registries it may fetch from.
@@ -66,6 +93,8 @@ mirror:
   # The host port, on 127.0.0.1. The pod network must support that, as those with the plugin portmap do.
   port: 8081
   # Names of the registries, as in the names of images. Empty: all of them, which CRI-O and containerd before 1.7 cannot do.
+  # Cairn's own RELEASE-node.NAMESPACE.svc:8080 and RELEASE-primary.NAMESPACE.svc:8080 are always included. The hosts of `primary.url`
+  # and `nodes.url` can be named here, too.
   registries: []
   # A second DaemonSet, which runs as root, keeps the configuration of this runtime on each machine, and removes it when it ends:
   #   containerd    in /etc/containerd/certs.d, which its config_path must name

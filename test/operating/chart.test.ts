@@ -14,7 +14,7 @@ const CHART = join(packageRoot(), 'deploy', 'kubernetes')
 const EVERYTHING = [
   'bucket=s3://files/cairn,backup=s3://backups/cairn,primary.replicas=3',
   'primary.url=https://registry.example:8443,ingress.enabled=true,gateways[0].name=public',
-  'mirror.enabled=true,mirror.configure=k3s,maintenance=true',
+  'mirror.enabled=true,mirror.configure=k3s,maintenance=true,configuration=repositories: []',
   'primary.settings.CAIRN_MAX_UPLOAD_BYTES=100000000000,primary.settings.CAIRN_BREAK_GLASS=$(HOME)',
   'primary.settings.CAIRN_FLEET_URL=fleet.example,primary.pod.securityContext.runAsUser=2000',
 ].join(',')
@@ -78,12 +78,82 @@ for (const helm of [built('helm'), built('helm-4')])
       )
     })
 
+    /** Returns a function that finds an object of the release. */
+    const rendered = async (...values: string[]) => {
+      const text = await succeeds(helm, template(values.join(',')), { cwd: home, home })
+      const objects = parseAllDocuments(text).map((document) => document.toJS())
+      return (kind: string, name: string) =>
+        objects.find((one) => one?.kind === kind && one.metadata.name === `cairn-${name}`)
+    }
+
+    it('adds labels and annotations, but none to the fields that an installed StatefulSet cannot change', async () => {
+      const find = await rendered(
+        'backup=volume,commonLabels.team=build,primary.podLabels.tier=1,primary.podAnnotations.port=8080',
+        'primary.podLabels.app\\.kubernetes\\.io/name=other,nodes.serviceAnnotations.internal=true,nodes.serviceLabels.scraped=yes',
+      )
+      const { template: pod, replicas: _, ...fixed } = find('StatefulSet', 'primary').spec
+      const matchLabels = {
+        'app.kubernetes.io/name': 'cairn',
+        'app.kubernetes.io/instance': 'cairn',
+        'app.kubernetes.io/component': 'primary',
+      }
+      assert.deepEqual(fixed, {
+        serviceName: 'cairn-primary',
+        podManagementPolicy: 'Parallel',
+        selector: { matchLabels },
+        volumeClaimTemplates: [
+          {
+            metadata: { name: 'data' },
+            spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '20Gi' } } },
+          },
+        ],
+      })
+      assert.deepEqual(pod.metadata, {
+        labels: { ...matchLabels, team: 'build', tier: '1' },
+        annotations: { port: '8080' },
+      })
+      const { labels, annotations } = find('Service', 'node').metadata
+      assert.deepEqual([labels.team, labels.scraped, annotations], ['build', 'yes', { internal: 'true' }])
+      assert.equal(find('PersistentVolumeClaim', 'backups').metadata.annotations['helm.sh/resource-policy'], 'keep')
+    })
+
+    it('keeps its own volumes beside those of `pod.volumes`, unless they have the same name', async () => {
+      const find = await rendered(
+        'primary.pod.volumes[0].name=mine,backup=volume,backupVolume.existingClaim=shared',
+        'nodes.pod.volumes[0].name=secrets,nodes.pod.volumes[0].csi.driver=vault',
+      )
+      const [secrets, backups, mine] = find('StatefulSet', 'primary').spec.template.spec.volumes
+      assert.deepEqual(
+        [secrets.name, backups.persistentVolumeClaim.claimName, mine.name],
+        ['secrets', 'shared', 'mine'],
+      )
+      assert.equal(find('PersistentVolumeClaim', 'backups'), undefined)
+      assert.deepEqual(find('StatefulSet', 'node').spec.template.spec.volumes, [
+        { name: 'secrets', csi: { driver: 'vault' } },
+      ])
+    })
+
+    it('probes and tests a part that has a certificate over https', async () => {
+      const find = await rendered('primary.settings.CAIRN_TLS_CERT=/tls/tls.crt')
+      const schemeOf = (part: string) =>
+        find('StatefulSet', part).spec.template.spec.containers[0].readinessProbe.httpGet.scheme
+      assert.deepEqual([schemeOf('primary'), schemeOf('node')], ['HTTPS', 'HTTP'])
+      assert.deepEqual(find('Pod', 'test').spec.containers[0].command.slice(-2), [
+        'https://cairn-primary:8080',
+        'http://cairn-node:8080',
+      ])
+    })
+
     for (const [values, sentence] of [
       ['primary.replicas=2', /set `bucket`/],
       ['primary.volume.persistent=false', /set `bucket`/],
       ['primary.replicas=0', /replicas/],
       ['primary.replica=2', /replica/],
       ['bucket=my-bucket', /bucket/],
+      ['backup=/backups', /backup/],
+      ['backup=volume,bucket=s3://files/cairn,primary.replicas=2', /ReadWriteMany/],
+      ['nodes.extraVolumes[0].name=secrets', /already has a volume called secrets/],
+      ['mirror.enabled=true,nodes.settings.CAIRN_TLS_CERT=/tls/tls.crt', /without TLS/],
       ['nodes.kind=Deployment', /kind/],
       ['ingress.enabled=true', /needs a host/],
       ['mirror.enabled=true,mirror.configure=cri-o', /name them in `mirror.registries`/],

@@ -18,7 +18,9 @@ spec:
     matchLabels: {{- include "cairn.selector" $part | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "cairn.selector" $part | nindent 8 }}
+      {{- /* Clouds grant access to buckets by labels and annotations. */}}
+      labels: {{ include "cairn.labels" (list .root .values.podLabels "maintenance") }}
+      annotations: {{ include "cairn.texts" (list .values.podAnnotations) }}
     spec: {{- toYaml $spec | nindent 6 }}
 {{- if and .isPersistent (not (lookup "v1" "PersistentVolumeClaim" .root.Release.Namespace $claim)) }}
 ---
@@ -28,7 +30,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: {{ $claim }}
   namespace: {{ .root.Release.Namespace | quote }}
-  labels: {{- include "cairn.selector" $primary | nindent 4 }}
+  labels: {{ include "cairn.labels" $primary }}
   annotations: { helm.sh/resource-policy: keep }
 spec: {{- include "cairn.volume" .values.volume | nindent 2 }}
 {{- end }}

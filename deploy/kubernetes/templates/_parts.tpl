@@ -10,17 +10,38 @@ app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
+{{/* Labels or annotations, whose values must be texts. Takes a list of maps, of which later ones win. A map may be missing. */}}
+{{- define "cairn.texts" -}}
+{{- $all := dict }}
+{{- range . }}
+{{- range $name, $value := . }}
+{{- $_ := set $all $name (kindIs "string" $value | ternary $value (toJson $value)) }}
+{{- end }}
+{{- end }}
+{{- toJson $all }}
+{{- end }}
+
+{{/* This template and the next also take further labels, as in (list $ LABELS "node"). No label replaces those of the selector. */}}
+{{- define "cairn.labels" -}}
+{{ include "cairn.texts" (concat (list (first .).Values.commonLabels) (initial (rest .)) (list (include "cairn.selector" . | fromYaml))) }}
+{{- end }}
+
 {{- define "cairn.metadata" -}}
 name: {{ include "cairn.name" . }}
 namespace: {{ (first .).Release.Namespace | quote }}
-labels: {{- include "cairn.selector" . | nindent 2 }}
+labels: {{ include "cairn.labels" . }}
+{{- end }}
+
+{{- define "cairn.scheme" -}}
+{{- $values := get (first .).Values (eq (last .) "node" | ternary "nodes" "primary") -}}
+http{{ if ($values.settings).CAIRN_TLS_CERT }}s{{ end }}
 {{- end }}
 
 {{/* The URLs under which clients in the cluster reach the Service of a part. */}}
 {{- define "cairn.urls" -}}
-{{- $name := include "cairn.name" . }}
-{{- $full := printf "%s.%s" $name (first .).Release.Namespace -}}
-http://{{ $full }}.svc:8080,http://{{ $full }}.svc.cluster.local:8080,http://{{ $full }}:8080,http://{{ $name }}:8080
+{{- $short := printf "%s://%s" (include "cairn.scheme" .) (include "cairn.name" .) }}
+{{- $full := printf "%s.%s" $short (first .).Release.Namespace -}}
+{{ $full }}.svc:8080,{{ $full }}.svc.cluster.local:8080,{{ $full }}:8080,{{ $short }}:8080
 {{- end }}
 
 {{/* The fields of a pod that satisfy the pod security level "restricted". Takes nothing. */}}
@@ -46,17 +67,34 @@ securityContext:
 
 {{/*
 The pod of a part. Takes a dict: root, part, values (those of the part), settings (the chart's own), secrets (keys of the Secret, each of
-which is named after its setting), ports and isPersistent.
+which is named after its setting), ports, isPersistent, and optionally the chart's further volumes, mounts and annotations.
 */}}
 {{- define "cairn.pod" -}}
+{{- $spec := include "cairn.podSpec" . | fromYaml }}
+{{- $fields := .values.pod | default dict }}
+{{- /* A volume in `pod.volumes` replaces only the volume of the same name. */}}
+{{- $volumes := dict }}
+{{- range $spec.volumes }}
+{{- if or (hasKey $volumes .name) (and $.isPersistent (eq .name "data")) }}
+{{- fail (printf "The %s already has a volume called %s: choose another name in `extraVolumes`" $.part .name) }}
+{{- end }}
+{{- $_ := set $volumes .name . }}
+{{- end }}
+{{- range $fields.volumes }}
+{{- $_ := set $spec "volumes" (append (without $spec.volumes (get $volumes .name)) .) }}
+{{- end -}}
 metadata:
-  labels: {{- include "cairn.selector" (list .root .part) | nindent 4 }}
-spec: {{- mergeOverwrite (include "cairn.podSpec" . | fromYaml) .values.pod | toYaml | nindent 2 }}
+  labels: {{ include "cairn.labels" (list .root .values.podLabels .part) }}
+  {{- if or .values.podAnnotations .annotations }}
+  annotations: {{ include "cairn.texts" (list .values.podAnnotations .annotations) }}
+  {{- end }}
+spec: {{- mergeOverwrite $spec (omit $fields "volumes") | toYaml | nindent 2 }}
 {{- end }}
 
 {{- define "cairn.podSpec" -}}
 {{- /* A pod that is told to stop answers for ten more seconds, in which Services and Ingresses learn of it. */}}
 {{- $settings := merge (dict "CAIRN_DRAIN_SECONDS" 10) .settings }}
+{{- $scheme := include "cairn.scheme" (list .root .part) | upper }}
 {{- range .secrets }}
 {{- $_ := set $settings (printf "CAIRN_%s_FILE" (upper . | replace "-" "_")) (printf "/secrets/%s" .) }}
 {{- end }}
@@ -76,11 +114,11 @@ containers:
     image: {{ .root.Values.image | quote }}
     args: [{{ .part }}]
     # A start may take half an hour, for a migration or the records of a large registry.
-    startupProbe: { httpGet: { path: /health, port: http }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 }
+    startupProbe: { httpGet: { path: /health, port: http, scheme: {{ $scheme }} }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 }
     # /health fails only if the process hangs. A restart would not bring back a database or a primary.
-    livenessProbe: { httpGet: { path: /health, port: http }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
+    livenessProbe: { httpGet: { path: /health, port: http, scheme: {{ $scheme }} }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
     # A primary is ready if it has its database or can pass requests on, and a node if it has its records, even when it is cut off.
-    readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5 }
+    readinessProbe: { httpGet: { path: /ready, port: http, scheme: {{ $scheme }} }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5 }
     ports: {{ toJson .ports }}
     env:
       {{- range $name, $value := $settings }}
@@ -97,6 +135,9 @@ containers:
     volumeMounts:
       - { name: data, mountPath: /data }
       - { name: secrets, mountPath: /secrets, readOnly: true }
+      {{- range concat (.mounts | default list) (.values.extraVolumeMounts | default list) }}
+      - {{ toJson . }}
+      {{- end }}
 volumes:
   - name: secrets
     secret:
@@ -109,15 +150,9 @@ volumes:
   {{- if not .isPersistent }}
   - { name: data, emptyDir: {} }
   {{- end }}
-{{- end }}
-
-{{/* What a part claims. Takes its value `volume`. */}}
-{{- define "cairn.volume" -}}
-accessModes: [ReadWriteOnce]
-resources: { requests: { storage: {{ int64 .gibibytes }}Gi } }
-{{- with .storageClass }}
-storageClassName: {{ quote . }}
-{{- end }}
+  {{- range concat (.volumes | default list) (.values.extraVolumes | default list) }}
+  - {{ toJson . }}
+  {{- end }}
 {{- end }}
 
 {{- define "cairn.disruptionBudget" -}}

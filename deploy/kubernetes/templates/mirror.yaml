@@ -7,6 +7,17 @@
 {{- if and (eq .configure "cri-o") (not .registries) }}
 {{- fail "CRI-O has no mirror for all registries: name them in `mirror.registries`" }}
 {{- end }}
+{{- /* A machine cannot resolve the names of Services, so it can pull images of those names only through the mirror. */}}
+{{- $services := list }}
+{{- range list "node" "primary" }}
+{{- $host := printf "%s.%s.svc" (include "cairn.name" (list $ .)) $.Release.Namespace }}
+{{- $services = concat $services (list (printf "%s:8080" $host) (printf "%s.cluster.local:8080" $host)) }}
+{{- end }}
+{{- $registries := empty .registries | ternary list (concat (.registries | default list) $services | uniq) }}
+{{- $own := $services }}
+{{- range list $.Values.primary.url $.Values.nodes.url | compact }}
+{{- $own = append $own (urlParse .).host }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "cairn.metadata" $part | nindent 2 }}
@@ -25,21 +36,22 @@ data:
     # Start k3s with --disable-default-registry-endpoint, or it pulls refused images from their own registry.
     {{- end }}
     mirrors:
-      {{- range .registries | default (list "*") }}
+      {{- range $registries | default (list "*") }}
       {{ quote . }}: { endpoint: ["http://{{ $address }}"] }
       {{- end }}
   cairn.conf: |
     {{ $mark }}
     # For CRI-O: /etc/containers/registries.conf.d/cairn.conf. It does not tell a mirror the registry, so the path does.
-    {{- range .registries }}
+    {{- range $registries }}
+    {{- $location := has . $own | ternary $address (printf "%s/%s" $address (replace ":" "-" .)) }}
     [[registry]]
     {{- if $.Values.mirror.strict }}
     prefix = {{ quote . }}
-    location = "{{ $address }}/{{ replace ":" "-" . }}"
+    location = {{ quote $location }}
     insecure = true
     {{- else }}
     location = {{ quote . }}
-    mirror = [{ location = "{{ $address }}/{{ replace ":" "-" . }}", insecure = true }]
+    mirror = [{ location = {{ quote $location }}, insecure = true }]
     {{- end }}
     {{- end }}
 {{- if .configure }}
@@ -56,7 +68,7 @@ spec:
     matchLabels: {{- include "cairn.selector" $part | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "cairn.selector" $part | nindent 8 }}
+      labels: {{ include "cairn.labels" $part }}
     spec:
       {{- with pick $.Values.nodes.pod "nodeSelector" "affinity" "tolerations" "imagePullSecrets" "priorityClassName" }}
       {{- toYaml . | nindent 6 }}
@@ -75,10 +87,11 @@ spec:
             {{- if eq .configure "cri-o" }}
             - cairn.conf
             {{- else }}
-            {{- range .registries | default (list "_default") }}
+            {{- range $registries | default (list "_default") }}
             - {{ printf "%s/hosts.toml" . | quote }}
             {{- end }}
             {{- end }}
+          env: [{ name: OWN_HOSTS, value: {{ join " " $services | quote }} }]
           readinessProbe: { exec: { command: [test, -e, /dev/shm/written] }, periodSeconds: 5, timeoutSeconds: 5 }
           resources: { requests: { cpu: 1m, memory: 4Mi }, limits: { memory: 64Mi } }
           {{- include "cairn.restrictedContainer" . | nindent 10 }}

@@ -7,10 +7,11 @@
 {{- $http := dict "name" "http" "containerPort" 8080 }}
 {{- if .Values.mirror.enabled }}
 {{- $urls = append $urls (printf "http://127.0.0.1:%d" (int .Values.mirror.port)) }}
-{{- if .Values.mirror.strict }}
-{{- /* Without a fallback, the node must know the images that are named by the address of the primary. */}}
-{{- $urls = append $urls .Values.primary.url }}
+{{- if eq (include "cairn.scheme" $part) "https" }}
+{{- fail "Container runtimes reach the mirror without TLS, on 127.0.0.1: remove CAIRN_TLS_CERT from `nodes.settings`" }}
 {{- end }}
+{{- /* The node would take images that are named by an address of the primary for those of another registry. */}}
+{{- $urls = concat $urls (list .Values.primary.url (include "cairn.urls" (list $ "primary"))) }}
 {{- $http = merge $http (dict "hostIP" "127.0.0.1" "hostPort" .Values.mirror.port) }}
 {{- end }}
 {{- $ports := list $http (dict "name" "mesh" "containerPort" 7000) (dict "name" "bulk" "containerPort" 7001) }}
@@ -40,14 +41,16 @@ spec:
     {{- include "cairn.pod" (dict "root" $ "part" "node" "values" $values "settings" $settings "secrets" (list "join-secret")
       "ports" $ports "isPersistent" $isPersistent) | nindent 4 }}
   {{- if $isPersistent }}
-  volumeClaimTemplates:
-    - metadata: { name: data }
-      spec: {{- include "cairn.volume" $values.volume | nindent 8 }}
+  {{- include "cairn.claimTemplates" (list $ $values.volume "node") | nindent 2 }}
   {{- end }}
 ---
 apiVersion: v1
 kind: Service
-metadata: {{- include "cairn.metadata" $part | nindent 2 }}
+metadata:
+  {{- include "cairn.metadata" (list $ $values.serviceLabels "node") | nindent 2 }}
+  {{- with $values.serviceAnnotations }}
+  annotations: {{ include "cairn.texts" (list .) }}
+  {{- end }}
 spec:
   type: {{ $values.serviceType }}
   selector: {{- include "cairn.selector" $part | nindent 4 }}

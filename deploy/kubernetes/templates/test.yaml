@@ -1,4 +1,4 @@
-{{/* `helm test`: a primary is active, and a node has joined its fleet and reaches it. */}}
+{{/* `helm test`: a primary is active and has applied its configuration, and a node has joined its fleet and reaches it. */}}
 {{- $part := list $ "test" }}
 apiVersion: v1
 kind: Pod
@@ -19,9 +19,12 @@ spec:
         - --input-type=module
         - --eval
         - {{ .Files.Get "check.mjs" | replace "$" "$$" | quote }}
-        - http://{{ include "cairn.name" (list $ "primary") }}:8080
+        - {{ include "cairn.scheme" (list $ "primary") }}://{{ include "cairn.name" (list $ "primary") }}:8080
         {{- if or .Values.nodes.replicas .Values.mirror.enabled (eq .Values.nodes.kind "DaemonSet") }}
-        - http://{{ include "cairn.name" (list $ "node") }}:8080
+        - {{ include "cairn.scheme" (list $ "node") }}://{{ include "cairn.name" (list $ "node") }}:8080
         {{- end }}
+      {{- if or .Values.configuration (.Values.primary.settings).CAIRN_APPLY }}
+      env: [{ name: HAS_CONFIGURATION, value: 'yes' }]
+      {{- end }}
       resources: { requests: { cpu: 10m, memory: 32Mi }, limits: { memory: 256Mi } }
       {{- include "cairn.restrictedContainer" . | nindent 6 }}
