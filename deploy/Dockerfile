@@ -1,10 +1,20 @@
 # One image for primary and node. Build it from the project's root, with or without BuildKit:
 #
 #     docker build -f deploy/Dockerfile -t cairn .
-#     docker run --read-only -v cairn:/data -p 8080:8080 -p 9080:9080 cairn primary
-#     docker run --read-only -v node:/data -p 8081:8080 -e CAIRN_JOIN=TOKEN cairn node
+#
+# Run a primary and a node. Nodes reach the primary at CAIRN_FLEET_URL, here this machine's first address, and join with the secret:
+#
+#     address=$(hostname -I | cut -d ' ' -f 1)
+#     install -m 600 /dev/null ~/cairn.env
+#     echo "CAIRN_FLEET_URL=$address" >>~/cairn.env
+#     echo "CAIRN_JOIN_SECRET=$(openssl rand -hex 32)" >>~/cairn.env
+#     docker run -d --name cairn --restart unless-stopped --read-only --env-file ~/cairn.env \
+#       -v cairn:/data -p 8080:8080 -p 9080:9080 cairn primary --public-urls "http://$address:8080,http://localhost:8080"
+#     docker run -d --name cairn-node --restart unless-stopped --read-only --env-file ~/cairn.env \
+#       -v cairn-node:/data -p 8081:8080 cairn node --name office-1 --public-urls "http://$address:8081,http://localhost:8081"
 #
 # Without CAIRN_DATABASE_URL the primary runs on the embedded Postgres, below /data. `--target without-postgres` leaves that out.
+# A new volume at /backups belongs to the image's user, for CAIRN_BACKUP=/backups.
 # /cairn/about has the image's bill of materials and its provenance.
 #
 # uWebSockets.js comes from a republished npm package, unless UWS_ARCHIVE names the .tar.gz of an official release: a URL, or a file below
@@ -34,7 +44,7 @@ COPY --from=build /cairn /cairn
 COPY deploy/packaging/bill.mjs deploy/packaging/describe-image.mjs deploy/packaging/health.mjs deploy/packaging/container-command /opt/image/
 RUN rm -rf /usr/local/lib/node_modules /usr/local/include /opt/yarn* /usr/local/bin/npm /usr/local/bin/npx /usr/local/bin/corepack /usr/local/bin/yarn* \
  && install /opt/image/container-command /usr/local/bin/cairn \
- && install -d -o node -g node /data \
+ && install -d -o node -g node /data /backups \
  && node /opt/image/describe-image.mjs without-postgres
 ENV NODE_ENV=production CAIRN_HOST=0.0.0.0 CAIRN_PORT=8080 CAIRN_DATA=/data/part
 WORKDIR /cairn

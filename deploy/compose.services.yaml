@@ -25,7 +25,7 @@ services:
       CAIRN_STORAGE_ALLOW: s3
       AWS_ACCESS_KEY_ID: cairn
       AWS_SECRET_ACCESS_KEY: ${S3_PASSWORD:?set S3_PASSWORD}
-      CAIRN_PUBLIC_URLS: https://${REGISTRY_HOST:-localhost},http://${REGISTRY_HOST:-localhost}:8080,http://primary:8080
+      CAIRN_PUBLIC_URLS: https://${REGISTRY_HOST:-localhost},http://${REGISTRY_HOST:-localhost}:8080,http://localhost:8080,http://primary:8080
       CAIRN_TRUSTED_PROXIES: 172.29.80.2
     networks: [default, proxy]
 

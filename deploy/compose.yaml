@@ -4,7 +4,15 @@
 #     docker compose -f deploy/compose.yaml up --build --wait
 #
 # Primary: http://localhost:8080, nodes: http://localhost:8081 and 8082. `down -v` forgets everything.
-# For clients on other machines, set REGISTRY_HOST to the name of this one. compose.services.yaml adds S3, Prometheus and TLS.
+# compose.services.yaml adds S3, Prometheus and TLS. The variables can stand in deploy/.env (admin/manual/operating/compose.md):
+#
+#     REGISTRY_HOST          the name of this machine, for clients and nodes on other machines
+#     BACKUP_FOLDER          a folder for the backups, in place of the volume `backups`
+#     CONFIGURATION          a file or folder for `cairn apply`, which the primary applies when it starts
+#     PRIMARY_ENV_FILE       a file with further variables of the primary: settings, and the secrets of the configuration
+#     COMPOSE_PROJECT_NAME   for a new installation only: the prefix of its containers and volumes
+#
+# This file has no `name:` on purpose. Volumes are named after the project, so existing installations would start again with empty ones.
 
 x-cairn: &cairn
   image: cairn
@@ -18,7 +26,13 @@ x-cairn: &cairn
 
 x-node: &node
   <<: *cairn
-  depends_on: { join: { condition: service_completed_successfully } }
+  command: [node]
+  depends_on: { primary: { condition: service_healthy } }
+
+x-node-settings: &node-settings
+  CAIRN_FLEET_URL: primary
+  CAIRN_JOIN_SECRET_FILE: /join/secret
+  CAIRN_MESH_PORT: 7000
 
 services:
   postgres:
@@ -37,50 +51,60 @@ services:
     <<: *cairn
     build: { context: .., dockerfile: deploy/Dockerfile }
     command: [primary]
-    depends_on: { postgres: { condition: service_healthy } }
+    depends_on: { postgres: { condition: service_healthy }, join: { condition: service_completed_successfully } }
+    env_file: ${PRIMARY_ENV_FILE:-/dev/null}
     environment:
       CAIRN_DATABASE_URL: postgres://cairn@postgres:5432/cairn
       # Outside the URL, a password may have any character.
       PGPASSWORD: ${CAIRN_DATABASE_PASSWORD:?set CAIRN_DATABASE_PASSWORD}
       CAIRN_ADMIN_PASSWORD: ${CAIRN_ADMIN_PASSWORD:?set CAIRN_ADMIN_PASSWORD}
-      CAIRN_FLEET_URL: primary
-      CAIRN_PUBLIC_URLS: http://${REGISTRY_HOST:-localhost}:8080,http://primary:8080
-    ports: ['8080:8080']
-    volumes: ['primary:/data']
+      CAIRN_JOIN_SECRET_FILE: /join/secret
+      # Join tokens carry this address to nodes on other machines.
+      CAIRN_FLEET_URL: ${REGISTRY_HOST:-localhost}
+      CAIRN_PUBLIC_URLS: http://${REGISTRY_HOST:-localhost}:8080,http://localhost:8080,http://primary:8080
+      CAIRN_BACKUP: ${CAIRN_BACKUP-/backups}
+      CAIRN_APPLY: ${CONFIGURATION:+/configuration}
+    ports: ['8080:8080', '9080:9080']
+    volumes:
+      - primary:/data
+      - join:/join:ro
+      - ${BACKUP_FOLDER:-backups}:/backups
+      # A mistyped path must be an error, and not a new, empty folder.
+      - { type: bind, source: '${CONFIGURATION:-/dev/null}', target: /configuration, read_only: true, bind: { create_host_path: false } }
 
-  # Makes a join token for each node, once. It may read the primary's data, where the token of the local administrator is.
+  # Makes the secret with which the nodes join, once, and gives the folder for backups to the primary's user.
   join:
     <<: *cairn
     restart: 'no'
-    depends_on: { primary: { condition: service_healthy } }
     user: root
     cap_add: [CHOWN, DAC_OVERRIDE]
+    network_mode: none
     entrypoint: [sh, -euc]
     command:
       - |
-        export CAIRN_URL=http://primary:8080 CAIRN_TOKEN="$$(cat /data/part/local-admin-token)"
-        for name in node-1 node-2; do
-          mkdir -p /join/$$name
-          [ -s /join/$$name/token ] || cairn node create $$name > /join/$$name/token
-          chown -R node:node /join/$$name
-        done
+        umask 077
+        [ -s /join/secret ] || head -c 32 /dev/urandom | base64 > /join/secret
+        chown node:node /join/secret
+        chown node:node /backups || echo 'Make sure that user 1000 can write to BACKUP_FOLDER.'
     healthcheck: { disable: true }
-    volumes: ['primary:/data:ro', 'join:/join']
+    volumes: ['join:/join', '${BACKUP_FOLDER:-backups}:/backups']
 
   node-1:
     <<: *node
-    entrypoint: [sh, -euc]
-    command: ['CAIRN_JOIN="$$(cat /join/node-1/token)" exec cairn node']
-    environment: { CAIRN_MESH_PORT: 7000, CAIRN_PUBLIC_URLS: 'http://${REGISTRY_HOST:-localhost}:8081' }
+    environment:
+      <<: *node-settings
+      CAIRN_NAME: node-1
+      CAIRN_PUBLIC_URLS: http://${REGISTRY_HOST:-localhost}:8081,http://localhost:8081
     ports: ['8081:8080']
     volumes: ['node-1:/data', 'join:/join:ro']
 
   node-2:
     <<: *node
-    entrypoint: [sh, -euc]
-    command: ['CAIRN_JOIN="$$(cat /join/node-2/token)" exec cairn node']
-    environment: { CAIRN_MESH_PORT: 7000, CAIRN_PUBLIC_URLS: 'http://${REGISTRY_HOST:-localhost}:8082' }
+    environment:
+      <<: *node-settings
+      CAIRN_NAME: node-2
+      CAIRN_PUBLIC_URLS: http://${REGISTRY_HOST:-localhost}:8082,http://localhost:8082
     ports: ['8082:8080']
     volumes: ['node-2:/data', 'join:/join:ro']
 
-volumes: { postgres: {}, primary: {}, join: {}, node-1: {}, node-2: {} }
+volumes: { postgres: {}, primary: {}, backups: {}, join: {}, node-1: {}, node-2: {} }
