@@ -16,6 +16,7 @@ import { isRunning } from '../../primary/database/postgres/process.js'
 import { missing, newHome, program as onPath, succeeds } from '../clients/client.js'
 import { buildR, installR, R } from '../clients/r.js'
 import { until } from '../support/fleet.js'
+import { manualBlock } from '../support/manual-blocks.js'
 import { publishDocument } from '../support/npm-package.js'
 import { freePortOfUp } from '../support/ports.js'
 
@@ -41,10 +42,11 @@ let machineSettings: string
 
 before(async () => {
   dir = await mkdtemp(join(tmpdir(), 'cairn-package-'))
-  const page = await readFile(join(packageRoot(), 'admin/manual/first-steps/install.md'), 'utf8')
-  const [inClone = '', fromGit = ''] = [...page.matchAll(/^```sh\n(npm pack[^`]+)/gm)].map(([, block]) => block)
   origin = join(dir, 'origin')
-  manual = { inClone, fromGit: fromGit.replace('URL', `file://${origin}`) }
+  manual = {
+    inClone: manualBlock('install: npm 1'),
+    fromGit: manualBlock('install: npm 2').replace('URL', `file://${origin}`),
+  }
   machineSettings = (await run('npm', ['config', 'get', 'globalconfig'])).stdout.trim()
 
   const filter = (path: string) => !NOT_IN_A_CLONE.test(relative(packageRoot(), path))

@@ -1,49 +1,97 @@
 /**
- * The Compose files, unchanged, with npm and Docker as clients. The tests of each suite build on each other. CAIRN_TEST_OLD_RELEASE names a
- * clone of an earlier release with its image in `cairn.tar`, tagged `cairn`: the suite of upgrades then starts from there.
+ * The Compose files and the manual's commands for them, in a clone (clone.ts), with npm and Docker as clients. The tests of each suite build
+ * on each other. CAIRN_TEST_OLD_RELEASE names a clone of an earlier release with its image in `cairn.tar`, tagged `cairn`: the test of
+ * upgrades then starts from there.
  */
 import assert from 'node:assert/strict'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { packageRoot } from '../../deploy/root.js'
 import { newHome, program, run, succeeds } from '../clients/client.js'
 import { until } from '../support/fleet.js'
+import { manualBlock } from '../support/manual-blocks.js'
 import { packed } from '../support/npm-package.js'
 import { tgz } from '../support/tar-writer.js'
+import { CLONE, inClone, makeClone } from './clone.js'
+import { configurationOf } from './configuration.js'
 import {
   asAdmin,
+  awaitContainer,
   awaitReady,
   createRepositories,
   docker,
   engineMissing,
-  IMAGES,
   inspect,
   ofConda,
   request,
   scratch,
+  tryDocker,
   withEngine,
 } from './engine.js'
+import { paste } from './paste.js'
 import { buildPostgres, buildServices } from './stand-ins.js'
 
 const OLD = process.env.CAIRN_TEST_OLD_RELEASE
 const PASSWORD = 'a password for Compose, 2026'
 const URLS = { primary: 'http://localhost:8080', 'node-1': 'http://localhost:8081', 'node-2': 'http://localhost:8082' }
-const BASIC = join(packageRoot(), 'deploy', 'compose.yaml')
-const SERVICES = join(packageRoot(), 'deploy', 'compose.services.yaml')
+const BASIC = join(CLONE, 'deploy', 'compose.yaml')
+const SERVICES = join(CLONE, 'deploy', 'compose.services.yaml')
+const SETTINGS = join(CLONE, 'deploy', '.env')
+const CONFIGURATION = join(scratch, 'registry.yaml')
 const AUTHORITY = join(scratch, 'root.crt')
 
 describe('Compose', engineMissing, () => {
   before(async () => {
-    await docker('load', '--input', join(IMAGES, 'cairn.tar'))
-    await docker('tag', 'cairn:test', 'cairn')
+    await makeClone()
+    await tryDocker('rmi', '--no-prune', 'cairn')
     await buildPostgres()
   })
 
+  it('an installation keeps the names of its volumes, whether its folder or -p has named it', async () => {
+    const moved = join(scratch, 'registry', 'compose.yaml')
+    await cp(BASIC, moved)
+    for (const [project, file, ...options] of [
+      ['deploy', BASIC],
+      ['registry', moved],
+      ['mine', BASIC, '-p', 'mine'],
+    ] as const) {
+      const { volumes } = JSON.parse(await composeOf([file])(...options, 'config', '--format', 'json'))
+      for (const name of ['postgres', 'primary', 'node-1', 'node-2'])
+        assert.equal(volumes[name].name, `${project}_${name}`)
+    }
+  })
+
+  it("the manual's settings for a new installation do not rename an existing one", async (t) => {
+    await docker('volume', 'create', 'deploy_primary')
+    t.after(() => docker('volume', 'rm', 'deploy_primary'))
+    assert.match(await paste(manualBlock('install: Compose 1'), inClone()), /installed here already/)
+    await assert.rejects(readFile(SETTINGS), { code: 'ENOENT' })
+  })
+
   describe('with a primary and two nodes', () => {
-    const compose = composeOf([BASIC], 'p@ss/w#rd: 100%')
-    before(() => up(compose))
-    after(() => down(compose))
+    const own = {
+      CAIRN_DATABASE_PASSWORD: 'p@ss/w#rd: 100%',
+      BACKUP_FOLDER: join(scratch, 'backups'),
+      CONFIGURATION,
+      PRIMARY_ENV_FILE: join(scratch, 'primary.env'),
+    }
+    const compose = composeOf([BASIC], own)
+    const pasted = (lines: string) => paste(lines, inClone({ CAIRN_ADMIN_PASSWORD: PASSWORD, ...own }))
+    before(async () => {
+      await writeFile(CONFIGURATION, configurationOf('from-git'))
+      await writeFile(own.PRIMARY_ENV_FILE, 'DEPLOY_PASSWORD=seven-quiet-herons-2026\n')
+      await pasted(manualBlock('install: Compose 1'))
+      await pasted(manualBlock('install: Compose 2'))
+      await prepare()
+    })
+    after(async () => {
+      await down(compose)
+      await rm(SETTINGS)
+    })
+
+    it("the manual's settings never overwrite the passwords of an installation", async () => {
+      await assert.rejects(pasted(manualBlock('install: Compose 1')), /cannot overwrite/)
+    })
 
     it('serves at one node the package that npm has published at the other', async () => {
       await publish('first', URLS['node-1'])
@@ -63,7 +111,7 @@ describe('Compose', engineMissing, () => {
 
     for (const service of ['postgres', 'primary', 'node-1'])
       it(`serves while ${service} is killed, restarts it, and accepts packages again`, async () => {
-        const container = `deploy-${service}-1`
+        const container = `cairn-${service}-1`
         const restarts = await inspect(container, '.RestartCount')
         const pid = Number(await inspect(container, '.State.Pid'))
         assert.ok(pid > 1, `${service} does not run`)
@@ -76,11 +124,56 @@ describe('Compose', engineMissing, () => {
         await install(`after-${service}`, URLS['node-2'])
       })
 
-    it('keeps packages and nodes when all containers are replaced', async () => {
+    it('applies the configuration at the start, and a changed one at a restart', async () => {
+      const has = async (key: string) =>
+        (await request(`${URLS.primary}/api/v1/repositories/${key}`, { headers: asAdmin(PASSWORD) })).ok
+      assert.deepEqual([await has('from-git'), await has('added')], [true, false])
+      // Git replaces a file instead of writing into it.
+      await rm(CONFIGURATION)
+      await writeFile(CONFIGURATION, configurationOf('from-git', 'added'))
+      await pasted(manualBlock('compose: A configuration file 1'))
+      await awaitContainer('cairn-primary-1', () => has('added'))
+    })
+
+    it('keeps packages and nodes when all containers are replaced, and a node without its volume joins again', async () => {
       await compose('down')
+      await docker('volume', 'rm', 'cairn_node-2')
       await up(compose)
+      for (const node of [URLS['node-1'], URLS['node-2']]) await install('first', node)
+      assert.deepEqual(
+        (await nodeNames(compose)).filter((name) => name === 'node-1'),
+        ['node-1'],
+      )
+    })
+
+    it('lets a node join from outside its network', async (t) => {
+      const token = (await pasted(manualBlock('compose: A node in an office 1'))).trim()
+      t.after(() => docker('rm', '--force', '--volumes', 'office'))
+      const url = 'http://localhost:8083'
+      await docker(
+        'run',
+        '-d',
+        '--name',
+        'office',
+        '-p',
+        '8083:8080',
+        'cairn',
+        'node',
+        '--join',
+        token,
+        '--public-urls',
+        url,
+      )
+      await awaitReady('office', url)
+      await install('first', url)
+    })
+
+    it('restores a backup from its folder after all volumes are lost', async () => {
+      const [key = ''] = (await pasted(manualBlock('compose: Backups 1'))).split('\n')
+      await writeFile(join(CLONE, 'recovery.key'), key)
+      await compose('down', '--volumes', '--timeout', '0')
+      await pasted(manualBlock('compose: Backups 2'))
       await install('first', URLS['node-1'])
-      assert.deepEqual(await nodeNames(), ['node-1', 'node-2'])
     })
   })
 
@@ -117,29 +210,36 @@ describe('Compose', engineMissing, () => {
 
   it('upgrades from an earlier release with its volumes', {
     skip: !OLD && 'CAIRN_TEST_OLD_RELEASE is not set',
-  }, async () => {
+  }, async (t) => {
+    const compose = composeOf([BASIC])
+    t.after(() => down(compose))
     await docker('load', '--input', join(OLD ?? '', 'cairn.tar'))
     await up(composeOf([join(OLD ?? '', 'deploy', 'compose.yaml')]))
     await publish('old', URLS['node-1'])
     await install('old', URLS['node-2'])
     await docker('tag', 'cairn:test', 'cairn')
-    await up(composeOf([BASIC]))
+    await up(compose)
     for (const service of Object.keys(URLS))
       assert.equal(await inspect(`deploy-${service}-1`, '.Image'), await inspect('cairn:test', '.Id'))
     for (const url of Object.values(URLS)) await install('old', url)
     await publish('new', URLS['node-2'])
     await install('new', URLS['node-1'])
-    assert.deepEqual(await nodeNames(), ['node-1', 'node-2'])
+    assert.deepEqual(await nodeNames(compose), ['node-1', 'node-2'])
+    await compose('rm', '--stop', '--force', 'node-2')
+    await docker('volume', 'rm', 'deploy_node-2')
+    await up(compose)
+    await install('old', URLS['node-2'])
   })
 })
 
 type Compose = (...args: string[]) => Promise<string>
 
-function composeOf(files: string[], databasePassword = 'plain'): Compose {
+function composeOf(files: string[], variables: Record<string, string> = {}): Compose {
   const secrets = {
     CAIRN_ADMIN_PASSWORD: PASSWORD,
-    CAIRN_DATABASE_PASSWORD: databasePassword,
+    CAIRN_DATABASE_PASSWORD: 'plain',
     S3_PASSWORD: 'of the bucket',
+    ...variables,
   }
   return (...args) =>
     succeeds(ofConda('docker-compose'), [...files.flatMap((file) => ['-f', file]), ...args], withEngine(secrets))
@@ -149,7 +249,12 @@ async function up(compose: Compose): Promise<void> {
   await compose('up', '--no-build', '--wait').catch(async (cause) => {
     throw new Error(await compose('logs', '--tail', '20'), { cause })
   })
-  for (const [service, url] of Object.entries(URLS)) await awaitReady(`deploy-${service}-1`, url)
+  await prepare()
+}
+
+/** Creates the repositories, and waits until every part accepts packages. */
+async function prepare(): Promise<void> {
+  await until(async () => (await request(`${URLS.primary}/ready`)).ok)
   await createRepositories(URLS.primary, PASSWORD, ['generic', 'npm', 'oci'])
   for (const url of Object.values(URLS)) await awaitWrites(url)
 }
@@ -164,9 +269,9 @@ function awaitWrites(url: string): Promise<void> {
   return until(async () => (await request(`${url}/repository/generic-local/${crypto.randomUUID()}`, put)).ok)
 }
 
-async function nodeNames(): Promise<string[]> {
+async function nodeNames(compose: Compose): Promise<string[]> {
   const script = 'CAIRN_TOKEN=$(cat /data/part/local-admin-token) cairn node list'
-  return (await docker('exec', 'deploy-primary-1', 'sh', '-c', script)).match(/\bnode-\d\b/g)?.sort() ?? []
+  return (await compose('exec', '-T', 'primary', 'sh', '-c', script)).match(/\bnode-\d\b/g)?.sort() ?? []
 }
 
 async function npm(url: string, args: string[]): Promise<string> {

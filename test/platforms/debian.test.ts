@@ -7,6 +7,7 @@ import { packageRoot } from '../../deploy/root.js'
 import { programCommit } from '../../deploy/version.js'
 import { program, succeeds } from '../clients/client.js'
 import { until } from '../support/fleet.js'
+import { manualBlock } from '../support/manual-blocks.js'
 import {
   ARCHITECTURE,
   asAdmin,
@@ -20,8 +21,9 @@ import {
   tryDocker,
   withEngine,
 } from './engine.js'
+import { FIRST_PASSWORD, pasteUntil } from './paste.js'
 
-/** `.ci/platforms` builds them, since that needs the network. */
+/** `.ci/platforms` builds them with the manual's command, since that needs the network. */
 const PACKAGES = join(packageRoot(), '.build', 'packages')
 const REPOSITORY = 'repository/debian-local'
 const REGISTRY = 'http://127.0.0.1:7080'
@@ -84,11 +86,12 @@ describe('the Debian package', engineMissing, () => {
     await machine('systemd-analyze security --offline=true --threshold=20 /usr/lib/systemd/system/cairn-*.service')
   })
 
-  it('runs a primary that writes its first password to the journal', async () => {
-    await machine('systemctl enable --now cairn-primary')
-    const findPassword = async () => /admin is (\S+)/.exec(await machine('journalctl -u cairn-primary'))?.[1]
-    await awaitMachine(async () => (await findPassword()) !== undefined)
-    const password = (await findPassword()) ?? ''
+  it("the manual's commands install the package, and run a primary that shows its first password", async () => {
+    await machine('apt-get purge -y cairn')
+    await docker('cp', PACKAGES, 'machine:/root/cairn')
+    // The machine has only root, and Docker cannot copy into the /tmp that systemd has mounted.
+    const BLOCK = `sudo() { "$@"; }; mv /root/cairn /tmp\n${manualBlock('install: Debian 2')}`
+    const password = await pasteUntil(FIRST_PASSWORD, 'docker exec machine sh -ec "$BLOCK"', withEngine({ BLOCK }))
     await createRepositories(PRIMARY, password, ['generic'])
     const upload = { method: 'PUT', body: 'kept', headers: asAdmin(password) }
     assert.equal((await request(PRIMARY + FILE, upload)).status, 201)
@@ -99,6 +102,10 @@ describe('the Debian package', engineMissing, () => {
     await machine(`echo CAIRN_JOIN=${token} >>/etc/cairn/node.env; systemctl enable --now cairn-node`)
     await awaitMachine(async () => (await textAt(NODE + FILE)) === 'kept')
     assert.match(await textAt(`${NODE}/docs/clients/npm`), /<h1 id="npm">/)
+  })
+
+  it('a plain cairn doctor finds the running primary, and needs no log-in', async () => {
+    assert.match(await machine('cairn doctor 2>&1 || true'), /Nodes are sent to machine:9080/)
   })
 
   it('lets a client wait while the primary restarts, also after a crash', async () => {
@@ -130,6 +137,11 @@ describe('the Debian package', engineMissing, () => {
   it('closes the port when the primary is stopped', async () => {
     await machine('systemctl stop cairn-primary')
     await awaitMachine(async () => (await machine('systemctl is-active cairn-primary.socket || true')) === 'inactive')
+  })
+
+  it('a plain cairn doctor finds the stopped primary, and leaves no file of root in its data', async () => {
+    assert.match(await machine('cairn doctor 2>&1 || true'), /\/var\/lib\/cairn\/primary/)
+    assert.equal(await machine('find /var/lib/cairn/ -mindepth 1 -user root'), '')
   })
 
   it('refuses settings that name another port than the socket unit', async () => {

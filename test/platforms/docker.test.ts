@@ -1,4 +1,4 @@
-/** The image, run as admin/manual/first-steps/install.md says, and with the least that a strict platform grants. The tests build on each other. */
+/** The image, run with the least that a strict platform grants. The tests build on each other. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { chmod, readFile } from 'node:fs/promises'
@@ -138,6 +138,11 @@ describe('the image', engineMissing, () => {
     const tls = ['-e', 'CAIRN_TLS_KEY=/key.pem', '-e', 'CAIRN_TLS_CERT=/certificate.pem']
     await docker('run', '-d', '--name', 'secure', '--init', '-v', 'cairn:/data', ...files, ...tls, 'cairn:test')
     await awaitHealthy('secure')
+  })
+
+  it("the doctor warns when nodes would be sent to a container's id", async () => {
+    const { output } = await tryDocker('exec', 'secure', 'cairn', 'doctor')
+    assert.match(output, /Nodes are sent to [0-9a-f]{12}:9080, the id of a container[\s\S]*CAIRN_FLEET_URL/)
   })
 
   it('the image has a bill of materials in which syft finds the bundled packages, Node, Postgres and those of Debian', async () => {

@@ -1,14 +1,14 @@
 /**
  * The Helm chart on a real cluster with two machines, with a Postgres and an S3 service outside it. The tests are one story: each begins
- * where the one before it ended. They run with `.ci/cluster npm test platforms/kubernetes`, after `.ci/image`.
+ * where the one before it ended. They run with `.ci/cluster npm test platforms/kubernetes.`, after `.ci/image`. If CAIRN_TEST_OLD_RELEASE
+ * names a clone of an earlier release, the story begins with its chart.
  */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { after, before, describe, it, type TestContext } from 'node:test'
-import { packageRoot } from '../../deploy/root.js'
+import { after, before, describe, type TestContext } from 'node:test'
 import { newHome, program, succeeds } from '../clients/client.js'
 import { ADMIN_PASSWORD, signIn, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -17,10 +17,10 @@ import { type OciRegistry, ociRegistry } from '../support/oci-registry.js'
 import { S3Service } from '../support/s3-service.js'
 import { query, withDatabase } from '../support/shared-postgres.js'
 import { tgz } from '../support/tar-writer.js'
-import { CLUSTER, fromPods, MACHINES, Namespace, PATIENCE_MS, type Pod, TIMEOUT } from './kubernetes/cluster.js'
+import { CLUSTER, fromPods, MACHINES, Namespace, PATIENCE_MS, type Pod, steps, TIMEOUT } from './kubernetes/cluster.js'
 import { CRANE, FILE, IMAGE, PACKAGE, underLoad } from './kubernetes/load.js'
 
-const ARCHIVE = process.env.CAIRN_TEST_IMAGE ?? join(packageRoot(), '.build', 'images', 'cairn.tar')
+const OLD = process.env.CAIRN_TEST_OLD_RELEASE
 const [FIRST_IMAGE, NEXT_IMAGE] = ['images.example/cairn:first', 'images.example/cairn:next']
 const [PRIMARIES, NODES] = ['statefulset/cairn-primary', 'statefulset/cairn-node']
 const PRIMARIES_SECRET = randomBytes(32).toString('hex')
@@ -34,7 +34,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
   /** The namespace with the registry that runs. */
   let cairn: Namespace
   let admin: string
-  let hasFailed = false
+  const step = steps(() => cairn)
   const acknowledged: string[] = []
 
   before(async () => {
@@ -42,17 +42,13 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
     s3 = await S3Service.start()
     upstream = await ociRegistry()
     cairn = new Namespace('first', home)
-    const load = async (machine: string) => {
-      const [built = ''] = /\S*cairn:test/.exec(await cairn.ctr(machine, 'images', 'import', ARCHIVE)) ?? []
-      await cairn.ctr(machine, 'images', 'tag', built, FIRST_IMAGE, NEXT_IMAGE)
-    }
-    await Promise.all(MACHINES.map(load))
+    await cairn.loadImage(FIRST_IMAGE, NEXT_IMAGE)
   })
   after(() => Promise.allSettled([s3?.close(), upstream?.close()]))
 
   step('installs under the pod security level "restricted", and passes helm test', async () => {
     await cairn.create('restricted', await newSecret())
-    await cairn.deploy(values(FIRST_IMAGE))
+    await cairn.deploy(values(FIRST_IMAGE), OLD && join(OLD, 'deploy', 'kubernetes'))
     await cairn.rolledOut(PRIMARIES, NODES)
     await cairn.helm('test', 'cairn', TIMEOUT)
     admin = await eventually(() => signIn(`http://${cairn.primary}`))
@@ -141,7 +137,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
 
     cairn = new Namespace('second', home)
     await cairn.create('privileged', await newSecret())
-    const mirror = { enabled: true, configure: 'containerd', registries: ['images.example'] }
+    const mirror = { enabled: true, configure: 'containerd', registries: ['images.example', 'registry.example'] }
     await cairn.deploy({ ...values(NEXT_IMAGE), nodes: { replicas: 0 }, maintenance: true })
     await cairn.rolledOut('deployment/cairn-maintenance')
     const restore = 'cairn backup restore --recovery-key-file /dev/stdin'
@@ -172,6 +168,14 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
     assert.equal(upstream.asked.filter(({ method, path }) => method === 'GET' && path === layer).length, 1)
   })
 
+  step(
+    "runs Cairn's own images through the mirror, under the names of its Services and under its public name",
+    async () => {
+      const hosts = ['cairn-node.second.svc:8080', cairn.primary, 'registry.example']
+      await Promise.all(hosts.map((host, index) => runPod('machine-2', `${host}/${IMAGE}`, `own-${index}`)))
+    },
+  )
+
   step('gives a configuration with which the library of CRI-O pulls through the node', async () => {
     const configuration = join(home, 'registries.conf')
     await writeFile(
@@ -179,8 +183,10 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
       await cairn.kubectl('get', 'configmap/cairn-mirror', '-ojsonpath={.data.cairn\\.conf}'),
     )
     const skopeo = ['skopeo', '--insecure-policy', '--registries-conf', configuration, 'copy']
-    const pull = ['--net=/run/netns/machine-1', ...skopeo, 'docker://images.example/team/tool:1', 'dir:pulled']
-    await succeeds(program('nsenter'), pull, { cwd: home, home })
+    for (const image of ['images.example/team/tool:1', `registry.example/${IMAGE}`]) {
+      const pull = ['--net=/run/netns/machine-1', ...skopeo, `docker://${image}`, 'dir:pulled']
+      await succeeds(program('nsenter'), pull, { cwd: home, home })
+    }
   })
 
   step('takes its configuration off the machines when it is uninstalled', async () => {
@@ -189,17 +195,6 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
     await cairn.helm('uninstall', 'cairn')
     await until(async () => !files.some(existsSync), PATIENCE_MS)
   })
-
-  /** A test that is skipped after an earlier one has failed, and shows the state of the pods when it fails. */
-  function step(title: string, body: (t: TestContext) => Promise<void>): void {
-    it(title, async (t) => {
-      if (hasFailed) return t.skip('an earlier test has failed')
-      await body(t).catch(async (cause: unknown) => {
-        hasFailed = true
-        throw new Error(`${cause}\n${await cairn.describe()}`, { cause })
-      })
-    })
-  }
 
   function values(image: string): object {
     const settings = { CAIRN_STORAGE_ALLOW: '10.200.0.100', CAIRN_UPSTREAM_ALLOW: '10.200.0.100' }
@@ -287,7 +282,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
       await until(async () => (await healthOf(pod)).number >= number, PATIENCE_MS)
   }
 
-  async function runPod(machine: string, image: string): Promise<void> {
+  async function runPod(machine: string, image: string, name = machine): Promise<void> {
     const securityContext = {
       runAsUser: 1000,
       runAsNonRoot: true,
@@ -297,9 +292,9 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
     }
     const containers = [{ name: 'app', image, command: ['/busybox', 'echo', 'it runs'], securityContext }]
     const spec = { nodeName: machine, restartPolicy: 'Never', containers }
-    await cairn.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: machine }, spec })
-    await cairn.kubectl('wait', `pod/${machine}`, '--for=jsonpath={.status.phase}=Succeeded', TIMEOUT)
-    assert.equal(await cairn.kubectl('logs', machine), 'it runs\n')
+    await cairn.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec })
+    await cairn.kubectl('wait', `pod/${name}`, '--for=jsonpath={.status.phase}=Succeeded', TIMEOUT)
+    assert.equal(await cairn.kubectl('logs', name), 'it runs\n')
   }
 })
 

@@ -2,14 +2,16 @@
 import { randomUUID } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { it, type TestContext } from 'node:test'
 import { packageRoot } from '../../../deploy/root.js'
 import { built, type Client, program, type RunOptions, run, succeeds } from '../../clients/client.js'
 import { until } from '../../support/fleet.js'
 
 export const CLUSTER = process.env.CAIRN_TEST_CLUSTER ?? ''
 const CHART = join(packageRoot(), 'deploy', 'kubernetes')
+const ARCHIVE = process.env.CAIRN_TEST_IMAGE ?? join(packageRoot(), '.build', 'images', 'cairn.tar')
 export const MACHINES = ['machine-1', 'machine-2']
-const HELM = built('helm')
+export const HELM = built('helm')
 /** Tells only a hang, on the slowest machine too. */
 export const PATIENCE_MS = 480_000
 export const TIMEOUT = `--timeout=${PATIENCE_MS}ms`
@@ -67,13 +69,22 @@ export class Namespace {
     return succeeds(program('ctr'), ['--address', socket, '--namespace', 'k8s.io', ...args], this.#options)
   }
 
+  /** Gives every machine the image that `.ci/image` has built, under these names. */
+  async loadImage(...names: string[]): Promise<void> {
+    const load = async (machine: string) => {
+      const [image = ''] = /\S*cairn:test/.exec(await this.ctr(machine, 'images', 'import', ARCHIVE)) ?? []
+      await this.ctr(machine, 'images', 'tag', image, ...names)
+    }
+    await Promise.all(MACHINES.map(load))
+  }
+
   async apply(object: object): Promise<void> {
     await this.kubectl('apply', '--filename', await this.#file(object))
   }
 
   /** Installs or upgrades the release `cairn`, and does not wait for its pods. */
-  async deploy(values: object): Promise<void> {
-    await this.helm('upgrade', '--install', 'cairn', CHART, '--values', await this.#file(values))
+  async deploy(values: object, chart = CHART): Promise<void> {
+    await this.helm('upgrade', '--install', 'cairn', chart, '--values', await this.#file(values))
   }
 
   /** Waits until all pods of these workloads are of their newest revision, and ready. */
@@ -116,4 +127,17 @@ export class Namespace {
     await writeFile(path, JSON.stringify(object))
     return path
   }
+}
+
+/** Returns an `it` whose tests are skipped after an earlier one has failed, and show the state of the pods when they fail. */
+export function steps(current: () => Namespace): (title: string, body: (t: TestContext) => Promise<void>) => void {
+  let hasFailed = false
+  return (title, body) =>
+    void it(title, async (t) => {
+      if (hasFailed) return t.skip('an earlier test has failed')
+      await body(t).catch(async (cause: unknown) => {
+        hasFailed = true
+        throw new Error(`${cause}\n${await current().describe()}`, { cause })
+      })
+    })
 }
