@@ -33,6 +33,7 @@ const OTHER_VARIABLES = new Set([
   'CAIRN_HISTORY_SECONDS',
   'CAIRN_TEST_DATABASE_URL',
   'CAIRN_TEST_KEYCLOAK',
+  'CAIRN_TOKEN_FILE',
 ])
 
 /** A fenced block of code. */
