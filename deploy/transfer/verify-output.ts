@@ -56,6 +56,9 @@ export class VerifyOutput {
 
   async end(users: readonly string[], log?: LogCounts): Promise<VerifyOutcome> {
     const { counts } = this
+    // An account that may see nothing gets empty lists, and so did the import.
+    if (counts.files + counts.indexes + counts.logged_reads + counts.differences + counts.gaps === 0)
+      await this.gap('The source shows no file, so nothing was compared')
     for (const note of this.#notes.values()) {
       const { message, count, examples } = note
       const more = count > examples.length ? ` and ${count - examples.length} more` : ''

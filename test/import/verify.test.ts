@@ -133,6 +133,10 @@ describe('verifying an import', () => {
     assertFindings(await verify({}, '--sample', '2'), 9, [/^gap (?:files|more|all): Only a sample/])
   })
 
+  it('a source that shows no file gives no all-clear', async () => {
+    assertFindings(await verify({ assets: '{"items":[]}' }, '--repository', 'proxy'), 9, [/nothing was compared/])
+  })
+
   it('a log is replayed only within the repositories of the source, and its queries are not printed', async () => {
     const elsewhere = [
       `GET ${upstream.url}secret`,

@@ -102,6 +102,11 @@ async function compareServed(
   const hasMoved = served === 'source' && file !== undefined && followsIndex(pair)
   const isServed =
     served === undefined || hasMoved ? await compareStored(files, place, digest, file) : served === 'both'
+  if (isServed && pair.bases && (hasMoved || !pair.isReachable))
+    run.findings.note(
+      'Who may read these files was not compared, because they have other addresses at Cairn',
+      item.path,
+    )
   if (!isServed || hasMoved || file?.digest !== digest) return
   for (const at of isFolder ? [pair, ...fronts] : fronts) {
     const address = at.isReachable ? addressOf(files, item, at) : undefined

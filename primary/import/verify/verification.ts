@@ -120,7 +120,6 @@ async function compare(
   for (const { from } of wantedIn(plan)) if (!isChosen(from)) findings.note('These repositories were not chosen', from)
   await compareRepositories(run, source, pairs, isChosen)
   if (address !== undefined) await compareLivePackages(run, chosen, users)
-  if (findings.counts.repositories === 0) await findings.gap({ repository: '' }, 'No repository was compared')
   if (old) return
   const sentence =
     'The source is a folder, so indexes, tags and rights were not compared; name the running registry with --address'
