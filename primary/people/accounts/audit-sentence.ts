@@ -40,6 +40,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'imports.accept': 'change the accepted differences of the import $2',
   'imports.secrets': 'take over passwords and tokens for the import $2',
   'imports.stop': 'stop the import $2',
+  'imports.verify': 'verify the import $2',
   'job_schedules.update': 'change the schedule of $2',
   'jobs.create': 'start the job {kind}',
   'log.rotate_key': 'replace the key that signs the log',
