@@ -18,7 +18,8 @@ import { clientCommand } from './options.js'
 type ApplyFlags = ClientFlags & Partial<Record<'dryRun' | 'prune' | 'takeOver' | 'export' | 'schema', true>>
 
 const PATH = '/api/v1/configuration'
-const APPLY_MS = 30 * 60_000
+/** `fetch` waits no longer for a reply in any case. */
+const APPLY_MS = 5 * 60_000
 const LONGEST_TEXT = 300
 const ACTIONS = {
   create: { sign: '+', done: 'created' },
