@@ -23,6 +23,7 @@ import {
   engineMissing,
   inspect,
   ofConda,
+  PAUSE_BACKUPS,
   request,
   scratch,
   tryDocker,
@@ -83,6 +84,7 @@ describe('Compose', engineMissing, () => {
       await pasted(manualBlock('install: Compose 1'))
       await pasted(manualBlock('install: Compose 2'))
       await prepare()
+      await compose('exec', '-T', 'primary', 'sh', '-c', PAUSE_BACKUPS)
     })
     after(async () => {
       await down(compose)

@@ -71,3 +71,6 @@ export async function createRepositories(url: string, password: string, formats:
     if (!reply.ok && reply.status !== 409) throw new Error(await reply.text())
   }
 }
+
+/** A scheduled backup locks its place for a moment, which could fall together with the backup or the restore of a test. */
+export const PAUSE_BACKUPS = 'CAIRN_TOKEN_FILE=/data/part/local-admin-token cairn job schedule backup --pause'

@@ -13,7 +13,7 @@ import { ADMIN_PASSWORD, until } from '../support/fleet.js'
 import { manualBlock } from '../support/manual-blocks.js'
 import { query, withDatabase } from '../support/shared-postgres.js'
 import { configurationOf } from './configuration.js'
-import { asAdmin, createRepositories, request } from './engine.js'
+import { asAdmin, createRepositories, PAUSE_BACKUPS, request } from './engine.js'
 import { CLUSTER, fromPods, HELM, Namespace, PATIENCE_MS, steps, TIMEOUT } from './kubernetes/cluster.js'
 import { paste, pasteUntil } from './paste.js'
 
@@ -57,6 +57,7 @@ describe("the manual's commands for Kubernetes", { skip: CLUSTER === '' && '.ci/
   step('install a registry, with a warning about its keys', async () => {
     const output = await pasteUntil(/^[\s\S]*Forwarding from/, manualBlock('kubernetes: Kubernetes 1'), shell)
     assert.match(output, /WARNING: The claim data-cairn-primary-0 holds the registry's keys/)
+    await cairn.kubectl('exec', 'cairn-primary-0', '--', 'sh', '-c', PAUSE_BACKUPS)
     await createRepositories(`http://${cairn.primary}`, ADMIN_PASSWORD, ['generic'])
     assert.equal(
       (await request(`http://${cairn.primary}${FILE}`, { method: 'PUT', body: 'kept', headers })).status,
