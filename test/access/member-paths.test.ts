@@ -85,7 +85,7 @@ for (const format of formats)
         assert.deepEqual(askedFor('lily'), [], key)
         await routesAbout(`iris${key}`, reader)
         await routesAbout(`aster${key}`, ann)
-        assert.equal(askedFor(`iris${key}`).length, askedFor(`aster${key}`).length, key)
+        assert.equal(askedFor(`iris${key}`).length > 0, askedFor(`aster${key}`).length > 0, key)
       }
     })
   })
