@@ -49,7 +49,7 @@ async function write(path: string | undefined, flags: ApplyFlags, terminal: Term
   const text =
     flags.schema || flags.json || path?.endsWith('.json')
       ? `${JSON.stringify(document, null, 2)}\n`
-      : (await import('yaml')).stringify(document, { lineWidth: 0, aliasDuplicateObjects: false, compat: 'yaml-1.1' })
+      : (await import('../../primary/integrations/configuration/document.js')).documentText(document)
   if (path === undefined) terminal.out.write(text)
   else
     await writeFile(resolve(terminal.folder, path), text, { flag: 'wx' }).catch((cause) => {

@@ -1,5 +1,5 @@
 /** Parses the text of a configuration file, in YAML or JSON, and finds the line of a value. Errors never quote the text, which may hold a secret. */
-import { type Document, isMap, isNode, isScalar, isSeq, parseAllDocuments, visit } from 'yaml'
+import { type Document, isMap, isNode, isScalar, isSeq, parseAllDocuments, stringify, visit } from 'yaml'
 import { placeOfRepeatedKey } from '../../../formats/text/yaml-document.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { ValuePath } from './references.js'
@@ -44,6 +44,11 @@ export function parseDocuments(text: string, file: string): ParsedDocument[] {
       throw invalid(document.range[0], 'its aliases cannot be merged, or repeat too much')
     }
   })
+}
+
+/** Texts such as `no` and `04:30` are quoted, which older readers of YAML would take for something else. */
+export function documentText(content: unknown): string {
+  return stringify(content, { lineWidth: 0, aliasDuplicateObjects: false, compat: 'yaml-1.1' })
 }
 
 function offsetOf(document: Document.Parsed, path: ValuePath): number {

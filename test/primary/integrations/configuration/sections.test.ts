@@ -1,9 +1,12 @@
 /** Every section is rehearsed, applied, exported, rebuilt and pruned, and no changing endpoint is forgotten. */
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { promisify } from 'node:util'
 import { parse } from 'yaml'
 import { z } from 'zod'
+import { PROGRAM } from '../../../../bench/rig/cairn.js'
 import { formats } from '../../../../formats/index.js'
 import { DECLARED, FEATURES } from '../../../../primary/features.js'
 import { newSecret, signedHeaders } from '../../../../primary/integrations/webhooks/signature.js'
@@ -181,7 +184,9 @@ describe('a configuration with every section', () => {
 
   it('is exported without secrets, and the export changes nothing and rebuilds an empty registry', async () => {
     site.environment = {}
-    const { out } = await site.run('--export')
+    // The bundled program loads the library for YAML in another way than the tests do.
+    const env = { CAIRN_URL: site.primaryUrl, CAIRN_TOKEN: site.admin.replace('Bearer ', '') }
+    const { stdout: out } = await promisify(execFile)(process.execPath, [PROGRAM, 'apply', '--export'], { env })
     assert.doesNotMatch(out, /hush-hush|whsec_/)
     assert.match(await site.apply('export.yaml', out), /^No changes/)
     await empty.apply('export.yaml', out)
