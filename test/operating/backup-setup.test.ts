@@ -19,7 +19,7 @@ describe('backups that are set up while the primary runs', () => {
   let fleet: TestFleet
   let databaseUrl: string
   before(async () => {
-    databaseUrl = await newDatabase()
+    databaseUrl = (await newDatabase()) ?? assert.fail('npm test provides the database server')
     fleet = await testFleet({ primary: { databaseUrl, storage: STORAGE } })
     await writeFile(at('primary/version'), 'cairn primary 1\n')
   })

@@ -13,7 +13,7 @@ const KIB = 1024
 
 it('a node’s page says what it served and saved, also before a restart without the primary', async (test) => {
   const upstream = await scriptedUpstream(bytes(randomBytes(200 * KIB)))
-  const databaseUrl = await newDatabase()
+  const databaseUrl = (await newDatabase()) ?? assert.fail('npm test provides the database server')
   const fleet = await testFleet({ nodes: 1, primary: { databaseUrl, upstreamAllow: ['127.0.0.1'] } })
   test.after(() => fleet.close().then(() => upstream.close()))
   const common = { format: 'generic', is_public: true }
