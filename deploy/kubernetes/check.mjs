@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 const [primaryUrl, nodeUrl] = process.argv.slice(1)
 // A certificate is made out to the public name, not to that of a Service. These requests carry no credentials.
-process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
+if (process.argv.some((url) => url.startsWith('https:'))) process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
 const end = Date.now() + 120_000
 
 async function ask(url) {
