@@ -71,7 +71,10 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/new/identity-provider': { shows: 'auditor', does: { create: 'administrator' } },
   '/browse/{repository}/settings': {
     shows: 'sees a repository',
-    does: { ...all('administers a repository', 'edit system addresses member raise leave'), remove: 'administrator' },
+    does: {
+      ...all('administers a repository', 'edit system addresses member publishing raise leave'),
+      remove: 'administrator',
+    },
   },
   '/admin/upstreams': { shows: 'auditor', does: { check: 'administrator' } },
   '/browse/{repository}/upstream': {
@@ -96,9 +99,9 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/backups': { shows: 'auditor', does: all('administrator', 'create verify restore new-key use-key save stop') },
   '/admin/mail-server': { shows: 'auditor', does: all('administrator', 'save test remove') },
   '/admin/imports': { shows: 'administrator', does: { plan: 'administrator' } },
-  '/admin/imports/{name}': { shows: 'administrator', does: all('administrator', 'round stop forget') },
+  '/admin/imports/{name}': { shows: 'administrator', does: all('administrator', 'round plan stop forget') },
   '/admin/imports/{name}/plan': { shows: 'administrator', does: { apply: 'administrator' } },
-  '/admin/imports/{name}/report': { shows: 'administrator', does: { retry: 'administrator' } },
+  '/admin/imports/{name}/report': { shows: 'administrator', does: all('administrator', 'accept retry') },
   '/admin/imports/{name}/since': { shows: 'administrator', does: {} },
   '/admin/audit/export': { shows: 'auditor', does: {} },
   '/browse/{repository}/signatures': {
@@ -291,6 +294,17 @@ const READ: Record<string, object> = {
     members: [],
     url: '',
     created_at: '',
+  },
+  'imports.progress': {
+    name: 'somebody',
+    address: 'https://old.test',
+    state: 'copied',
+    error: null,
+    job: null,
+    began_at: null,
+    next_round_at: null,
+    progress: null,
+    rounds: [],
   },
   'trust.list': {
     items: [

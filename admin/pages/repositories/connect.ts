@@ -65,7 +65,7 @@ async function readScopes(rest: RestReader, key: string, seen = new Set<string>(
 
 /** Publishing to a virtual repository needs the right in the member that stores the packages. */
 async function writeScope(rest: RestReader, key: string): Promise<string> {
-  const { publish_to: member } = await rest.get(api`/repositories/${key}`, repositoryShape)
+  const member = (await rest.find(api`/repositories/${key}`, repositoryShape))?.publish_to
   return member ? writeScope(rest, member) : `write:${key}`
 }
 
