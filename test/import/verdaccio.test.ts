@@ -125,6 +125,18 @@ describe('importing from Verdaccio', { skip }, () => {
     assert.equal(await here.status('verdaccio/tool', basic('carl', PASSWORD)), 200)
   })
 
+  it("a damaged document in Verdaccio's folder is reported, and removes no imported version", async () => {
+    const job = new TestImport(fleet, 'folder')
+    const path = join(importFolder(fleet), 'old', 'storage', 'data', '@acme', 'ui', 'package.json')
+    const whole = await readFile(path)
+    await writeFile(path, whole.subarray(0, 20))
+    await job.round().finally(() => writeFile(path, whole))
+    assert.equal(await here.status('verdaccio-local/@acme/ui/-/ui-1.0.0.tgz'), 200)
+    assert.match(JSON.stringify(await job.report()), /missing or damaged/)
+    await job.round()
+    assert.doesNotMatch(JSON.stringify(await job.report()), /missing or damaged|may have deleted/)
+  })
+
   it("Verdaccio's address brings the same packages", async () => {
     const job = new TestImport(fleet, 'address')
     const { plan, error } = await job.plan({ address: url, auth: { token } })

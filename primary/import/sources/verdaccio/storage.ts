@@ -43,6 +43,7 @@ export class VerdaccioStorage {
         yield {
           path: `${name}/package.json`,
           refusal: 'Verdaccio lists the package, but this file is missing or damaged',
+          hides: `${name}/`,
         }
         continue
       }
