@@ -58,6 +58,7 @@ tests:
       - { series: 'cairn_disk_free_bytes{instance="p", part="primary"}', values: 800-1x400 }
       - { series: 'cairn_disk_refuses_writes', values: 1+0x400 }
       - { series: 'cairn_backup_late', values: 1+0x400 }
+      - { series: 'cairn_configuration_problems', values: 1+0x400 }
       - { series: 'cairn_jobs_failed', values: 1+0x400 }
       - { series: 'cairn_credentials_due', values: 1+0x400 }
       - { series: 'cairn_webhooks_failing', values: 1+0x400 }
@@ -100,6 +101,7 @@ tests:
           - { labels: '{alertname="CairnDiskFillsUp"}', value: 1 }
           - { labels: '{alertname="CairnNodeDiskFull"}', value: 1 }
           - { labels: '{alertname="CairnBackupLate"}', value: 1 }
+          - { labels: '{alertname="CairnConfigurationNotApplied"}', value: 1 }
           - { labels: '{alertname="CairnJobFailed"}', value: 1 }
           - { labels: '{alertname="CairnFollowerStuck"}', value: 1 }
           - { labels: '{alertname="CairnCredentialExpires"}', value: 1 }

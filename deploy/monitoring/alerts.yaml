@@ -101,6 +101,13 @@ groups:
         annotations:
           summary: The registry has no backup
           description: Set up backups in the console under Operations, Backups. If they are set up, `cairn doctor` says what is wrong.
+      - alert: CairnConfigurationNotApplied
+        expr: cairn_configuration_problems > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The primary has not applied its configuration files
+          description: Run `cairn doctor`, which names the file and line of the problems.
       - alert: CairnJobFailed
         expr: cairn_jobs_failed > 0
         for: 15m
