@@ -59,8 +59,8 @@ services:
       PGPASSWORD: ${CAIRN_DATABASE_PASSWORD:?set CAIRN_DATABASE_PASSWORD}
       CAIRN_ADMIN_PASSWORD: ${CAIRN_ADMIN_PASSWORD:?set CAIRN_ADMIN_PASSWORD}
       CAIRN_JOIN_SECRET_FILE: /join/secret
-      # Join tokens carry this address to nodes on other machines.
-      CAIRN_FLEET_URL: ${REGISTRY_HOST:-localhost}
+      # Join tokens carry this address to nodes on other machines. Without REGISTRY_HOST, they work in this network only.
+      CAIRN_FLEET_URL: ${REGISTRY_HOST:-primary}
       CAIRN_PUBLIC_URLS: http://${REGISTRY_HOST:-localhost}:8080,http://localhost:8080,http://primary:8080
       CAIRN_BACKUP: ${CAIRN_BACKUP-/backups}
       CAIRN_APPLY: ${CONFIGURATION:+/configuration}
