@@ -108,7 +108,10 @@ class ImageWalk {
   }
 
   async #read(reference: string): Promise<FoundManifest | undefined> {
-    const refuse = (refusal: string) => void this.#add({ path: manifestPath(this.#image.as, reference), refusal })
+    const path = manifestPath(this.#image.as, reference)
+    const refuse = (refusal: string) => void this.#add({ path, refusal })
+    // The copy here may be the only whole one, so damage at the source does not count as a deletion.
+    const damaged = (refusal: string) => void this.#add({ path, refusal, hides: `${this.#image.as}/` })
     const request = { ...MANIFEST_REQUEST, subject: this.#image.name }
     const document = await this.#registry.document(this.#url(`manifests/${reference}`), request)
     if (!document) return refuse('The source names this manifest, and does not have it')
@@ -116,12 +119,12 @@ class ImageWalk {
     const { body, headers } = document
     const stated = isDigest(reference) ? reference : (headers.get('docker-content-digest') ?? '')
     const digest = digestOf(body, stated)
-    if (isDigest(stated) && digest !== stated) return refuse(`The source sent other bytes than those of ${stated}`)
+    if (isDigest(stated) && digest !== stated) return damaged(`The source sent other bytes than those of ${stated}`)
     try {
       const type = MANIFESTS.find((one) => headers.get('content-type')?.startsWith(one))
       return { digest, size: body.length, manifest: parseManifest(body, type), document }
     } catch (error) {
-      if (error instanceof RegistryError) return refuse(error.message)
+      if (error instanceof RegistryError) return damaged(error.message)
       throw error
     }
   }

@@ -58,6 +58,9 @@ it('an image that the source refuses is reported with its reason, and one that c
   replies.set('/v2/app/manifests/one', 412)
   for (const options of [{}, { force_deletions: true }]) await moving.round(options)
   assert.deepEqual(await statuses(...one), [200, 200])
+  replies.set('/v2/app/manifests/one', '{"schemaVersion":2,"con')
+  await moving.round({ force_deletions: true })
+  assert.deepEqual(await statuses(...one), [200, 200])
   const mended = [...push('one'), ...push('bad')]
   await moving.round({ retry: { repository: 'oci-local', path: 'app/manifests/bad' } })
   assert.deepEqual([await statuses(...mended), await moving.report()], [[200, 200, 200, 200], []])
