@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../deploy/root.js'
 import { until } from './support/fleet.js'
-import { freePort, isFree } from './support/ports.js'
+import { freePortOfUp } from './support/ports.js'
 
 const PASSWORD = 'whole-path-password-1'
 const program = join(packageRoot(), 'dist', 'deploy', 'cairn.js')
@@ -29,7 +29,7 @@ describe('the whole path', () => {
     dir = await mkdtemp(join(tmpdir(), 'cairn-path-'))
     home = join(dir, 'home')
     await mkdir(home)
-    port = await freeRun()
+    port = await freePortOfUp()
     up = start()
     await until(async () => up.output.includes('is ready') || ended(up))
     assert.match(up.output, /npm-local/)
@@ -179,14 +179,4 @@ async function finished(running: Running): Promise<string> {
   const code = await new Promise((resolve) => running.child.on('close', resolve))
   if (code !== 0) throw new Error(`exit ${code}: ${running.output}`)
   return running.output
-}
-
-/** The first port of a run. Each of its parts listens on the next one, and the primary on one for nodes a thousand above. */
-async function freeRun(): Promise<number> {
-  for (let tries = 0; tries < 50; tries++) {
-    const port = await freePort()
-    const others = await Promise.all([port + 1, port + 2, port + 1000].map(isFree))
-    if (others.every(Boolean)) return port
-  }
-  throw new Error('no ports')
 }

@@ -52,11 +52,11 @@ function listen(port: number): Promise<Server | undefined> {
   })
 }
 
-/** A port for which all derived ports of `cairn up` with one node (HTTP, TLS, mesh) are free too. */
+/** A port for which all derived ports of `cairn up` with up to two nodes (HTTP, TLS, mesh) are free too. */
 export async function freePortOfUp(): Promise<number> {
   for (;;) {
     const base = 20_000 + Math.floor(Math.random() * 10_000)
-    const wanted = [base, base + 1, base + 1000, base + 2001]
+    const wanted = [0, 1, 2, 1000, 2001, 2002].map((offset) => base + offset)
     const free = requireFreePorts(wanted.map((port) => ({ host: '127.0.0.1', port, setting: 'port' }))).then(
       () => true,
       () => false,
