@@ -46,7 +46,11 @@ export async function ifAnswered<T>(
 
 async function findAlarms(rest: RestReader): Promise<Alarm[]> {
   const { findings = [] } = (await ifAnswered(rest, api`/doctor`, doctorShape)) ?? {}
-  return findings.filter(({ state }) => state === 'failure' || state === 'warning')
+  // A registry may go without backups for months, and that warning must not hide a new problem.
+  const isStanding = ({ check, state }: Alarm) => check === 'backups' && state === 'warning'
+  return findings
+    .filter(({ state }) => state === 'failure' || state === 'warning')
+    .sort((a, b) => Number(isStanding(a)) - Number(isStanding(b)))
 }
 
 function linkTo({ text, page }: Alarm): Content {
