@@ -130,6 +130,8 @@ export interface BackupSettings {
   alarmHours: number
   /** Default: those of the process. */
   credentials?: BucketCredentials
+  /** The place was tried and saved while the primary ran. */
+  isSaved?: boolean
 }
 
 export interface BucketCredentials {

@@ -32,8 +32,8 @@ export async function withBackups<T>(
     throw new RegistryError('invalid', 'Name a folder, or the place of all backups with CAIRN_BACKUP', {
       code: 'usage',
     })
-  const { Vault: Opened } = await import('../../primary/backups/vault.js')
-  const vault = await Opened.open(backups.place, storage.allow, backups.credentials)
+  const { openPlace } = await import('../../primary/backups/settings/open-place.js')
+  const vault = await openPlace(backups, storage.allow)
   try {
     return await use(vault, backups)
   } finally {

@@ -1,7 +1,7 @@
 /** The doctor's check of backups. */
 
 import type { Diagnosis } from '../../protocol/doctor/examine.js'
-import { failedWith, failure, ok, timeSpan, warning } from '../../protocol/doctor/examine.js'
+import { failure, ok, timeSpan, warning } from '../../protocol/doctor/examine.js'
 import type { BackupWatch } from './jobs.js'
 
 const BACKUPS = '/admin/backups'
@@ -24,8 +24,9 @@ export async function checkBackups(backups: BackupWatch, options: BackupCheckOpt
   const remedy = lacksKey
     ? 'Backups need a recovery key: run `cairn recovery create`, and then `cairn job run backup`'
     : `Check ${backups.place}, and run \`cairn job run backup\``
-  const unreadable = readsPlace && (await backups.refresh().catch(failedWith(remedy, BACKUPS)))
-  if (unreadable) return unreadable.map((one) => ({ ...one, text: `The backups cannot be read: ${one.text}` }))
+  if (readsPlace) await backups.refresh().catch(() => undefined)
+  if (backups.readError !== undefined)
+    return [failure(`The backups cannot be read: ${backups.readError}`, remedy, BACKUPS)]
   const text =
     backups.newestAt === null
       ? 'There is no backup yet'

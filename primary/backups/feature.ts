@@ -49,8 +49,8 @@ export const backupsFeature = feature({
   observe: ({ backups }, metrics) => {
     metrics.gauge(
       'cairn_backup_missing',
-      'Whether the primary has no place with a backup in it (1), or has one (0).',
-      () => Number(!backups.isOn || backups.newestAt === null),
+      'Whether the primary has no readable place with a backup in it (1), or has one (0).',
+      () => Number(!backups.isOn || backups.newestAt === null || backups.readError !== undefined),
     )
     metrics.gauge('cairn_backup_age_seconds', 'Seconds since the newest backup, if there is one.', () =>
       backups.newestAt === null ? [] : backups.ageSeconds,

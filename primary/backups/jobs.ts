@@ -1,6 +1,7 @@
 /** Backups as jobs of the primary, and an alarm when the newest one is too old. */
 
 import { z } from 'zod'
+import { reasonOf } from '../../protocol/doctor/examine.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { BackupSettings, PrimarySettings } from '../../protocol/settings.js'
 import type { DeclaredState } from '../database/declared-state.js'
@@ -9,7 +10,8 @@ import { jobKind, type RunningJob } from '../jobs/job.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import { inThread, type VaultTask } from './in-thread.js'
-import { timeOf, Vault, type VaultBackup } from './vault.js'
+import { openPlace } from './settings/open-place.js'
+import { timeOf, type Vault, type VaultBackup } from './vault.js'
 
 export interface VaultJobsParts {
   declared: DeclaredState
@@ -37,6 +39,7 @@ export class BackupWatch {
   /** Without a place for backups: the jobs that tell whether there was one. */
   #jobs: Pick<Jobs, 'schedules' | 'list'> | undefined
   #isMissed = false
+  #readError: string | undefined
 
   constructor(settings: Pick<PrimarySettings, 'backups' | 'storage'>, nowMs: () => number) {
     this.#settings = settings
@@ -58,12 +61,18 @@ export class BackupWatch {
     if (backups?.place !== this.place) {
       this.#sinceMs = this.#nowMs()
       this.#newestMs = undefined
+      this.#readError = undefined
     }
     this.#settings = { ...this.#settings, backups }
   }
 
   get place(): string | undefined {
     return this.#settings.backups?.place
+  }
+
+  /** The reason why the last attempt to read the place failed. undefined: it succeeded. */
+  get readError(): string | undefined {
+    return this.#readError
   }
 
   /** Time of the newest backup, ISO 8601. */
@@ -86,8 +95,14 @@ export class BackupWatch {
 
   /** Looks into the place itself, so backups that vanish are noticed as well. */
   async refresh(): Promise<void> {
-    if (this.isOn) await this.use(async (vault) => this.note(vault, (await vault.ids())[0]))
-    else await this.#recall()
+    const { place } = this
+    if (place === undefined) return await this.#recall()
+    try {
+      await this.use(async (vault) => this.note(vault, (await vault.ids())[0]))
+    } catch (error) {
+      if (place === this.place) this.#readError = reasonOf(error)
+      throw error
+    }
   }
 
   /** Whoever gives up backups pauses their schedule. */
@@ -104,6 +119,7 @@ export class BackupWatch {
 
   async list(): Promise<VaultBackup[]> {
     if (!this.isOn) return []
+    await this.refresh()
     return await this.use(async (vault) => {
       const found: VaultBackup[] = []
       for await (const backup of vault.backups()) found.push(backup)
@@ -114,13 +130,14 @@ export class BackupWatch {
   note({ place }: Vault, id: string | undefined): void {
     // The place may have been changed during a backup.
     if (place !== this.place) return
+    this.#readError = undefined
     this.#newestMs = id === undefined ? undefined : Date.parse(timeOf(id))
   }
 
   async use<T>(work: (vault: Vault, settings: BackupSettings) => Promise<T>): Promise<T> {
     const { backups, storage } = this.#settings
     if (!backups) throw new RegistryError('conflict', NO_PLACE)
-    const vault = await Vault.open(backups.place, storage.allow, backups.credentials)
+    const vault = await openPlace(backups, storage.allow)
     try {
       return await work(vault, backups)
     } finally {

@@ -92,6 +92,21 @@ describe('backups that are set up while the primary runs', () => {
     assert.match(text, /cannot be read[\s\S]*Try and save/)
   })
 
+  it('reports a folder whose disk is not mounted, and does not create it again', async () => {
+    const diagnosis = async () => JSON.stringify(await fleet.api('GET', '/api/v1/doctor'))
+    await rename(at('place'), at('away'))
+    await assert.rejects(fleet.api('GET', '/api/v1/backups'), /is gone or was emptied/)
+    await mkdir(at('place'))
+    await assert.rejects(command('backup create'), /is gone or was emptied/)
+    await assert.rejects(fleet.api('GET', '/api/v1/backups'), /is gone or was emptied/)
+    assert.match(await metrics(), /^cairn_backup_missing\S* 1$/m)
+    assert.match(await diagnosis(), /The backups cannot be read/)
+    assert.deepEqual(await readdir(at('place')), [])
+    await rename(at('away'), at('place'))
+    await fleet.api('GET', '/api/v1/backups')
+    assert.match(await metrics(), /^cairn_backup_missing\S* 0$/m)
+  })
+
   it('keeps the present settings during a restore in place', async () => {
     await fleet.api('PUT', API, { place: at('place'), keep: '30d,4w,12m' })
     await fleet.stopPrimary()

@@ -66,7 +66,7 @@ export function backupsInForce(
 ): BackupSettings | undefined {
   if (backups || !saved || saved.is_suspended) return backups
   const { place, access_key_id: accessKeyId, keep, alarm_hours: alarmHours } = saved
-  const settings = { place, keep: keepIn(keep) ?? DEFAULT_KEEP, alarmHours, ...backupOverrides }
+  const settings = { place, keep: keepIn(keep) ?? DEFAULT_KEEP, alarmHours, isSaved: true, ...backupOverrides }
   if (accessKeyId === null) return settings
   const secretAccessKey = secretOf(saved, key)
   return secretAccessKey === undefined ? undefined : { ...settings, credentials: { accessKeyId, secretAccessKey } }
