@@ -79,7 +79,7 @@ export async function claimForRestore(data: string): Promise<RestoreClaim> {
     await release()
     throw new RegistryError(
       'conflict',
-      `${data} holds the data of a ${owner}; restore into an empty directory (--data)`,
+      `${data} holds the data of a ${owner}; move it aside, or restore into an empty directory (--data)`,
     )
   } catch (error) {
     throw folderError(error, data)

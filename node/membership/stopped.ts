@@ -19,9 +19,14 @@ interface PrimaryAddress {
 
 const ANSWER_MS = 10_000
 const JOIN = 'Make a join token with `cairn node create`, and start the node with --join and an empty data folder'
+const SHARED_JOIN =
+  'Start the node with the CAIRN_FLEET_URL and CAIRN_JOIN_SECRET of a running primary, and an empty data folder'
+/** A node that starts waits for its primary, but the doctor would run out of time. */
+const PATIENCE_MS = 1
 
 export function stoppedNodeChecks(settings: NodeSettings): DoctorChecks {
-  return { primary: () => primaryOf(settings).then(checkPrimary, failedWith(JOIN)) }
+  const remedy = settings.sharedJoin && settings.join === undefined ? SHARED_JOIN : JOIN
+  return { primary: () => primaryOf(settings).then(checkPrimary, failedWith(remedy)) }
 }
 
 async function primaryOf({ data, join: token, sharedJoin }: NodeSettings): Promise<PrimaryAddress> {
@@ -38,7 +43,7 @@ async function primaryOf({ data, join: token, sharedJoin }: NodeSettings): Promi
   }
   if (!sharedJoin) throw new RegistryError('invalid', 'This node has not joined a fleet')
   const { primaryKeys } = await import('./primary-keys.js')
-  return { url: sharedJoin.url, pin: (await primaryKeys(sharedJoin)).tlsPin, hasJoined: false }
+  return { url: sharedJoin.url, pin: (await primaryKeys(sharedJoin, PATIENCE_MS)).tlsPin, hasJoined: false }
 }
 
 /** A node that has joined starts without its primary. */

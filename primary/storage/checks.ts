@@ -7,10 +7,13 @@ import type { Diagnosis } from '../../protocol/doctor/examine.js'
 import { advice, failedWith, failure, ok, orOk, reasonOf, timeSpan, warning } from '../../protocol/doctor/examine.js'
 import { checkClock, checkDisk, skewOf } from '../../protocol/doctor/machine.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { parseNote } from '../../protocol/log/checkpoint.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
+import { fleetIn } from '../database/log/keys.js'
 import { currentBinaries } from '../database/postgres/binaries.js'
+import { newestCheckpoint } from '../database/postgres/contents.js'
 import { refuseNewer } from '../database/postgres/migrate.js'
 import { ANSWER_MS, withPool } from '../database/postgres/pool.js'
 import type { PrimaryStorage } from './open.js'
@@ -105,11 +108,18 @@ async function tryDatabase(pool: pg.Pool, { data, several }: PrimarySettings, ro
   if (!rows[0]?.is_used) return [ok('The database answers, and is empty'), ...clock]
   await refuseNewer(pool, join(root, 'migrations'))
   const hasLog = (await pool.query('select from head where number > 0')).rowCount === 1
-  if (hasLog && !several && !existsSync(join(data, 'keys'))) {
+  if (hasLog && !several && !(await hasKeysOf(pool, data))) {
     const text = `The database belongs to a registry whose keys are not in ${data}`
     return [failure(text, 'Start the primary with its own data folder (--data), or restore a backup')]
   }
   return [ok('The database answers'), ...clock]
+}
+
+/** A start that fails leaves new keys in an empty folder, so their presence proves nothing. */
+async function hasKeysOf(pool: pg.Pool, data: string): Promise<boolean> {
+  const own = await fleetIn(join(data, 'keys'))
+  const signed = parseNote(await newestCheckpoint(pool))
+  return own !== undefined && (signed === undefined || signed.fleet === own)
 }
 
 /** The words of Postgres name a wrong password, user or database, and never quote the password. */

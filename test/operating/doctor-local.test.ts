@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { censor } from '../../deploy/doctor/censor.js'
 import { built } from '../../deploy/root.js'
+import { loadKeys } from '../../primary/database/log/keys.js'
 import { cairn } from '../deploy/scripted.js'
 import { selfSigned } from '../support/certificate.js'
 import { until } from '../support/fleet.js'
@@ -118,6 +119,12 @@ describe('the doctor of a part that does not run', () => {
     finds(run, 'data', 'failure', /holds the data of a primary/)
     finds(run, 'primary', 'failure', /has not joined/)
   })
+
+  it('names the address at which a node with the shared secret finds no primary', async () => {
+    const address = `127.0.0.1:${await freePort()}`
+    const run = await examine({ CAIRN_JOIN_SECRET: 's'.repeat(32), CAIRN_FLEET_URL: address }, '--for', 'node')
+    finds(run, 'primary', 'failure', new RegExp(`${address} cannot be reached`))
+  })
 })
 
 describe('the doctor of a part that runs on this machine', () => {
@@ -192,6 +199,11 @@ describe('the doctor of a part that runs on this machine', () => {
   it('reports a database whose keys are in another folder', async () => {
     finds(await examine({ CAIRN_DATABASE_URL: database.url }), 'database', 'failure', /keys are not in/)
     finds(await examine(variables), 'database', 'ok', /answers/)
+  })
+
+  it('does not take the keys that a failed start has left for those of the database', async () => {
+    await loadKeys(join(folder, 'failed', 'keys'), new Date())
+    finds(await examine({ ...variables, CAIRN_DATA: 'failed' }), 'database', 'failure', /keys are not in/)
   })
 })
 
