@@ -19,7 +19,7 @@ import {
 import { RepositoryAudit } from '../advisories/audit.js'
 import { inBuildStep } from '../builds.js'
 import { RegistryError } from '../errors.js'
-import { isArtifactoryWrite, writeAsArtifactory } from '../foreign/artifactory/deploy.js'
+import { isArtifactoryWrite, unsupportedWriteError, writeAsArtifactory } from '../foreign/artifactory/deploy.js'
 import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
 import type { IndexFile } from '../http/index-file.js'
@@ -295,6 +295,7 @@ export class Registry {
     if (route?.lists && access.allowedPrefixes(principal, record, ['read']).length > 0) refuseStale(access, record)
     else if (route?.whole) requireIndexAccess(access, principal, route.action, record)
     else if (!route?.checksAccess) requireAccess(access, principal, route?.action ?? 'read', record, subject)
+    if (target.allow && isArtifactoryWrite(request, address)) throw unsupportedWriteError(request, target)
     if (target.allow) return refuseMethod(request, target.allow, format)
     // Artifactory's clients offer a checksum in place of the body first, and send the body after a 404.
     if (route?.writes && !route.takesChecksum && request.headers.get('x-checksum-deploy')?.toLowerCase() === 'true')

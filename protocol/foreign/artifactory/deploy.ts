@@ -20,6 +20,7 @@ import { laidOut } from '../layout.js'
 import { unlessRefused } from './checksum-deploy.js'
 import { fileInfo } from './items.js'
 import { ownProperties, splitPair } from './property-lists.js'
+import { removeFile } from './remove-file.js'
 import { removeFolder } from './remove-folder.js'
 
 /** `jf` uploads a symbolic link as an empty file with these properties. A file that replaces it must lose them. */
@@ -28,6 +29,15 @@ const NOT_STORED = '299 - "The properties were not stored"'
 
 export function isArtifactoryWrite({ method }: HttpRequest, { root, format }: RepositoryAddress): boolean {
   return (method === 'PUT' || method === 'DELETE') && format === undefined && root.startsWith('/artifactory/')
+}
+
+/** The refusal of a PUT or DELETE for which the format has no route. */
+export function unsupportedWriteError({ method }: HttpRequest, { format }: RequestTarget): RegistryError {
+  const instead =
+    method === 'PUT'
+      ? 'Publish with the package client, or with "cairn upload KEY FILE"'
+      : 'Remove a version with "cairn rm KEY/PATH"'
+  return notOffered(`${method} at this path in ${format.name} repositories`, instead)
 }
 
 export async function writeAsArtifactory(
@@ -39,7 +49,7 @@ export async function writeAsArtifactory(
   const { request, repository } = call
   const { format, path } = target
   const isFolder = format.isPlain && path.endsWith('/')
-  if (request.method === 'DELETE') return isFolder ? removeFolder(call, target) : route.handle(call)
+  if (request.method === 'DELETE') return isFolder ? removeFolder(call, target) : removeFile(call, route, target)
   if (isFolder) throw notOffered('empty folders', 'Upload a file with its whole path, and its folders exist')
   if (
     ['x-explode-archive', 'x-explode-archive-atomic'].some(

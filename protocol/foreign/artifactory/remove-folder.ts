@@ -6,6 +6,7 @@ import { empty, type Reply } from '../../http/reply.js'
 import type { Step } from '../../records/changes.js'
 import type { RequestTarget } from '../../serving/resolver.js'
 import { notOffered } from '../call.js'
+import { refuseShadowed } from './remove-file.js'
 
 const MOST_FILES = 1000
 
@@ -24,6 +25,7 @@ export async function removeFolder(call: RouteCall<unknown>, { path: asked, thro
   const files = listed.filter(({ path }) => call.may('read', path) && (!through || call.elsewhere(through.key, path)))
   if (files.length === 0) throw new RegistryError('missing', `There is no folder ${folder}`)
   for (const { path } of files) call.requireAccess('delete', path)
+  for (const file of files) await refuseShadowed(call, file)
   await target.commit(
     files.map(({ package: name, version }): Step => ({ kind: 'remove', package: name, version })),
     call.principal,

@@ -166,6 +166,38 @@ describe('the interfaces of Artifactory and Nexus', () => {
     assert.deepEqual(await names({ repo: 'scratch', $or: [{ path: 'old' }, { name: 'older' }] }), ['older'])
   })
 
+  it("a delete at a virtual repository keeps a file that another member's file hides from searches", async () => {
+    await api('POST', '/repositories', {
+      key: 'both',
+      format: 'raw',
+      repo_type: 'virtual',
+      members: ['raw', 'scratch'],
+      publish_to: 'scratch',
+    })
+    await until(async () => (await status(`${STORAGE}/both`)) === 200)
+    for (const path of ['docs/a.txt', 'docs/own']) await put(`/artifactory/both/${path}`, 'new')
+    const remove = (path: string) => status(`/artifactory/${path}`, 'admin', { method: 'DELETE' })
+    assert.deepEqual([await remove('both/docs/a.txt'), await remove('both/docs/')], [409, 409])
+    assert.deepEqual([await remove('both/docs/own'), await remove('scratch/docs/a.txt')], [204, 204])
+  })
+
+  it('jf cannot remove a whole version by deleting one of its files, but other clients can', async () => {
+    const sources = jar('pair', '1', '-sources.jar')
+    for (const path of [jar('pair', '1'), sources, jar('pair', '2')]) await put(`/artifactory/maven2/${path}`, path)
+    const remove = (path: string, client: string) =>
+      status(`/artifactory/maven2/${path}`, 'admin', { method: 'DELETE', headers: { 'user-agent': client } })
+    assert.equal(await remove(sources, 'jfrog-cli-go/2.94.0'), 400)
+    assert.equal(await remove(jar('pair', '2'), 'jfrog-cli-go/2.94.0'), 204)
+    assert.equal(await remove(sources, 'curl/8.0.0'), 204)
+  })
+
+  it("an upload or delete that the format lacks is refused with Cairn's own command", async () => {
+    const refusal = async (method: string) =>
+      (await send('/artifactory/js/a/-/a-1.0.0.tgz', 'admin', { method })).text()
+    assert.match(await refusal('PUT'), /cairn upload/)
+    assert.match(await refusal('DELETE'), /cairn rm/)
+  })
+
   it('storage describes files and folders, and computes the checksums that were not recorded', async () => {
     const { size, checksums, downloadUri } = await get(`${STORAGE}/raw/docs/a.txt`)
     assert.deepEqual([size, downloadUri], ['1', `${url}/artifactory/raw/docs/a.txt`])
