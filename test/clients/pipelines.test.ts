@@ -198,7 +198,7 @@ except ArtifactoryException as error: print(error)`
   })
 
   it('nexus3-cli uploads, lists and downloads, and shows why it cannot delete', missing(NEXUS3), async () => {
-    await succeeds(NEXUS3, ['upload', 'in/', 'Old.Files/nx/'], options)
+    await succeeds(NEXUS3, ['upload', 'in/', 'all/nx/'], options)
     assert.equal(await succeeds(NEXUS3, ['list', 'all/nx/sub/'], options), 'nx/sub/d.txt\nnx/sub/deep/e.log\n')
     await succeeds(NEXUS3, ['download', 'Old.Files/nx/', 'from-nexus/'], options)
     await assertDownloaded('from-nexus/nx')

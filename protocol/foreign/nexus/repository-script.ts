@@ -21,6 +21,8 @@ export async function describeRepository({ request, scan, base }: ForeignCall): 
     httpclient: { connection: { autoBlock: false } },
     negativeCache: { enabled: false, timeToLive: 0 },
   }
-  const result = { repositoryName: name, recipeName: `${nexusFormat(format)}-${TYPES[record.type]}`, attributes }
+  // The client crashes instead of uploading to a group.
+  const type = TYPES[record.publishTo === undefined ? record.type : 'local']
+  const result = { repositoryName: name, recipeName: `${nexusFormat(format)}-${type}`, attributes }
   return json({ name: 'nexus3-cli-repository-get', result: JSON.stringify(result) })
 }
