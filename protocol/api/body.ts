@@ -11,7 +11,7 @@ import { checked } from '../reading/checked.js'
 import { decodeForm } from '../reading/form-fields.js'
 import { checkJsonBudget } from '../reading/json-budget.js'
 import { pace } from '../reading/pace.js'
-import { collect } from '../runtime/chunks.js'
+import { collect, singleChunk } from '../runtime/chunks.js'
 import { printable } from '../runtime/printable.js'
 
 const MAX_JSON_BYTES = 1024 * 1024
@@ -19,6 +19,20 @@ const MAX_FORM_BYTES = 64 * 1024
 const DEADLINE_MS = 30_000
 /** Real bodies have at least this many bytes for each value. */
 const BYTES_PER_VALUE = 10
+const UTF8 = new TextDecoder('utf-8', { fatal: true })
+
+/** The body of a request from this process. Reading it needs no deadline, which costs more than many a handler. */
+export class ArrivedBody implements AsyncIterable<Uint8Array> {
+  readonly bytes: Buffer
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes
+  }
+
+  [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
+    return singleChunk(this.bytes)
+  }
+}
 
 /** Throws `invalid` with the first few problems, or `too_large`. */
 export async function readJson<T>(request: HttpRequest, schema: z.ZodType<T>, maxBytes = MAX_JSON_BYTES): Promise<T> {
@@ -66,6 +80,7 @@ export function validate<T>(value: unknown, schema: z.ZodType<T>, what: string):
 /** Throws `too_large`, or `invalid` if the body takes too long. */
 export async function readAll(request: HttpRequest, limit: number): Promise<Buffer> {
   if ((request.length ?? 0) > limit) throw new RegistryError('too_large', `The body is larger than ${limit} bytes`)
+  if (request.body instanceof ArrivedBody && request.body.bytes.length <= limit) return request.body.bytes
   const late = new AbortController()
   const timer = setTimeout(
     () => late.abort(new RegistryError('invalid', 'The body did not arrive in time', { code: 'body_timeout' })),
@@ -81,7 +96,7 @@ export async function readAll(request: HttpRequest, limit: number): Promise<Buff
 function parse(bytes: Buffer, mostValues: number | undefined): unknown {
   if (bytes.length === 0) return {}
   try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    const text = UTF8.decode(bytes)
     checkJsonBudget(text, 'The body', mostValues)
     return printable(JSON.parse(text), text)
   } catch (cause) {

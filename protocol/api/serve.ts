@@ -21,6 +21,7 @@ import { notAllowed } from '../http/status.js'
 import { publishMemberOf } from '../kinds/nested.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { ProjectRecord } from '../records/people.js'
+import { extended } from '../runtime/extended.js'
 import { POSITION_HEADER } from '../wire/identity.js'
 import type { AccessRequirement } from './access-requirement.js'
 import { readJson, validate } from './body.js'
@@ -113,7 +114,7 @@ async function run(
   }
   await record('ok')
   const { epoch, number } = options.metadata.head
-  return { ...reply, headers: { ...reply.headers, [POSITION_HEADER]: `${epoch}.${number}` } }
+  return extended(reply, { headers: extended(reply.headers, { [POSITION_HEADER]: `${epoch}.${number}` }) })
 }
 
 async function answer(
@@ -128,10 +129,10 @@ async function answer(
   const query = endpoint.query ? validate(queryOf(request.query), endpoint.query, 'query') : undefined
   const body = typeof endpoint.body === 'object' ? await readJson(request, endpoint.body) : undefined
   const response: UntypedCall['response'] = { status: endpoint.status, headers: { 'cache-control': 'no-store' } }
-  const value = await endpoint.handle({ params, query, body, principal, request, ...on, response, note })
+  const value = await endpoint.handle({ params, query, body, principal, request, response, note, ...on })
   if (endpoint.reply === 'raw') return value as Reply
   if (endpoint.reply === 'empty') return empty(response.status, response.headers)
-  return asValue ? { ...response, value } : json(value, response.status, response.headers)
+  return asValue ? { value, ...response } : json(value, response.status, response.headers)
 }
 
 function authorize(

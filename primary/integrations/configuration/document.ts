@@ -2,6 +2,7 @@
 import { type Document, isMap, isNode, isScalar, isSeq, parseAllDocuments, stringify, visit } from 'yaml'
 import { placeOfRepeatedKey } from '../../../formats/text/yaml-document.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { parseBlockYaml } from './block-yaml.js'
 import type { ValuePath } from './references.js'
 
 export interface ParsedDocument {
@@ -14,6 +15,27 @@ const MOST_ALIASES = 100_000
 
 /** Throws `invalid` with the file and the line. */
 export function parseDocuments(text: string, file: string): ParsedDocument[] {
+  const content = parseBlockYaml(text, parseValue)
+  if (content === undefined) return parseWithLines(text, file)
+  let located: ParsedDocument | undefined
+  const lineOf = (path: ValuePath) => {
+    located ??= parseWithLines(text, file)[0]
+    return located?.lineOf(path) ?? 1
+  }
+  return [{ content, lineOf }]
+}
+
+/** Reads what follows a key on its line; undefined: it is not valid by itself. */
+export function parseValue(source: string): unknown {
+  try {
+    const values = Object.values(parseWithLines(`key: ${source}`, '')[0]?.content ?? {})
+    return values.length === 1 ? values[0] : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function parseWithLines(text: string, file: string): ParsedDocument[] {
   const lineAt = (offset: number) => text.slice(0, offset).split('\n').length
   const invalid = (offset: number, why: string) =>
     new RegistryError('invalid', `${file}:${lineAt(offset)}: This is not valid YAML or JSON: ${why}`)

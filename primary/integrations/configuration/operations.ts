@@ -1,11 +1,11 @@
 /** Calls endpoints by name in this process. The calls pass through REST itself, with its access checks, schemas and audit trail. */
+import { ArrivedBody } from '../../../protocol/api/body.js'
 import type { ApiEndpoint } from '../../../protocol/api/endpoint.js'
 import { type Api, type ApiOptions, serveApi } from '../../../protocol/api/serve.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { FieldValues, OperationCall } from '../../../protocol/resources/section.js'
-import { singleChunk } from '../../../protocol/runtime/chunks.js'
 
 /** On whose behalf a configuration is read or applied. */
 export interface Applicant extends Pick<HttpRequest, 'id' | 'remote' | 'origin' | 'prefix' | 'signal'> {
@@ -68,7 +68,7 @@ export class Operations {
       query,
       headers: new Map(),
       length: bytes.length,
-      body: singleChunk(bytes),
+      body: new ArrivedBody(bytes),
     }
     // A slash in a name would lead to another endpoint.
     const hasSlash = !pattern.includes('*') && path.includes('%2F')
