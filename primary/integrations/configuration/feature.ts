@@ -1,5 +1,6 @@
 /** Configuration files: `cairn apply`, and the files that a primary applies at its start. It is the last feature, since it uses all others. */
 import { failure } from '../../../protocol/doctor/examine.js'
+import { errorFields } from '../../../protocol/observe/log.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { feature } from '../../feature.js'
 import { Claims } from './claims.js'
@@ -13,6 +14,11 @@ async function open(parts: TargetParts) {
   const { settings, storage, log, life } = parts
   const claims = new Claims(storage.pool, storage.sealingKey)
   const applying = new SerialQueue()
+  const pending = await claims.where(({ instance }) => instance === null)
+  if (pending.length > 0)
+    await (await import('./at-start.js'))
+      .settleInterrupted({ ...parts, claims }, pending)
+      .catch((error) => log.warn(errorFields(error), 'the owners of an interrupted apply were not settled'))
   let problems: string[] = []
   const { apply: path } = settings
   if (path !== undefined) {

@@ -29,16 +29,29 @@ export interface RehearsedCall {
 
 /**
  * A task that is refused is tried again as long as others succeed, since one of them may create what it needs or free a name. Removals wait
- * until nothing else can go on, and each section is settled before the next one begins.
+ * until nothing else can go on, and each section is settled before the next one begins. Denies come before the grants that they narrow and go
+ * after them, in case the run is interrupted.
  */
 export async function runTasks(tasks: ResourceTask[], operations: Operations, by: string): Promise<RehearsedCall[]> {
   const journal: RehearsedCall[] = []
   /** Tasks that failed because of another machine, which would only cost another deadline. */
   const hopeless = new Set<ResourceTask>()
 
+  const removals = tasks.filter(({ entry }) => !entry)
+  const removalsByName = new Map(removals.map((task) => [`${task.section.declared.name} ${task.name}`, task]))
+  const whyNeeded = (task: ResourceTask) => {
+    const pruned = restrictedBy(task)
+      ?.map(([section, name]) => (name === undefined ? undefined : removalsByName.get(`${section} ${name}`)))
+      .filter((other) => other !== undefined)
+    // A restriction has no effect any more once one of the resources that it names is gone.
+    const first = pruned?.every(({ calls }) => calls.length > 0) ? pruned[0] : undefined
+    return first && `It restricts the ${first.section.title(first.name)}, which is kept`
+  }
+
   const attempt = async (task: ResourceTask) => {
     const { section, entry, stored, calls } = task
-    task.refusal = !entry && stored ? await section.declared.whyKept?.(stored.values, by) : undefined
+    task.refusal =
+      !entry && stored ? (whyNeeded(task) ?? (await section.declared.whyKept?.(stored.values, by))) : undefined
     try {
       for (const call of task.refusal ? [] : [...calls]) {
         if (pace.isDue) await pace.rest()
@@ -60,9 +73,17 @@ export async function runTasks(tasks: ResourceTask[], operations: Operations, by
   }
 
   const described = tasks.filter(({ entry }) => entry)
-  for (const section of new Set(described.map((task) => task.section)))
-    await settle(described.filter((task) => task.section === section))
+  for (const section of new Set(described.map((task) => task.section))) {
+    const own = described.filter((task) => task.section === section)
+    await settle([...own.filter(restrictedBy), ...own.filter((task) => !restrictedBy(task))])
+  }
   await settle(described)
-  if (described.length < tasks.length) await settle(tasks)
+  if (removals.length === 0) return journal
+  await settle(tasks.filter((task) => task.entry || !restrictedBy(task)))
+  await settle(tasks)
   return journal
+}
+
+function restrictedBy({ section, entry, stored }: ResourceTask): [section: string, name: unknown][] | undefined {
+  return section.declared.restricts?.(entry?.values ?? stored?.values ?? {})
 }

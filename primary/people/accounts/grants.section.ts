@@ -39,6 +39,8 @@ export function grantSection(metadata: Metadata): ConfigurationSection {
       ['groups', group],
       ['repositories', repository],
     ],
+    restricts: ({ effect, user, group, repository }) =>
+      effect === 'deny' ? Object.entries({ repositories: repository, groups: group, users: user }) : undefined,
     page: '/admin/grants',
   }
 }

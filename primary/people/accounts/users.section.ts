@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { userJson } from '../../../protocol/api/shapes.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/resources/section.js'
+import { extended } from '../../../protocol/runtime/extended.js'
 import type { PrimaryAccounts } from './accounts.js'
 import { isUserName } from './users.js'
 
@@ -37,6 +38,7 @@ export function userSection(parts: UserSectionParts): ConfigurationSection {
       },
       identities: { type: identities, calls: linkCalls },
     },
+    normalize: (user) => (Array.isArray(user.groups) ? { ...user, groups: [...new Set(user.groups)].sort() } : user),
     amend: (changed, _wanted, { provided_groups: provided }) =>
       changed.groups ? { ...changed, groups: [...new Set([changed.groups, provided].flat())] } : changed,
     secrets: () => ['password'],
@@ -63,13 +65,12 @@ async function readUsers({ pool, metadata }: UserSectionParts): Promise<FieldVal
   const people = metadata.accessAll('user').filter(({ name, project }) => project === undefined && isUserName(name))
   return people.map((user) => {
     const provided = external.get(user.name)?.groups.flat() ?? []
-    return {
-      ...userJson(user),
+    return extended(userJson(user), {
       groups: user.groups.filter((group) => !provided.includes(group)).sort(),
       identities: external.get(user.name)?.linked ?? [],
       provided_groups: provided,
       has_password: withPassword.has(user.name),
-    }
+    })
   })
 }
 

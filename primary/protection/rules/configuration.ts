@@ -68,6 +68,7 @@ export function sections(parts: { metadata: Metadata; formats: readonly Format[]
       fields: { kind: { type: kindName }, ...Object.fromEntries(types.map(([name, type]) => [name, { type }])) },
       normalize: (rule) => normalized(rule, formats),
       calls: replacement,
+      restricts: ({ project, repository }) => Object.entries({ projects: project, repositories: repository }),
       page: '/admin/safeguards',
     },
   ]

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import pg from 'pg'
 import { consoleSession } from '../../../support/console-session.js'
 import { ADMIN_PASSWORD } from '../../../support/fleet.js'
 import { type ApplySite, applySite } from './site.js'
@@ -162,6 +163,50 @@ rules: [{kind: block, format: npm, name: left-pad, ${rule}}]`
     for (const key of ['found', 'full', 'again', 'foreign']) await site.get(`/repositories/${key}`)
   })
 
+  it('pruning keeps the denies and rules of a repository, group or project that it keeps', async () => {
+    await site.apply(
+      'kept.yaml',
+      `projects: [{key: kept}]
+groups: [{name: kept}]
+repositories: [{key: kept, format: generic, project: kept}]
+rules: [{kind: block, project: kept, format: generic, name: bad, reason: a}]
+grants:
+  - {user: outsider, repository: kept, effect: deny, path: hr/, actions: [read]}
+  - {group: kept, repository: "*", effect: deny, actions: [write]}
+users: [{username: outsider}]`,
+    )
+    await site.api('PUT', '/repository/kept/hr/a.json', {})
+    await site.api('PATCH', '/api/v1/users/outsider', { groups: ['kept'] })
+    const out = await site.apply('kept.yaml', 'users: [{username: outsider}]', '--prune')
+    assert.match(out, /denies user outsider on kept.hr. is kept: It restricts the repository kept.*No changes/s)
+    await site.api('DELETE', '/api/v1/repositories/kept')
+    assert.doesNotMatch(await site.apply('kept.yaml', '{}', '--prune'), /is kept/)
+    await isMissing('/projects/kept')
+  })
+
+  it('a deny is created before the grant that it narrows, and pruned after it', async () => {
+    const grant = (more: string) => `{group: ordered, repository: "*", actions: [read], ${more}}`
+    const group = 'groups: [{name: ordered}]'
+    await site.apply(
+      'order.yaml',
+      `${group}\ngrants: [${['path: a/', 'effect: deny, path: a/b/', 'path: c/'].map(grant)}]`,
+    )
+    const grants: { id: string; effect: string }[] = Object((await site.get('/grants?group=ordered')).items)
+    const deny = grants.find(({ effect }) => effect === 'deny') ?? assert.fail()
+    await site.apply('order.yaml', group, '--prune')
+    const newestFirst = async (action: string): Promise<string[]> =>
+      Object((await site.get(`/admin/audit?action=${action}&outcome=ok`)).items).map((one: unknown) =>
+        JSON.stringify(one),
+      )
+    assert.match((await newestFirst('grants.create'))[2] ?? '', /deny/)
+    assert.match((await newestFirst('grants.delete'))[0] ?? '', new RegExp(deny.id))
+  })
+
+  it('a group that a new user lists twice is no drift', async () => {
+    await site.apply('listed.yaml', 'users: [{username: listed, groups: [listed, listed]}]')
+    assert.equal((await site.run('listed.yaml', '--dry-run')).code, 0)
+  })
+
   it('pruning is refused if it would take along a grant that somebody else made', async () => {
     await site.apply('along.yaml', 'users: [{username: along}]')
     await site.api('POST', '/api/v1/grants', { user: 'along', repository: '*', role: 'reader' })
@@ -194,6 +239,22 @@ rules: [{kind: block, format: npm, name: left-pad, ${rule}}]`
     await site.write('saved/README.md', '# Ours')
     await site.run('--schema', 'saved/cairn.schema.json')
     assert.match((await site.run('saved')).out, /"Grüße".*3 created/s)
+  })
+
+  it('after an interrupted run and a restart, a file owns only what it has really created', async () => {
+    const database = new pg.Client(site.databaseUrl)
+    await database.connect()
+    await database.query("alter table password add constraint interrupted check (user_name <> 'interrupted')")
+    await database.end()
+    site.environment.INTERRUPTED = 'some hush-hush words'
+    const people = 'groups: [{name: reached}]\nusers: [{username: interrupted, password: {env: INTERRUPTED}}]\n'
+    await site.write('interrupted.yaml', people + repositories('unreached'))
+    assert.equal((await site.run('interrupted.yaml')).code, 6)
+    await site.stopPrimary()
+    await site.startPrimary()
+    await site.api('POST', '/api/v1/repositories', { key: 'unreached', format: 'generic' })
+    assert.match(await site.apply('interrupted.yaml', '{}', '--prune'), /- group reached/)
+    await site.get('/repositories/unreached')
   })
 
   it('the primary applies a mounted ConfigMap at its start, and starts in spite of a bad one', async () => {
