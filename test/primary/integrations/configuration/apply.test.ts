@@ -241,11 +241,14 @@ users: [{username: outsider}]`,
     assert.match((await site.run('saved')).out, /"Grüße".*3 created/s)
   })
 
-  it('after an interrupted run and a restart, a file owns only what it has really created', async () => {
+  it('after an interrupted run and a restart, a file owns only what it has really created', async (t) => {
     const database = new pg.Client(site.databaseUrl)
     await database.connect()
-    await database.query("alter table password add constraint interrupted check (user_name <> 'interrupted')")
-    await database.end()
+    t.after(() => database.query('alter table password drop constraint broken').finally(() => database.end()))
+    // A rehearsal copies no foreign keys, so only the real run fails.
+    await database.query(
+      'alter table password add constraint broken foreign key (user_name) references applied_resource not valid',
+    )
     site.environment.INTERRUPTED = 'some hush-hush words'
     const people = 'groups: [{name: reached}]\nusers: [{username: interrupted, password: {env: INTERRUPTED}}]\n'
     await site.write('interrupted.yaml', people + repositories('unreached'))
