@@ -5,6 +5,7 @@ import type pg from 'pg'
 import { formats } from '../../formats/index.js'
 import type { ContentStore } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { parseNote } from '../../protocol/log/checkpoint.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { Tracing } from '../../protocol/observe/tracing.js'
@@ -16,6 +17,7 @@ import { restoreLog } from '../database/log/restore.js'
 import { Signer } from '../database/log/signer.js'
 import { SigningKeys } from '../database/log/signing.js'
 import { LogTail } from '../database/log/tail.js'
+import { newestCheckpoint } from '../database/postgres/contents.js'
 import { PostgresLedger } from '../database/postgres/ledger.js'
 import { migrate } from '../database/postgres/migrate.js'
 import { openPool, type PoolAdmission } from '../database/postgres/pool.js'
@@ -88,6 +90,9 @@ export async function openStorage(
 
   const database = await openDatabase(settings, root, { declared, log, life }, role?.admission)
   const pool = tracing?.database(database) ?? database
+  // The signer would notice wrong keys only after a bucket has been claimed with them.
+  const signed = parseNote(await newestCheckpoint(pool))
+  if (signed && signed.fleet !== keys.fleet) throw foreignKeysError(keysDir)
   life.regularly(() => dropOldCopy(pool, Date.now()), OLD_COPY_MS, 'the backup of the last upgrade was not removed')
   const recent = new RecentRows()
   const rows = new PostgresRows(pool, recent)
@@ -145,8 +150,7 @@ export async function openStorage(
   })
   await signer.start(ledger).catch((cause: unknown) => {
     if (!(cause instanceof RegistryError && cause.code === 'foreign_log')) throw cause
-    const sentence = `The database belongs to a registry whose keys are not in ${keysDir}. Start the primary with its own data folder (--data), or restore a backup`
-    throw new RegistryError('corrupt', sentence, { cause, code: cause.code })
+    throw foreignKeysError(keysDir, cause)
   })
   life.onClose(() => signer.close())
   signer.onBatch(({ items }) => {
@@ -168,6 +172,11 @@ export async function openStorage(
     signing,
     signer,
   }
+}
+
+function foreignKeysError(keysDir: string, cause?: unknown): RegistryError {
+  const sentence = `The database belongs to a registry whose keys are not in ${keysDir}. Start the primary with its own data folder (--data), or restore a backup`
+  return new RegistryError('corrupt', sentence, { cause, code: 'foreign_log' })
 }
 
 /** Connects to the database, starts the embedded one if there is no other, and migrates it to this program's schema. */

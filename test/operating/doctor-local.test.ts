@@ -1,7 +1,7 @@
 /** `cairn doctor` on the machine of a primary or node: one that does not start, one that runs, and the support bundle. */
 
 import assert from 'node:assert/strict'
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,6 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { censor } from '../../deploy/doctor/censor.js'
 import { built } from '../../deploy/root.js'
-import { loadKeys } from '../../primary/database/log/keys.js'
 import { cairn } from '../deploy/scripted.js'
 import { selfSigned } from '../support/certificate.js'
 import { until } from '../support/fleet.js'
@@ -201,8 +200,16 @@ describe('the doctor of a part that runs on this machine', () => {
     finds(await examine(variables), 'database', 'ok', /answers/)
   })
 
-  it('does not take the keys that a failed start has left for those of the database', async () => {
-    await loadKeys(join(folder, 'failed', 'keys'), new Date())
+  it('names the lost keys like the start that failed, although that start has left new ones', async () => {
+    // The address of this bucket is not allowed, so a start that gets as far as the bucket fails with another error.
+    const env = {
+      ...variables,
+      CAIRN_DATA: 'failed',
+      CAIRN_STORAGE: `s3://files/a?endpoint=http://127.0.0.1:${await freePort()}`,
+      AWS_ACCESS_KEY_ID: 'unused',
+    }
+    const { stderr } = spawnSync(process.execPath, [built('deploy/cairn.js'), 'primary'], { cwd: folder, env })
+    assert.match(String(stderr), /keys are not in/)
     finds(await examine({ ...variables, CAIRN_DATA: 'failed' }), 'database', 'failure', /keys are not in/)
   })
 })
