@@ -23,7 +23,9 @@ export async function renewed(
 ): Promise<NodeIdentity | undefined> {
   const logKey = Buffer.from(key).toString('base64url')
   const isGood = await verifyCertificate(self.certificate, keyring, logTime()).then(Boolean, () => false)
-  if (isGood && logKey === self.logKey && !isOld(self.certificate, logTime(), repositories)) return undefined
+  // The certificate may be ahead of the identity, if the repositories changed again during the last renewal.
+  const isCurrent = logKey === self.logKey && isDeepStrictEqual(self.repositories, repositories)
+  if (isGood && isCurrent && !isOld(self.certificate, logTime(), repositories)) return undefined
   const { certificate } = (await link.json('POST', '/fleet/v1/renew')) as { certificate: string }
   return { ...self, certificate, logKey, repositories }
 }
