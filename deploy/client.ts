@@ -207,7 +207,8 @@ function hintFor(reason: string, url: string): string {
   if (/CERT|ISSUER/.test(reason))
     return ": its certificate is not trusted here; NODE_EXTRA_CA_CERTS=FILE names the authority's own"
   const other = url.startsWith('https:') ? url.replace('https:', 'http:') : url.replace('http:', 'https:')
-  return /^(UND_ERR_SOCKET|ERR_SSL_|EPROTO)/.test(reason) ? `; try ${other}` : ''
+  if (reason.startsWith('UND_ERR_SOCKET')) return `; if the registry has not just stopped, try ${other}`
+  return /^(ERR_SSL_|EPROTO)/.test(reason) ? `; try ${other}` : ''
 }
 
 function reasonOf(error: unknown): string {
