@@ -11,6 +11,7 @@ import { DOCUMENT_BYTES, readPackedCrate } from './packed-crate.reader.js'
 
 export const bareFiles: BareFileSupport = {
   endings: ['.crate'],
+  isWrapped: true,
   requests: (file) => publishCrate(file, {}),
 }
 

@@ -2,9 +2,10 @@
  * Finds a file by its checksum, so that the client need not send it. Looks only among the files of the same reference: a checksum must not
  * let a client copy a file that it may not read.
  */
+
+import { type Digests, digestsOf } from '../../protocol/http/digests.js'
 import type { PackageFile, RecordedFile } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
-import { type Digests, digestsOf } from '../generic/digests.js'
 import { type Reference, textOf, uploadsOf } from './reference.js'
 
 export async function fileWithDigests(

@@ -1,8 +1,8 @@
 /** GET /{path}: the file itself; otherwise the checksum of a file (`{path}.sha256`); otherwise a redirect to the folder of that name. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { digestHeaders } from '../../protocol/http/digests.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { digestHeaders } from './digests.js'
 import { listing } from './listing.js'
 import { encodePath } from './record.js'
 import { sidecar } from './sidecar.js'

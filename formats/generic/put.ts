@@ -4,10 +4,18 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import {
+  bodyDigests,
+  checkDigests,
+  type Digests,
+  digestsOf,
+  fileDigests,
+  hashesFor,
+  mergeDigests,
+} from '../../protocol/http/digests.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
-import { bodyDigests, checkDigests, type Digests, digestsOf, fileDigests, hashesFor, mergeDigests } from './digests.js'
 import { checkPath } from './path.js'
 import { checkPreconditions } from './preconditions.js'
 import { recordFile, refuseOtherBytes, storedReply } from './record.js'

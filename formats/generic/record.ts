@@ -4,11 +4,11 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { digestHeaders } from '../../protocol/http/digests.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
-import { digestHeaders } from './digests.js'
 import { isConditional, preconditionFailed } from './preconditions.js'
 
 type FileCall = RouteCall<{ path: string }>

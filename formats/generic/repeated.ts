@@ -3,8 +3,8 @@
  * the content store may have lost or damaged them. Other bytes are refused, and are not stored.
  */
 import type { RouteCall } from '../../protocol/format/route.js'
+import { checkDigests, Digesting, type Digests, hashesFor } from '../../protocol/http/digests.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
-import { checkDigests, Digesting, type Digests, hashesFor } from './digests.js'
 import { refuseOtherBytes } from './record.js'
 
 /** `refusal`: makes the error for other bytes. */

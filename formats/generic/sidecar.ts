@@ -5,11 +5,11 @@
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { type Algorithm, digestsOf } from '../../protocol/http/digests.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { type Algorithm, digestsOf } from './digests.js'
 
 /** In bytes. Hashing larger files for such a small reply would let any client keep the disk busy. */
 const HASHED_ON_DEMAND = 8 * 1024 ** 3

@@ -14,10 +14,18 @@ import { accountKey } from '../../protocol/access/ownership.js'
 import type { Upload } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import {
+  bodyDigests,
+  checkDigests,
+  Digesting,
+  type Digests,
+  digestsOf,
+  fileDigests,
+  hashesFor,
+} from '../../protocol/http/digests.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
-import { bodyDigests, checkDigests, Digesting, type Digests, digestsOf, fileDigests, hashesFor } from './digests.js'
 import { recordFile, refuseOtherBytes } from './record.js'
 
 type FileCall = RouteCall<{ path: string }>

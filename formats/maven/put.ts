@@ -8,11 +8,18 @@ import { bounded } from '../../protocol/blobs/bounded.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { waivable, waivableReading } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import {
+  bodyDigests,
+  checkDigests,
+  type Digests,
+  digestsOf,
+  fileDigests,
+  mergeDigests,
+} from '../../protocol/http/digests.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import type { PublishTarget } from '../../protocol/repository.js'
-import { bodyDigests, checkDigests, type Digests, digestsOf, fileDigests, mergeDigests } from '../generic/digests.js'
 import { storeAgain } from '../generic/repeated.js'
 import { putChecksum } from './checksum.js'
 import { showFinishedVersions } from './finished.js'

@@ -9,6 +9,7 @@ import { Inspection } from './tarball.js'
 
 export const bareFiles: BareFileSupport = {
   endings: ['.tgz'],
+  isWrapped: true,
   fields: [{ name: 'tag', label: 'Tag', hint: 'Default: latest, and next for a prerelease' }],
   async *requests(file) {
     const { manifest } = await inspect(file)

@@ -5,6 +5,7 @@ import { parseFilename, SOURCE_ENDINGS } from './filename.js'
 
 export const bareFiles: BareFileSupport = {
   endings: ['.whl', ...SOURCE_ENDINGS.keys()],
+  isWrapped: true,
   async *requests(file) {
     yield uploadForm(file)
   },

@@ -5,6 +5,14 @@
 
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import {
+  bodyDigests,
+  checkDigests,
+  digestsOf,
+  fileDigests,
+  hashesFor,
+  mergeDigests,
+} from '../../protocol/http/digests.js'
 import type { FormPart } from '../../protocol/http/multipart.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
@@ -14,7 +22,6 @@ import type { Step } from '../../protocol/records/changes.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
-import { bodyDigests, checkDigests, digestsOf, fileDigests, hashesFor, mergeDigests } from '../generic/digests.js'
 import { encodePath, refuseOtherBytes } from '../generic/record.js'
 import { readForm } from '../text/form.js'
 import type { ReadPackage } from './headers.reader.js'

@@ -3,6 +3,7 @@ import { type BareFileSupport, sendWhole } from '../../protocol/format/bare-file
 
 export const bareFiles: BareFileSupport = {
   endings: ['.gem'],
+  isWrapped: true,
   async *requests(file) {
     yield sendWhole('POST', '/api/v1/gems', file)
   },

@@ -3,6 +3,8 @@
  * published the file. These requests go through the format's own routes, so that rights, rules, leases, quotas and checks hold as usual.
  */
 import type { Bytes } from '../blobs/store.js'
+import type { HttpRequest } from '../http/request.js'
+import type { StoredBlob } from '../records/files.js'
 import type { Repository } from '../repository.js'
 
 export interface BareFile {
@@ -48,6 +50,8 @@ export interface BareFileField {
 export interface BareFileSupport {
   /** Endings of file names, such as '.tgz'. Empty: any file. */
   readonly endings: readonly string[]
+  /** The client wraps the file in a form or a document. Under Artifactory's addresses, a PUT of the file itself then publishes it too. */
+  readonly isWrapped?: boolean
   readonly fields?: readonly BareFileField[]
   /** The requests are sent in order, each before the next one is made. Throws `invalid` for a file that cannot be published here. */
   requests(file: BareFile): AsyncIterable<ClientRequest>
@@ -66,4 +70,17 @@ export interface BareFileSupport {
 /** A request that sends the file as it is. */
 export function sendWhole(method: ClientRequest['method'], path: string, { bytes, signal }: BareFile): ClientRequest {
   return { method, path, body: bytes.read(undefined, signal), length: bytes.size }
+}
+
+/** The request has the client's address and identity, and nothing else of the request that brought the file. */
+export function asRequest(
+  original: Pick<HttpRequest, 'id' | 'signal' | 'remote' | 'origin' | 'prefix'>,
+  base: string,
+  sent: ClientRequest,
+  stored: StoredBlob | undefined,
+): HttpRequest {
+  const { method, path, query = '', headers = {}, body, length } = sent
+  const { id, signal, remote, origin, prefix } = original
+  const own = { method, path: base + path, query, headers: new Map(Object.entries(headers)), length, body }
+  return { ...own, id, signal, remote, origin, prefix, stored }
 }

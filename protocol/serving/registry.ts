@@ -20,6 +20,7 @@ import { RepositoryAudit } from '../advisories/audit.js'
 import { inBuildStep } from '../builds.js'
 import { RegistryError } from '../errors.js'
 import { isArtifactoryWrite, unsupportedWriteError, writeAsArtifactory } from '../foreign/artifactory/deploy.js'
+import { withPackageRoute } from '../foreign/artifactory/deploy-package.js'
 import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
 import type { IndexFile } from '../http/index-file.js'
@@ -187,14 +188,15 @@ export class Registry {
 
   /**
    * Answers a request that this program makes for a principal, in place of a client. Throws the refusal, which `handle` would put into the
-   * form that the format's clients expect. Only at the primary.
+   * form that the format's clients expect. A node does not forward it.
    */
-  async handleFor(principal: Principal, request: HttpRequest): Promise<Reply> {
+  async handleFor(principal: Principal, request: HttpRequest, onCommit?: RepositoryCall['onCommit']): Promise<Reply> {
     const address = this.#addresses.inPath(request.path)
     const target = address && this.#resolver.resolve(request, address)
     if (!target || !this.#options.access.sees(principal, target.record))
       throw hiddenRepositoryError(this.#options.access, principal, address?.key ?? '')
-    return this.#answerHere(request, address, this.#publishMembers.targetFor(target, request, principal), principal)
+    const handling = this.#publishMembers.targetFor(target, request, principal)
+    return this.#answerHere(request, address, handling, principal, onCommit)
   }
 
   /** A repository as a principal sees it; a virtual one through the members that may be read. */
@@ -243,7 +245,8 @@ export class Registry {
     let answered: RequestTarget | undefined
     try {
       if (!isRead(request)) refuseCrossSite(request)
-      const target = this.#resolver.resolve(request, address)
+      const found = this.#resolver.resolve(request, address)
+      const target = found && isArtifactoryWrite(request, address) ? withPackageRoute(found, request, this) : found
       const isLogin = () => this.#roots.login(request, address, named) !== undefined
       const caller = await this.#callers.identify(request, named, isLogin)
       principal = caller ?? access.anonymous
@@ -287,6 +290,7 @@ export class Registry {
     address: RepositoryAddress,
     target: RequestTarget,
     principal: Principal,
+    onCommit?: RepositoryCall['onCommit'],
   ): Promise<Reply> {
     const { record, route, path, format, through } = target
     const { access, metadata } = this.#options
@@ -303,6 +307,7 @@ export class Registry {
     const progress = route?.whole && !route.writes ? this.#progressFor(format, path.slice(1)) : undefined
     const isCurrent = !progress?.isBehind(record) || (await progress.listed(record))
     const call = this.#call(request, address, target, principal)
+    call.onCommit = onCommit
     // A node gets no index that names the packages of a member which it may not hold.
     const isIndex = record.type === 'virtual' && (route?.whole || isUpstreamIndex(format, path))
     if (isIndex && !this.#views.holdsMembers(record)) return this.#forwarding.send(request)

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { WRAPPED_FILES } from '../support/package-files.js'
 import { type Client, fails, missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
 
 function clientAt(name: string, file: string): Client {
@@ -33,6 +34,11 @@ describe('pipelines for Artifactory and Nexus', () => {
       fleet.api('POST', '/api/v1/repositories', { format: 'raw', is_public: false, ...more })
     await create({ key: 'generic-local', former_names: ['Old.Files'], allow_redeploy: true })
     await create({ key: 'all', repo_type: 'virtual', members: ['generic-local'], publish_to: 'generic-local' })
+    for (const { format } of WRAPPED_FILES) {
+      const member = `own-${format}`
+      await create({ key: member, format })
+      await create({ key: `all-${format}`, format, repo_type: 'virtual', members: [member], publish_to: member })
+    }
     token = ((await fleet.api('POST', '/api/v1/auth/tokens', { name: 'ci', scopes: ['*'] })) as { value: string }).value
     await until(
       async () => (await fetch(`${url}/repository/all/`, { headers: { authorization: `Bearer ${token}` } })).ok,
@@ -123,6 +129,14 @@ describe('pipelines for Artifactory and Nexus', () => {
       await jf('download', 'all/again/', 'out/', '--min-split=100', '--split-count=3')
       await assertDownloaded('out/again')
     })
+
+    for (const { format, file, bytes } of WRAPPED_FILES)
+      it(`publishes a ${format} package with properties, and downloads it again`, async () => {
+        await writeFile(join(options.cwd, file), bytes)
+        await jf('upload', file, `all-${format}/`, '--target-props=qa=passed')
+        await jf('download', `own-${format}/*`, `${format}/`, '--props=qa=passed', '--flat')
+        assert.deepEqual(await readFile(join(options.cwd, format, file)), bytes)
+      })
 
     it('restores a symbolic link, but not after a file has replaced it', async () => {
       await symlink('in/a.txt', join(options.cwd, 'link'))

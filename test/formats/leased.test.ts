@@ -12,6 +12,7 @@ import { changedPackage } from '../../protocol/metadata/reduce.js'
 import { plant, publishable } from '../access/flowers.js'
 import { World } from '../support/leased-node.js'
 import type { Send } from '../support/memory-fleet.js'
+import { WRAPPED_FILES } from '../support/package-files.js'
 import { ORIGIN } from '../support/request.js'
 import type { Place, Step } from './script.js'
 import { scripts } from './scripts.js'
@@ -95,6 +96,18 @@ describe('publishing under a lease', () => {
       world.cutOff = false
       await world.return()
       assert.equal(world.pending.entries.length, 0)
+    })
+
+  for (const { format, file, bytes } of WRAPPED_FILES)
+    it(`a ${format} file uploaded as for Artifactory stays at the node only if its package is leased`, async () => {
+      await using world = await World.open(folder)
+      for (const key of ['other', 'leaf']) {
+        await world.repository(key, format)
+        await world.lease(key, [`${key}*`])
+        const init = { method: 'PUT', headers: { authorization: ANN }, body: bytes }
+        const reply = await world.client('node')(`${ORIGIN}/artifactory/${key}/dist/${file}`, init)
+        assert.deepEqual([reply.status, world.pending.entries.length > 0], [201, key === 'leaf'])
+      }
     })
 
   for (const { script, what, names, cutOff } of CASES)

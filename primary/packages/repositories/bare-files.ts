@@ -4,7 +4,7 @@
  */
 
 import { RegistryError } from '../../../protocol/errors.js'
-import type { BareFile, ClientRequest } from '../../../protocol/format/bare-file.js'
+import { asRequest, type BareFile } from '../../../protocol/format/bare-file.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
@@ -109,19 +109,6 @@ export function checkName(name: string, endings: readonly string[]): void {
     `${JSON.stringify(name.slice(0, 100))} cannot be published here: file names end with ${endings.join(', ')}`,
     { code: 'invalid_filename' },
   )
-}
-
-/** The request has the client's address and identity, and nothing else of the request that brought the file. */
-export function asRequest(
-  original: Pick<HttpRequest, 'id' | 'signal' | 'remote' | 'origin' | 'prefix'>,
-  base: string,
-  sent: ClientRequest,
-  stored: StoredBlob | undefined,
-): HttpRequest {
-  const { method, path, query = '', headers = {}, body, length } = sent
-  const { id, signal, remote, origin, prefix } = original
-  const own = { method, path: base + path, query, headers: new Map(Object.entries(headers)), length, body }
-  return { ...own, id, signal, remote, origin, prefix, stored }
 }
 
 export function refuseFailure({ status, body }: Reply): void {

@@ -7,6 +7,7 @@ import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
 import { type CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { attachedKind, attachmentPath, isAttachment, type SbomKind } from '../../../protocol/format/attachment.js'
+import { asRequest } from '../../../protocol/format/bare-file.js'
 import { parsePath } from '../../../protocol/http/path.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import { changePackage } from '../../../protocol/kinds/change-package.js'
@@ -16,7 +17,7 @@ import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.j
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { PublishTarget } from '../../../protocol/repository.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
-import { asRequest, type BareFilesOptions, refuseFailure } from '../../packages/repositories/bare-files.js'
+import { type BareFilesOptions, refuseFailure } from '../../packages/repositories/bare-files.js'
 import { readSbom, SBOM_BYTES } from './uploaded.reader.js'
 
 export interface AttachedSbom {

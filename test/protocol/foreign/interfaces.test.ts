@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { debOf } from '../../support/debian-package.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../../support/fleet.js'
-import { publishDocument } from '../../support/npm-package.js'
+import { packed, publishDocument } from '../../support/npm-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../../support/upstream.js'
 
 interface NexusResult {
@@ -191,9 +191,25 @@ describe('the interfaces of Artifactory and Nexus', () => {
     assert.equal(await remove(sources, 'curl/8.0.0'), 204)
   })
 
+  it('the upload of a package file needs the right to publish that package, and the checksum that it states', async () => {
+    await api('POST', '/repositories', { key: 'tarballs', format: 'npm', is_public: true })
+    await api('POST', '/grants', { user: 'ann', repository: 'tarballs', actions: ['read', 'write'], path: '@ann/' })
+    const upload = (name: string, as: Caller, headers = {}) =>
+      status('/artifactory/tarballs/@ann/a.tgz', as, {
+        method: 'PUT',
+        headers,
+        body: new Uint8Array(packed({ name, version: '1.0.0' })),
+      })
+    await until(async () => (await upload('@ann/a', 'ann')) === 201)
+    assert.deepEqual([await upload('@bob/a', 'ann'), await upload('@ann/b', 'nobody')], [403, 401])
+    assert.equal(await upload('@ann/b', 'ann', { 'x-checksum-sha1': sum('sha1', 'other') }), 400)
+    assert.deepEqual(await names({ repo: 'tarballs' }), ['a-1.0.0.tgz'])
+    await api('DELETE', '/repositories/tarballs')
+  })
+
   it("an upload or delete that the format lacks is refused with Cairn's own command", async () => {
     const refusal = async (method: string) =>
-      (await send('/artifactory/js/a/-/a-1.0.0.tgz', 'admin', { method })).text()
+      (await send('/artifactory/js/a/-/a-1.0.0.zip', 'admin', { method })).text()
     assert.match(await refusal('PUT'), /cairn upload/)
     assert.match(await refusal('DELETE'), /cairn rm/)
   })

@@ -4,8 +4,8 @@
  * refused.
  */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
-import type { HashName, StoredBlob } from '../../protocol/records/files.js'
+import { RegistryError } from '../errors.js'
+import type { HashName, StoredBlob } from '../records/files.js'
 
 export type Algorithm = 'sha256' | HashName
 /** Hexadecimal digests in lowercase, by algorithm. */
