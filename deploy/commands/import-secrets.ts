@@ -25,7 +25,7 @@ ${Object.entries(SECRET_QUERIES)
   .map(([product, queries]) => `\n  ${product}\n${queries.map((query) => `    ${query}\n`).join('')}`)
   .join('')}
 Tokens and API keys whose values you have go into the columns name and token, with a date in the column expires if they end.
-They may read, publish and delete whatever their user may. A password that was set or used here is never replaced.`
+They may read, publish and delete whatever their user may. A password that was set here is never replaced.`
 
 export function importSecrets(terminal: Terminal): Command {
   return clientCommand('secrets', 'give imported accounts their old passwords and tokens, from a file')

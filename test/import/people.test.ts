@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { pbkdf2Sync } from 'node:crypto'
+import { hash, pbkdf2Sync } from 'node:crypto'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import { planPeople } from '../../primary/import/people/apply.js'
 import { excludedAnt, includedAnt } from '../../primary/import/people/paths.js'
@@ -184,6 +184,31 @@ describe('imported passwords and tokens', () => {
     await world.apply(TEAM)
     assert.match((await users.storedHash('ann')) ?? '', /^scrypt\$/)
     assert.equal(await users.hasPassword('ann', PASSWORD), true)
+  })
+
+  it('a password that was only used here follows the source, and one that was set here stays', async () => {
+    const changed = `{SHA}${hash('sha1', 'the second one', 'base64')}`
+    const logIns = async () => [
+      await world.whoIs(basic('ann', PASSWORD)),
+      await world.whoIs(basic('ann', 'the second one')),
+    ]
+    await world.apply(TEAM)
+    assert.equal(await world.whoIs(basic('ann', PASSWORD)), 'ann')
+    await world.apply(people([person('Ann', { passwordHash: changed })]))
+    assert.deepEqual(await logIns(), [undefined, 'ann'])
+    await world.accounts.users.setPassword('ann', 'her own password', 'ann')
+    await world.apply(TEAM)
+    assert.equal(await world.whoIs(basic('ann', 'her own password')), 'ann')
+  })
+
+  it("the password of a deleted user does not open the account of the name's next holder", async () => {
+    const holder = (id: number) => people([person('ann', { id })], [reads({ kind: 'user', name: 'ann' })])
+    await world.apply(holder(1))
+    await applySecrets(`ann:${HASH}`, world.target, 'admin')
+    assert.deepEqual((await world.apply(holder(1))).notes, [])
+    assert.equal(await world.whoIs(basic('ann', PASSWORD)), 'ann')
+    assert.match((await world.apply(holder(2))).notes.join(), /belongs to another account.*without a password: 1/)
+    assert.deepEqual([await world.whoIs(basic('ann', PASSWORD)), world.may('ann', 'read', 'libs')], [undefined, true])
   })
 
   it('people without a hash get a link that works once, for them alone, and expires', async () => {

@@ -2,6 +2,8 @@
 import type pg from 'pg'
 
 export interface AppliedUser {
+  /** `SourceUser.id`. */
+  id?: number | undefined
   email: string
   admin: boolean
   disabled: boolean

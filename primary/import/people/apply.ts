@@ -39,7 +39,8 @@ export async function planPeople(people: SourcePeople, target: PeopleImport): Pr
 
 export async function applyPeople(people: SourcePeople, target: PeopleImport, by: string): Promise<PeopleSummary> {
   const { pool, source, accounts } = target
-  const { wanted, before, summary } = await prepare(people, target)
+  const { wanted, before, summary, successors } = await prepare(people, target)
+  for (const name of successors) await removePredecessor(name, wanted, before, target, by)
   const after: Applied = {
     user: new Map(wanted.users.map((user) => [user.name, stateOf(user)])),
     group: new Map([...before.group.keys(), ...wanted.groups.map(({ name }) => name)].map((name) => [name, true])),
@@ -73,8 +74,18 @@ async function prepare(people: SourcePeople, { pool, accounts, source, options, 
   const wanted = translatePeople(people, keys, { ...naming, note: (sentence) => void notes.add(sentence) })
   const own = wanted.users.filter(({ joins }) => !joins)
   const administrators = own.filter(({ user }) => user.admin).map(({ name }) => name)
-  const withoutPassword = own.filter(({ user }) => user.kind === 'person' && !foreignCheck(user.passwordHash ?? ''))
+  const successors = own.filter((one) => isSuccessor(one, before)).map(({ name }) => name)
+  const withoutPassword: string[] = []
+  for (const { name, user } of own) {
+    if (user.kind !== 'person' || foreignCheck(user.passwordHash ?? '')) continue
+    const isKept = accounts.directory.user(name) && !successors.includes(name)
+    if (!isKept || !(await accounts.users.storedHash(name))) withoutPassword.push(name)
+  }
   const sentences = [
+    ...successors.map(
+      (name) =>
+        `The name ${name} now belongs to another account at the source. The account here is made anew, without its password, tokens and rights.`,
+    ),
     ...(administrators.length > 0
       ? [`These users administer all of this registry: ${administrators.join(', ')}.`]
       : []),
@@ -87,7 +98,26 @@ async function prepare(people: SourcePeople, { pool, accounts, source, options, 
   ]
   const more = sentences.length > MAX_NOTES ? [`${sentences.length - MAX_NOTES} more notes are not shown.`] : []
   const counts = { users: wanted.users.length, groups: wanted.groups.length, grants: wanted.grants.length }
-  return { wanted, before, summary: { ...counts, notes: [...sentences.slice(0, MAX_NOTES), ...more] } }
+  return { wanted, before, successors, summary: { ...counts, notes: [...sentences.slice(0, MAX_NOTES), ...more] } }
+}
+
+/** Whether the source has given the name of an imported account to another one. */
+function isSuccessor({ name, user: { id } }: WantedUser, before: Applied): boolean {
+  const last = before.user.get(name)?.id
+  return id !== undefined && last !== undefined && id !== last
+}
+
+/** Removes the account, whose credentials must not reach the rights of the name's new holder, and lets the round create it again. */
+async function removePredecessor(
+  name: string,
+  { grants }: WantedPeople,
+  before: Applied,
+  { accounts }: PeopleImport,
+  by: string,
+): Promise<void> {
+  if (accounts.directory.user(name)) await accounts.users.remove(name, by)
+  before.user.delete(name)
+  for (const { id, subject } of grants) if (subject.kind === 'user' && subject.name === name) before.grant.delete(id)
 }
 
 async function applyUser(wanted: WantedUser, last: AppliedUser | null | undefined, target: PeopleImport, by: string) {
@@ -103,7 +133,7 @@ async function applyUser(wanted: WantedUser, last: AppliedUser | null | undefine
     await accounts.users.create({ name, ...state, imported }, by)
   }
   const { passwordHash = '' } = user
-  if (!joins && foreignCheck(passwordHash)) await accounts.users.importHash(name, passwordHash)
+  if (!joins && foreignCheck(passwordHash)) await accounts.users.importHash(name, passwordHash, by)
 }
 
 /** Applies the difference between two states at the source. An existing account that was only joined gets just the groups. */
@@ -158,7 +188,13 @@ function accessSteps(
 
 function stateOf({ user, groups }: WantedUser): AppliedUser {
   const email = /^[^\s\p{Cc}]{1,254}$/u.test(user.email ?? '') ? (user.email ?? '') : ''
-  return { email, admin: user.admin ?? false, disabled: user.disabled ?? false, groups: [...groups].sort() }
+  return {
+    id: user.id,
+    email,
+    admin: user.admin ?? false,
+    disabled: user.disabled ?? false,
+    groups: [...groups].sort(),
+  }
 }
 
 function begun<V>(before: ReadonlyMap<string, V | null>, after: ReadonlyMap<string, V | null>): Map<string, V | null> {

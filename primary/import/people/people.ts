@@ -11,6 +11,8 @@ export interface SourcePeople {
 
 export interface SourceUser {
   name: string
+  /** Distinguishes the account from an earlier one of the same name. */
+  id?: number | undefined
   /** `external`: logs in through a directory or an identity provider. */
   kind: 'person' | 'robot' | 'external'
   email?: string | undefined

@@ -1,6 +1,6 @@
 /**
  * Gives imported accounts the password hashes and tokens from a file. It reaches only accounts that this source's import has created, and
- * never replaces a password that was set or used here. Tokens end no later than those that are created here may.
+ * never replaces a password that was set here. Tokens end no later than those that are created here may.
  */
 
 import type { TokenRecord } from '../../../protocol/records/people.js'
@@ -33,7 +33,7 @@ export async function applySecrets(text: string, target: SecretsTarget, by: stri
       if (outcome === 'taken') passOver('another user has that token')
       else summary[outcome]++
     } else if (user.imported?.provider !== undefined) passOver('the user logs in through an identity provider')
-    else summary[(await users.importHash(user.name, secret.passwordHash)) ? 'passwords' : 'unchanged']++
+    else summary[(await users.importHash(user.name, secret.passwordHash, by)) ? 'passwords' : 'unchanged']++
   }
   return summary
 }

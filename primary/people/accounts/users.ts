@@ -8,6 +8,7 @@ import { isService } from '../../../protocol/access/rule.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { BreachedPasswords } from './breached.js'
 import type { Directory } from './directory.js'
@@ -168,8 +169,9 @@ export class Users {
     const stored = await this.storedHash(name)
     const matches = await this.#hashes.matches(stored, password)
     if (matches && stored?.startsWith(IMPORTED_HASH)) {
-      const update = 'update password set hash = $3 where user_name = $1 and hash = $2'
-      await this.#pool.query(update, [name, stored, await this.#hashes.hash(password)])
+      const update = 'update password set hash = $3, imported_from = $4 where user_name = $1 and hash = $2'
+      const origin = await this.#hashes.hash(sha256(stored))
+      await this.#pool.query(update, [name, stored, await this.#hashes.hash(password), origin])
     }
     return stored === undefined ? undefined : matches
   }
@@ -179,13 +181,25 @@ export class Users {
     return rows[0]?.hash
   }
 
-  /** Stores the hash of another registry, unless the user has one that was made here. Returns whether that changed anything. */
-  async importHash(name: string, foreign: string): Promise<boolean> {
+  /**
+   * Stores the hash of another registry, unless the user's password was set here. Replacing a password ends the user's sessions. Returns
+   * whether anything has changed.
+   */
+  async importHash(name: string, foreign: string, by: string): Promise<boolean> {
+    const hash = IMPORTED_HASH + foreign
+    const { rows } = await this.#pool.query<{ imported_from: string | null }>(
+      'select imported_from from password where user_name = $1',
+      [name],
+    )
+    const origin = rows[0]?.imported_from ?? null
+    if (origin !== null && (await this.#hashes.matches(origin, sha256(hash)))) return false
     const { rowCount } = await this.#pool.query(
       `insert into password (user_name, hash) values ($1, $2) on conflict (user_name)
-       do update set hash = $2, changed_at = now() where starts_with(password.hash, $3) and password.hash <> $2`,
-      [name, IMPORTED_HASH + foreign, IMPORTED_HASH],
+       do update set hash = $2, imported_from = null, changed_at = now()
+       where starts_with(password.hash, $3) and password.hash <> $2 or password.imported_from = $4`,
+      [name, hash, IMPORTED_HASH, origin],
     )
+    if (rowCount === 1 && origin !== null) await this.endSessions(name, by)
     return rowCount === 1
   }
 
@@ -218,7 +232,7 @@ export class Users {
   async #store(name: string, hash: string): Promise<void> {
     await this.#pool.query(
       `insert into password (user_name, hash, changed_at) values ($1, $2, $3)
-       on conflict (user_name) do update set hash = excluded.hash, changed_at = excluded.changed_at`,
+       on conflict (user_name) do update set hash = excluded.hash, imported_from = null, changed_at = excluded.changed_at`,
       [name, hash, new Date(this.#nowMs()).toISOString()],
     )
   }

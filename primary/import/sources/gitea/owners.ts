@@ -12,6 +12,7 @@ export interface GiteaOwner {
 }
 
 export const giteaUser = z.object({
+  id: maybe(z.number()),
   login: z.string(),
   email: text,
   visibility: text,

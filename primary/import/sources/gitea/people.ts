@@ -62,6 +62,7 @@ export async function giteaPeople(
 }
 
 function userOf({
+  id,
   login,
   email,
   source_id,
@@ -72,6 +73,7 @@ function userOf({
 }: z.output<typeof giteaUser>): SourceUser {
   return {
     name: login,
+    id,
     kind: source_id ? 'external' : 'person',
     email,
     admin: is_admin,
