@@ -83,6 +83,13 @@ describe('verifying an import from Verdaccio', { skip }, () => {
     ])
   })
 
+  it('a password that only Cairn accepts is a difference', async () => {
+    await fleet.api('POST', '/api/v1/users', { name: 'leaver', password: PASSWORD })
+    const { code, findings } = await verified(fleet, 'old', ['--address', url, '--user', 'leaver'], PASSWORD)
+    assert.equal(code, 8)
+    assert.match(findings.join(), /login -: Cairn accepts the credentials of leaver/)
+  })
+
   it('a moved tag, a deprecation, other bytes and new packages are found although the copied folder lacks them', async () => {
     const tool = (await (await fetch(`${url}tool?write=true`)).json()) as { versions: Record<string, object> }
     Object.assign(tool.versions['2.0.0'] ?? {}, { deprecated: 'Use 1' })

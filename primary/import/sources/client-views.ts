@@ -17,6 +17,8 @@ export interface ClientView {
   ownPaths?: RegExp
   /** The product can be listed at its address as well as in its folder. */
   listsItself?: true
+  /** What the product serves without listing it. */
+  unlisted?: string
   /** The path that clients have requested, for a product that logs only a part of it. */
   requested?(logged: string): string
 }
@@ -75,7 +77,11 @@ const VIEWS: Readonly<Record<string, (url: URL) => ClientView>> = {
     publishing: { address: (_, root, name) => root + encodeURIComponent(name).replace('%40', '@') },
     ownPaths: /^\/(?:$|favicon\.ico$|-\/(?!package\/|v1\/search))/,
   }),
-  oci: ({ pathname }) => ({ ...OCI, roots: () => [pathname.replace(/^\/(?:v2\/)?/, '/v2/')] }),
+  oci: ({ pathname }) => ({
+    ...OCI,
+    unlisted: 'images without a tag',
+    roots: () => [pathname.replace(/^\/(?:v2\/)?/, '/v2/')],
+  }),
 }
 
 /** `url`: the address at which clients reach the source. */

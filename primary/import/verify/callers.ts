@@ -15,6 +15,8 @@ export interface VerifyAccounts {
   /** undefined: the source is a folder, so the import has no account, not even the anonymous one. */
   own: { credential: UpstreamCredential | undefined; comparesRights: boolean } | undefined
   users: readonly { name: string; credential: UpstreamCredential }[]
+  /** Whether credentials that the source refuses are tried at Cairn, where each failure counts against the account. */
+  triesRefused: boolean
 }
 
 type OldRegistry = NonNullable<VerifyRun['old']>
@@ -27,15 +29,12 @@ export async function signIn(
   run: VerifyRun,
   old: OldRegistry,
   http: SourceHttp,
-  { own, users }: VerifyAccounts,
+  { own, users, triesRefused }: VerifyAccounts,
 ): Promise<VerifyCaller[]> {
   const { parts, findings, signal, administrator } = run
   const callers: VerifyCaller[] = []
   const add = async (name: string, credential: UpstreamCredential): Promise<boolean> => {
-    const headers =
-      credential.kind === 'header'
-        ? { [credential.header.toLowerCase()]: credential.value }
-        : { authorization: authorizationOf(credential) ?? '' }
+    const headers = headersFor(credential)
     const principal = await principalOf(run, old.url, headers)
     const sides = { source: sourceSide(http, { credential }), cairn: cairnSide(parts, headers, signal) }
     if (principal) callers.push({ name, principal, ...sides })
@@ -58,12 +57,20 @@ export async function signIn(
   for (const { name, credential: given } of users) {
     const credential = asSent(given, old)
     const place = { repository: '', user: name }
-    if (!(await accepts(sourceSide(http, { credential }), old)))
+    if (!(await accepts(sourceSide(http, { credential }), old))) {
       await findings.gap(place, `The source refuses the credentials of ${name}, so nothing was asked as this user`)
-    else if (!(await add(name, credential)))
+      if (triesRefused && (await principalOf(run, old.url, headersFor(credential)))?.user)
+        await findings.difference('login', place, `Cairn accepts the credentials of ${name}, and the source does not`)
+    } else if (!(await add(name, credential)))
       await findings.difference('login', place, `Cairn refuses the credentials of ${name}, and the source does not`)
   }
   return callers
+}
+
+function headersFor(credential: UpstreamCredential): Record<string, string> {
+  return credential.kind === 'header'
+    ? { [credential.header.toLowerCase()]: credential.value }
+    : { authorization: authorizationOf(credential) ?? '' }
 }
 
 function asSent(credential: UpstreamCredential, { view }: OldRegistry): UpstreamCredential {

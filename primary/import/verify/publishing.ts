@@ -35,7 +35,8 @@ export async function comparePublishing(run: VerifyRun, pair: RepositoryPair, na
     await findings.attempt(place, async () => {
       const { status } = await source(url, { method: 'PUT', subject: url.pathname }, discard)
       if (status === 405) {
-        if (pair.once.add('read-only')) findings.note(`${UNKNOWN}, because the source is read-only`, planned.from)
+        const sentence = `${UNKNOWN}, because the source is read-only; --no-publish leaves the question out`
+        if (pair.once.add('read-only')) await findings.gap({ ...pair.place, path: ':publish' }, sentence)
         return
       }
       if (!ALLOWED.includes(status) && !REFUSED.includes(status))

@@ -110,7 +110,7 @@ async function compare(
   const users = given.map(({ name, auth }) => ({ name, credential: credentialOf(auth) }))
   // A log comes in many requests, and Cairn would count each refusal of the import's password against the account of that name.
   const own = address === undefined ? { credential: credential?.credential, comparesRights: !reads } : undefined
-  if (old && http) run.callers = await signIn(run, old, http, { own, users })
+  if (old && http) run.callers = await signIn(run, old, http, { own, users, triesRefused: !reads })
   const pairs = await pairsOf(run)
   const named = pairs.filter(({ planned }) => repositories.includes(planned.from))
   const names = new Set([...repositories, ...named.flatMap(({ place }) => place.members ?? [])])
@@ -120,6 +120,8 @@ async function compare(
   for (const { from } of wantedIn(plan)) if (!isChosen(from)) findings.note('These repositories were not chosen', from)
   await compareRepositories(run, source, pairs, isChosen)
   if (address !== undefined) await compareLivePackages(run, chosen, users)
+  if (old?.view.unlisted)
+    findings.note(`The source does not list ${old.view.unlisted}, so only --log shows whether clients would miss any`)
   if (old) return
   const sentence =
     'The source is a folder, so indexes, tags and rights were not compared; name the running registry with --address'
