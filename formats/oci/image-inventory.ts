@@ -61,7 +61,16 @@ class ImageWalk {
       if (digest !== undefined && !isDigest(reference)) tags.set(digest, [...(tags.get(digest) ?? []), reference])
     for (const [digest, named] of tags)
       this.#files.get(manifestPath(this.#image.as, digest))?.tags?.push(...named.sort())
+    await this.#visitUntagged()
     return this.#files.values()
+  }
+
+  /** A manifest that has lost its tags is no longer listed, but deployments that pin its digest still pull it. */
+  async #visitUntagged(): Promise<void> {
+    const folder = manifestPath(this.#image.as, '')
+    const copied = (await this.#registry.copied?.(this.#image.as)) ?? []
+    const digests = copied.flatMap((path) => (path.startsWith(folder) ? path.slice(folder.length) : []))
+    for (const digest of digests.filter(isDigest)) await this.#visit(digest, true)
   }
 
   async *#tags(): AsyncGenerator<string, void, undefined> {
@@ -72,10 +81,10 @@ class ImageWalk {
     }
   }
 
-  /** Returns the manifest's digest; undefined: it is listed as refused. */
-  async #visit(reference: string): Promise<string | undefined> {
+  /** Returns the manifest's digest; undefined: it is listed as refused, or `mayBeGone` is set and the source has deleted it. */
+  async #visit(reference: string, mayBeGone = false): Promise<string | undefined> {
     if (this.#met.has(reference)) return reference
-    const found = await this.#read(reference).catch((error: unknown) =>
+    const found = await this.#read(reference, mayBeGone).catch((error: unknown) =>
       this.#addUnread(error, `manifests/${reference}`),
     )
     if (!found || this.#met.has(found.digest)) return found?.digest
@@ -107,14 +116,14 @@ class ImageWalk {
     return digest
   }
 
-  async #read(reference: string): Promise<FoundManifest | undefined> {
+  async #read(reference: string, mayBeGone: boolean): Promise<FoundManifest | undefined> {
     const path = manifestPath(this.#image.as, reference)
     const refuse = (refusal: string) => void this.#add({ path, refusal })
     // The copy here may be the only whole one, so damage at the source does not count as a deletion.
     const damaged = (refusal: string) => void this.#add({ path, refusal, hides: `${this.#image.as}/` })
     const request = { ...MANIFEST_REQUEST, subject: this.#image.name }
     const document = await this.#registry.document(this.#url(`manifests/${reference}`), request)
-    if (!document) return refuse('The source names this manifest, and does not have it')
+    if (!document) return mayBeGone ? undefined : refuse('The source names this manifest, and does not have it')
     if ((await fieldsOf(document)).schemaVersion === 1) return refuse("No current client reads Docker's schema 1")
     const { body, headers } = document
     const stated = isDigest(reference) ? reference : (headers.get('docker-content-digest') ?? '')

@@ -215,6 +215,22 @@ export class Journal {
     return reopened.rowCount ?? 0
   }
 
+  /**
+   * Makes copied files pending that a client has written here, unless a checksum of the listing shows that the bytes are the same. Copying
+   * then compares the bytes, and fails for those that differ.
+   */
+  async reopenOverwritten(): Promise<void> {
+    await this.#db.query({
+      text: `update import_item set state = 'pending', copied = null where repository = $1 and state = 'done' and exists
+               (select from record join log on log.number = record.since
+                where kind = 'file' and record.scope = $2 and name = recorded and sub = '' and until is null
+                  and value not like '%"removedAt":%' and position($3 in body) = 0
+                  and coalesce(position(substring(item from '"sha[0-9]+":"([0-9a-f]{40,})"') in value), 0) = 0)`,
+      values: [this.head.id, this.head.scope, markInLog()],
+      ...LONG_QUERY,
+    })
+  }
+
   /** Fetches a file again although it was removed here. */
   async bringBack(path: string): Promise<void> {
     await this.#query(
@@ -261,6 +277,29 @@ export class Journal {
       if (rows.length < PAGE) return
       turn = rows.at(-1)?.turn ?? ''
     }
+  }
+
+  /** Yields the copied items that have tags. */
+  async *tagged(): AsyncGenerator<JournalItem, void, undefined> {
+    for (let id = ''; ; ) {
+      const { rows } = await this.#db.query<ItemRow>({
+        text: `select * from import_item where repository = $1 and id > $2 and state = 'done' and recorded is not null
+                 and item like '%"tags":["%' order by id limit ${PAGE}`,
+        values: [this.head.id, id],
+        ...LONG_QUERY,
+      })
+      yield* rows.map(itemOf)
+      if (rows.length < PAGE) return
+      id = rows.at(-1)?.id ?? ''
+    }
+  }
+
+  async copiedPaths(group: string): Promise<string[]> {
+    const rows = await this.#query<{ path: string }>(
+      'select path from import_item where repository = $1 and item_group = $2 and recorded is not null order by turn',
+      group,
+    )
+    return rows.map(({ path }) => path)
   }
 
   async parts(group: string, prefix: string): Promise<JournalItem[]> {

@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { ImportSupport } from '../../protocol/format/imported-file.js'
 import type { RoundInput } from './job-inputs.js'
 import { type Journal, VANISHED } from './journal.js'
-import { type PlacedItem, placeItem } from './placed-item.js'
+import { groupKey, type PlacedItem, placeItem } from './placed-item.js'
 import type { RoundProgress } from './progress.js'
 import type { Source, SourceRepository } from './source.js'
 
@@ -65,7 +65,7 @@ async function list(parts: ListingParts, input: RoundInput): Promise<string | un
     const bytes = batch.reduce((sum, { item }) => sum + (item.size ?? 0), 0)
     progress.listed(batch.splice(0).length, bytes)
   }
-  for await (const item of changed ?? source.items(repository)) {
+  for await (const item of changed ?? source.items(repository, (group) => journal.copiedPaths(groupKey(group)))) {
     signal.throwIfAborted()
     const placed = placeItem(item, support)
     if (placed && batch.push(placed) === BATCH) await write()

@@ -32,7 +32,7 @@ export function placeItem(listed: SourceItem, support: ImportSupport): PlacedIte
   if (place.isUndated) item.publishedAt = undefined
   const path = item.path.replaceAll('\0', '')
   const id = sha256(JSON.stringify([item.path, Object.entries(item.fields ?? {}).sort()])).slice(0, 32)
-  const group = (place.group ?? stemOf(path)).replaceAll('\0', '').slice(0, KEY_CHARACTERS)
+  const group = groupKey(place.group ?? stemOf(path))
   const turn = [group, place.stage ?? 0, item.publishedAt ?? '', path.slice(-KEY_CHARACTERS), id].join('\x01')
   return { id, path, group, turn, isPart: place.isPart === true, item }
 }
@@ -42,6 +42,11 @@ function placeOf(item: SourceItem, support: ImportSupport): ImportPlace | undefi
   if (!item.exported) return support.place ? support.place(item) : {}
   const { record, turn } = item.exported
   return { group: record.part_of ?? record.package, stage: 10 ** 12 + turn }
+}
+
+/** The name of a group as the journal stores it. */
+export function groupKey(group: string): string {
+  return group.replaceAll('\0', '').slice(0, KEY_CHARACTERS)
 }
 
 export function fileNameOf(path: string): string {

@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { ImportRound } from '../../protocol/api/shapes/imports.js'
 import { errorFields } from '../../protocol/observe/log.js'
 import type { RunningJob } from '../jobs/job.js'
+import { tagsChangedHere } from './changed-tags.js'
 import { Copy } from './copy.js'
 import { Destination, type ImportWriter } from './destination.js'
 import { compareRepositories, type RepositoryDifference } from './differences.js'
@@ -104,14 +105,17 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
   const failed = (await sumOf(transfers, FAILED)).files
   if (!hasPeople && isComplete) aboutPeople.push(...(await followPeople(parts, round, 'after copying')))
   const differences = await compareRepositories(parts, plan, latest, await plannedJournals(parts, plan))
+  for (const { destination, journal } of input.last ? transfers : [])
+    for (const tag of await tagsChangedHere(destination, journal)) differences.push(tag)
   return { files, bytes: progress.done.bytes, removed, failed, notes: [...notes.values(), ...aboutPeople], differences }
 }
 
 /** Makes the files pending that the round tries again. Returns whether the round has yet to list the repository. */
-async function reopenFor(journal: Journal, { round, retry, quick }: RoundInput): Promise<boolean> {
+async function reopenFor(journal: Journal, { round, retry, quick, last }: RoundInput): Promise<boolean> {
   if (journal.head.listed >= round) return false
   if (!retry) {
     await journal.reopen(quick ? ['failed'] : ['failed', 'diverged'])
+    if (last) await journal.reopenOverwritten()
     return true
   }
   await journal.reopen(FAILED, retry.path)

@@ -177,6 +177,24 @@ describe('files that differ from the source of an import', () => {
     assert.deepEqual([await openAfter(), await setTag('latest', '1.0.0')], [[], 409])
   })
 
+  it('the last round names a file that was overwritten here while the source stayed the same', async () => {
+    const { openAfter } = await imported('edited', { files: [file('a'), file('b')], settings: { redeploy: true } })
+    await here.status('edited/a', undefined, { method: 'PUT', body: 'mine' })
+    assert.deepEqual([await openAfter(), await here.text('edited/a')], [['edited/a'], 'mine'])
+    await here.status('edited/a', undefined, { method: 'PUT', body: 'a' })
+    assert.deepEqual(await openAfter(), [])
+  })
+
+  it('the last round names tags that were moved or removed here while the source stayed the same', async () => {
+    const files = [version('1.0.0', 'old', 'stable'), version('2.0.0', 'latest')]
+    const { openAfter } = await imported('retagged', { format: 'npm', files })
+    const tags = 'retagged/-/package/left/dist-tags'
+    await here.status(`${tags}/stable`, undefined, { method: 'PUT', body: '"2.0.0"' })
+    await here.status(`${tags}/old`, undefined, { method: 'DELETE' })
+    assert.deepEqual(await openAfter(), ['retagged/left/:tags/old', 'retagged/left/:tags/stable'])
+    assert.deepEqual(JSON.parse(await here.text(tags)), { latest: '2.0.0', stable: '2.0.0' })
+  })
+
   it('a file that was removed here is named, and returns only by a retry of that file', async () => {
     const { openAfter } = await imported('pruned', { files: [file('a')] })
     await here.status('pruned/a', undefined, { method: 'DELETE' })

@@ -9,6 +9,7 @@ import type { TestFleet } from '../support/fleet.js'
 import { importingFleet, TestImport } from '../support/importing.js'
 import { writeLayout } from '../support/oci-layout.js'
 import { freePort } from '../support/ports.js'
+import { visitorOf } from './products/visitor.js'
 import { accept, assertFindings, startServer, verified } from './verifying.js'
 
 const CRANE = built('crane')
@@ -25,17 +26,20 @@ describe('verifying an import from docker-registry', { skip }, () => {
     await writeLayout(join(home, layout), gzipSync(layout), ['amd64', 'arm64'])
     await crane('push', layout, `${host}/${image}`)
   }
-
-  before(async () => {
-    fleet = await importingFleet()
-    ;[host, home] = [`127.0.0.1:${await freePort()}`, await newHome(fleet.dir)]
-    const storage = { filesystem: { rootdirectory: join(home, 'storage') }, delete: { enabled: true } }
+  const serve = async (maintenance = {}) => {
+    const storage = { filesystem: { rootdirectory: join(home, 'storage') }, delete: { enabled: true }, maintenance }
     await writeFile(join(home, 'config.yml'), JSON.stringify({ version: 0.1, storage, http: { addr: host } }))
     stop = await startServer(
       ['docker-registry', 'serve', join(home, 'config.yml')],
       `http://${host}/v2/`,
       join(home, 'log'),
     )
+  }
+
+  before(async () => {
+    fleet = await importingFleet()
+    ;[host, home] = [`127.0.0.1:${await freePort()}`, await newHome(fleet.dir)]
+    await serve()
     await push('one', 'team/app:1')
     await push('two', 'team/app:2')
     await push('three', 'base:1')
@@ -59,6 +63,7 @@ describe('verifying an import from docker-registry', { skip }, () => {
     await writeFile(join(fleet.dir, 'log.1'), gzipSync(await readFile(join(home, 'log'))))
     const result = await verified(fleet, 'old', ['--log', 'log.1'])
     assertFindings(result, 0, [OPEN])
+    assert.match(result.notes, /does not list images without a tag/)
     assert.ok(result.counts.logged_reads > result.counts.files && result.log.repeated > 0)
     assert.deepEqual(await readdir(join(home, 'storage/docker/registry/v2/repositories')), ['base', 'team'])
   })
@@ -76,5 +81,23 @@ describe('verifying an import from docker-registry', { skip }, () => {
     ])
     await job.round()
     assertFindings(await verified(fleet, 'old'), 0, [OPEN])
+  })
+
+  it('an image that has lost its last tag stays until docker-registry has deleted it', async () => {
+    const digest = (await crane('digest', `${host}/team/app:1`)).trim()
+    const statusAfterRound = async () => {
+      assert.equal((await job.round({ last: true })).state, 'finished')
+      return visitorOf(fleet).status(`oci-local/v2/team/app/manifests/${digest}`)
+    }
+    await crane('tag', `${host}/team/app:2`, '1')
+    assert.equal(await statusAfterRound(), 200)
+    await crane('delete', `${host}/team/app@${digest}`)
+    assert.equal(await statusAfterRound(), 404)
+  })
+
+  it('a read-only docker-registry gives no all-clear about who may publish', async () => {
+    await stop()
+    await serve({ readonly: { enabled: true } })
+    assertFindings(await verified(fleet, 'old'), 9, [/^gap oci-local\/:publish: .*--no-publish/])
   })
 })

@@ -61,10 +61,10 @@ async function detect(format: Format, place: SourceAddress): Promise<Source | un
       Promise.all(
         [...byName].map(async ([name, one]) => describe(name, one, format, await isOpen(place, inventory, one))),
       ),
-    items({ name }) {
+    items({ name }, copied) {
       const url = byName.get(name)?.url
       if (!url) throw new RegistryError('missing', `The source has no repository ${name}`)
-      return inventory.files(otherRegistry(place, url, signedIn))
+      return inventory.files({ ...otherRegistry(place, url, signedIn), copied })
     },
     async *read(_, item) {
       yield* place.http.bytes(item.location ?? item.path, { ...inventory.request?.(item), ...(await signedIn()) })
