@@ -4,6 +4,7 @@ import { join, relative, resolve, sep } from 'node:path'
 import { RegistryError } from '../../protocol/errors.js'
 import type { OriginCredential } from '../packages/upstream/credentials.js'
 import type { PlanInput } from './job-inputs.js'
+import { refuseOwnAddress } from './own-address.js'
 import type { ImportParts } from './parts.js'
 import type { ImportPlan } from './plan.js'
 import type { Source, SourceKind, SourcePlace } from './source.js'
@@ -13,13 +14,14 @@ import { sourceKinds } from './source-kinds.js'
 export interface SourceAccess {
   source: PlanInput['source']
   limits: ImportPlan['limits']
+  repositories?: ImportPlan['repositories']
   credential: OriginCredential | undefined
   signal: AbortSignal
 }
 
 export async function withSource<T>(
-  parts: Pick<ImportParts, 'settings' | 'outside'>,
-  { source: wanted, limits, credential, signal }: SourceAccess,
+  parts: Pick<ImportParts, 'settings' | 'outside' | 'fleet' | 'metadata'>,
+  { source: wanted, limits, repositories = [], credential, signal }: SourceAccess,
   use: (source: Source, kind: SourceKind, http?: SourceHttp) => Promise<T>,
 ): Promise<T> {
   const common = { options: wanted.options ?? {}, isNamed: wanted.kind !== undefined, signal }
@@ -36,7 +38,10 @@ export async function withSource<T>(
     signal,
   })
   try {
-    return await use(...(await detect({ ...common, type: 'address', url, http }, wanted)), http)
+    const found = await detect({ ...common, type: 'address', url, http }, wanted).finally(() =>
+      refuseOwnAddress(parts, http, url, repositories),
+    )
+    return await use(...found, http)
   } finally {
     await http.close()
   }

@@ -11,7 +11,7 @@ import type { ImportParts } from './parts.js'
 import { importGuards } from './protection.js'
 import { verifyEndpoint } from './verify/verify.endpoints.js'
 
-interface ImportFeatureParts extends Omit<ImportParts, 'sealingKey' | 'credentials'> {
+interface ImportFeatureParts extends Omit<ImportParts, 'fleet' | 'sealingKey' | 'credentials'> {
   storage: PrimaryStorage
   upstreams: PrimaryUpstreams
 }
@@ -20,7 +20,12 @@ const JOURNAL = { is: 'lost', as: 'plans and journals of imports' } as const
 
 export const importFeature = feature({
   open: (parts: ImportFeatureParts) => ({
-    imports: openImports({ ...parts, sealingKey: parts.storage.sealingKey, credentials: parts.upstreams.credentials }),
+    imports: openImports({
+      ...parts,
+      fleet: parts.storage.keys.fleet,
+      sealingKey: parts.storage.sealingKey,
+      credentials: parts.upstreams.credentials,
+    }),
   }),
   endpoints: [importEndpoints, verifyEndpoint, exportEndpoint],
   guards: importGuards,

@@ -16,6 +16,8 @@ import type { AccessControl } from '../people/open.js'
 
 export interface ImportParts extends Pick<OpenRepositories, 'repositories' | 'registry' | 'indexer'> {
   settings: PrimarySettings
+  /** The id that the primary and its nodes report at /health. */
+  fleet: string
   pool: Pick<pg.Pool, 'query'>
   sealingKey: Uint8Array
   metadata: Metadata

@@ -68,6 +68,8 @@ const THROTTLED = new Set(['upstream_throttled', 'upstream_paused'])
 const BROKEN = new Set(['upstream_broke_off', 'upstream_slow'])
 
 export class SourceHttp {
+  /** Whether a reply has had the header X-Request-Id, as every reply of Cairn does. */
+  mayBeCairn = false
   readonly #options: SourceHttpOptions
   readonly #client: UpstreamClient
   readonly #tokens: UpstreamTokens
@@ -115,6 +117,7 @@ export class SourceHttp {
       await this.#turns.enter(this.#options.signal)
       try {
         const reply = await this.#send(url, request)
+        this.mayBeCairn ||= reply.headers.has('x-request-id')
         return await read({ ...reply, body: this.#paced(reply.body) })
       } catch (error) {
         await this.#backOff(error, attempt)

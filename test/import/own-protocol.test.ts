@@ -15,6 +15,7 @@ import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fle
 import { gemOf } from '../support/gem.js'
 import { freePort } from '../support/ports.js'
 import { wheel } from '../support/python-package.js'
+import { Relay } from '../support/relay.js'
 import { rpmPackage } from '../support/rpm-package.js'
 import { bytes, scriptedUpstream } from '../support/upstream.js'
 import { artifactsOf, cairn, download, importAll, serveFolder, untilListed, writeFiles } from './command.js'
@@ -100,6 +101,19 @@ describe("the import by a format's own protocol", () => {
       await importAll(fleet, 'team', [`${other.primaryUrl}/team`, '--user', 'admin'], ADMIN_PASSWORD)
       assert.match(await download(fleet, `team/v2/app/referrers/${digestOf(image)}`), new RegExp(digestOf(signature)))
     })
+  })
+
+  it('a round and a verification refuse an old address that leads to Cairn itself after the switch', async (t) => {
+    const old = await scriptedUpstream((_, reply) => void reply.end('{"repositories":[]}'))
+    const relay = await Relay.before(Number(new URL(old.url).port))
+    t.after(() => Promise.all([relay.close(), old.close()]))
+    await importAll(fleet, 'moved', [`http://127.0.0.1:${relay.port}/moved`, '--kind', 'oci'])
+    relay.target = Number(new URL(fleet.primaryUrl).port)
+    for (const command of ['round', 'verify']) {
+      const { code, out, err } = await cairn(fleet, ['import', command, 'moved'])
+      assert.notEqual(code, 0)
+      assert.match(out + err, /leads to this registry/)
+    }
   })
 
   it("brings tags, indexes and cosign's signatures from distribution, in pages", missing(DISTRIBUTION), async (t) => {

@@ -84,7 +84,7 @@ describe('verifying an import from Verdaccio', { skip }, () => {
   })
 
   it('a password that only Cairn accepts is a difference', async () => {
-    await fleet.api('POST', '/api/v1/users', { name: 'leaver', password: PASSWORD })
+    await fleet.api('POST', '/api/v1/users', { username: 'leaver', password: PASSWORD })
     const { code, findings } = await verified(fleet, 'old', ['--address', url, '--user', 'leaver'], PASSWORD)
     assert.equal(code, 8)
     assert.match(findings.join(), /login -: Cairn accepts the credentials of leaver/)

@@ -66,6 +66,7 @@ const VIEWS: Readonly<Record<string, (url: URL) => ClientView>> = {
       ],
       login: { address: 'api/v1/user' },
       takesTokensAsPasswords: true,
+      unlisted: 'the other spellings that it accepts, such as image tags with capital letters',
       // One right covers all packages of an owner, and a star is not allowed in a name.
       publishing: { address: (one) => `api/packages/${ownerOf(one)}/generic/*/1/*`, isForRepository: true },
     }

@@ -27,6 +27,9 @@ const TYPES = [
 ]
 const NOTES: Record<string, string[]> = {
   cargo: ['Clients that use the Git index (_cargo-index.git) must change to the sparse one'],
+  container: [
+    'Gitea stores tags in lowercase and ignores their case. Here, an image that was pushed as 1.0-RC1 must be pulled as 1.0-rc1',
+  ],
   debian: ['Packages have other paths here, so clients must run apt update after the switch'],
   generic: ['Everybody who publishes at Gitea may delete a file and upload another, so the plan allows redeploying'],
   go: ['Jobs that publish to go/upload must send the zip to go/MODULE/@v/VERSION.zip'],

@@ -13,6 +13,7 @@ import { Resolver } from '../../../protocol/serving/resolver.js'
 import { credentialOf } from '../../packages/repositories/repositories.endpoints.js'
 import type { OriginCredential } from '../../packages/upstream/credentials.js'
 import { urlOf, withSource } from '../connect.js'
+import { refuseOwnAddress } from '../own-address.js'
 import type { ImportParts } from '../parts.js'
 import { type ImportPlan, wantedIn } from '../plan.js'
 import type { Source } from '../source.js'
@@ -111,6 +112,7 @@ async function compare(
   // A log comes in many requests, and Cairn would count each refusal of the import's password against the account of that name.
   const own = address === undefined ? { credential: credential?.credential, comparesRights: !reads } : undefined
   if (old && http) run.callers = await signIn(run, old, http, { own, users, triesRefused: !reads })
+  if (old && http && address !== undefined) await refuseOwnAddress(run.parts, http, old.url, plan.repositories)
   const pairs = await pairsOf(run)
   const named = pairs.filter(({ planned }) => repositories.includes(planned.from))
   const names = new Set([...repositories, ...named.flatMap(({ place }) => place.members ?? [])])
