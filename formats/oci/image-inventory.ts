@@ -68,9 +68,12 @@ class ImageWalk {
   /** A manifest that has lost its tags is no longer listed, but deployments that pin its digest still pull it. */
   async #visitUntagged(): Promise<void> {
     const folder = manifestPath(this.#image.as, '')
-    const copied = (await this.#registry.copied?.(this.#image.as)) ?? []
-    const digests = copied.flatMap((path) => (path.startsWith(folder) ? path.slice(folder.length) : []))
-    for (const digest of digests.filter(isDigest)) await this.#visit(digest, true)
+    for (const { path, tags = [] } of (await this.#registry.copied?.(this.#image.as)) ?? []) {
+      const digest = path.startsWith(folder) ? path.slice(folder.length) : ''
+      // A tag that could not be read may still name the manifest, which must not be listed as untagged then.
+      const mayBeTagged = tags.some((tag) => this.#files.get(folder + tag)?.hides !== undefined)
+      if (isDigest(digest) && !mayBeTagged) await this.#visit(digest, true)
+    }
   }
 
   async *#tags(): AsyncGenerator<string, void, undefined> {

@@ -294,12 +294,12 @@ export class Journal {
     }
   }
 
-  async copiedPaths(group: string): Promise<string[]> {
-    const rows = await this.#query<{ path: string }>(
-      'select path from import_item where repository = $1 and item_group = $2 and recorded is not null order by turn',
+  async copiedFiles(group: string): Promise<SourceItem[]> {
+    const rows = await this.#query<ItemRow>(
+      'select * from import_item where repository = $1 and item_group = $2 and recorded is not null order by turn',
       group,
     )
-    return rows.map(({ path }) => path)
+    return rows.map((row) => itemOf(row).item)
   }
 
   async parts(group: string, prefix: string): Promise<JournalItem[]> {

@@ -65,7 +65,7 @@ async function list(parts: ListingParts, input: RoundInput): Promise<string | un
     const bytes = batch.reduce((sum, { item }) => sum + (item.size ?? 0), 0)
     progress.listed(batch.splice(0).length, bytes)
   }
-  for await (const item of changed ?? source.items(repository, (group) => journal.copiedPaths(groupKey(group)))) {
+  for await (const item of changed ?? source.items(repository, (group) => journal.copiedFiles(groupKey(group)))) {
     signal.throwIfAborted()
     const placed = placeItem(item, support)
     if (placed && batch.push(placed) === BATCH) await write()

@@ -3,7 +3,7 @@
  * verification and publishing are common to all sources. A source throws `RegistryError`s whose sentences an administrator can act on.
  */
 import type { ExportedRecord } from '../../protocol/export/manifest.js'
-import type { CopiedPaths } from '../../protocol/format/inventory.js'
+import type { CopiedFiles } from '../../protocol/format/inventory.js'
 import type { PromisedHashes } from '../../protocol/records/files.js'
 import type { RepositoryType } from '../../protocol/records/repositories.js'
 import type { SourcePeople } from './people/people.js'
@@ -53,7 +53,7 @@ export interface Source {
    * listing no longer has was deleted at the source, so a listing that cannot be completed must throw. A source that serves more than
    * it lists checks whether the `copied` files are still there.
    */
-  items(repository: SourceRepository, copied?: CopiedPaths): AsyncIterable<SourceItem>
+  items(repository: SourceRepository, copied?: CopiedFiles): AsyncIterable<SourceItem>
   /** A listing sends one request after another, so rounds list several repositories at once. */
   readonly hasSerialListings?: true
   /** For sources that can tell what is new. Rounds use it between complete listings, which alone show deletions. */

@@ -26,13 +26,13 @@ export interface OtherRegistry {
   readonly requests: number
   /** undefined: it does not exist. Throws `forbidden` and `upstream` for other failures. */
   document(address: string | URL, request?: InventoryRequest): Promise<OtherDocument | undefined>
-  /** The paths of one group (`ImportPlace.group`) that earlier rounds have copied, for registries that serve more than they list. */
-  readonly copied?: CopiedPaths | undefined
+  /** The files of one group (`ImportPlace.group`) that earlier rounds have copied, for registries that serve more than they list. */
+  readonly copied?: CopiedFiles | undefined
   /** A document of any size. No other request may be awaited while it is read. */
   stream(address: string | URL): AsyncIterable<Uint8Array>
 }
 
-export type CopiedPaths = (group: string) => Promise<string[]>
+export type CopiedFiles = (group: string) => Promise<Pick<InventoryFile, 'path' | 'tags'>[]>
 
 export interface InventoryRequest {
   method?: 'HEAD'
