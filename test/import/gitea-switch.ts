@@ -93,7 +93,10 @@ export async function switchFromGitea(
   // The switch.
   assert.match((await cairn(fleet, ['import', 'round', 'gitea', '--last'])).err, /Do not switch yet/)
   const changed = ['emptied', 'former', 'fresh', 'latter'].map((owner) => `${owner}-generic`)
-  assert.deepEqual(await open(), [...changed, 'opened-generic/:public', 'shop-maven'])
+  // An earlier test has overwritten this file at Cairn.
+  const overwritten = 'Acme-generic/docs/2/a+b.txt'
+  assert.deepEqual(await open(), [overwritten, ...changed, 'opened-generic/:public', 'shop-maven'])
+  await run('accept', 'gitea', overwritten)
   await job.run({ address: gitea.url })
   await cairn(fleet, ['repo', 'update', 'opened-generic', '--public'])
   const query = ['-csv', '-header', '-cmd', '.timeout 60000', gitea.database, SECRET_QUERIES.Gitea[1]]
