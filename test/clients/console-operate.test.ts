@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
+import { openMailServer } from '../support/mail-server.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { CHROMIUM, newVisitor, openBrowser } from './chromium.js'
@@ -197,7 +198,16 @@ describe('operation in a browser', missing(CHROMIUM), () => {
     assert.equal(lines.length, 2)
   })
 
-  it('no form changes what is saved when it is sent with nothing touched, on any page', async () => {
+  it('no form changes what is saved when it is sent with nothing touched, on any page', async (t) => {
+    const mail = await openMailServer()
+    t.after(() => mail.close())
+    const server = { host: '127.0.0.1', port: mail.port, security: 'none', from: 'cairn@ship.test' }
+    await fleet.api('PUT', '/api/v1/mail-server', server)
+    await fleet.api('PUT', '/api/v1/backup-settings', {
+      place: `${fleet.dir}/place`,
+      keep: '3d,2w,1m',
+      alarm_hours: 50,
+    })
     const { changed, unsent, unseen } = await saveUntouched(admin, fleet.api, upstream.url)
     assert.deepEqual(changed, [])
     assert.deepEqual(unseen, [], 'forms that no record shows')

@@ -138,6 +138,8 @@ const SHOWN: [page: string, address: string, record: string][] = [
   ['/admin/plugins/{name}', '/admin/plugins/gate', '/plugins/gate'],
   ['/admin/identity-providers/{name}', '/admin/identity-providers/crew', '/identity-providers/crew'],
   ['/admin/trust-rules/{name}', '/admin/trust-rules/ci', '/trust-rules'],
+  ['/admin/backups', '/admin/backups', '/backup-settings'],
+  ['/admin/mail-server', '/admin/mail-server', '/mail-server'],
 ]
 
 /** What the browser does with the forms of a page. Pages are read as a document without scripts, which takes a fraction of the time. */
