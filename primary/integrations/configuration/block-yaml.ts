@@ -11,7 +11,7 @@ interface BlockLine {
   value: string
 }
 
-const LINE = /^( *)(- +)?(?:([a-z][\w-]{0,99}):(?: +|$))?(.*)$/
+const LINE = /^( *)(- +)?(?:([a-z][\w-]{0,99}):(?: +|$))?(.*)$/s
 const BLANK = /^ *(?:#.*)?$/
 const PLAIN_TEXT = /^[a-z](?:[\w ./@*-]*[\w./@*-])?$/i
 const KEYWORD = /^(?:true|false|null)$/i
