@@ -91,6 +91,7 @@ describe('the assessment of a version', () => {
       zip([{ name: 'WEB-INF/lib/logs-2.14.1.jar', content: library }]),
     )
     await allRead()
+    await until(async () => /vague 1\.0\.0/.test(await page('/search?q=vague')))
   })
   after(() => staged?.fleet.close())
 
