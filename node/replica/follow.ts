@@ -103,6 +103,8 @@ export class LogFollower {
   async receive(bytes: Uint8Array): Promise<'accept' | 'ignore' | 'reject'> {
     try {
       const { items, note, beginnings } = await readBatch(singleChunk(bytes)).catch(forged)
+      // The mesh outlives the follower, and nothing would wait for the writes that a late message causes.
+      if (this.#stop.signal.aborted) return 'ignore'
       // Omitted entries do not show whether this node may see them, so it asks a source that knows.
       const taken = items.every((item) => 'body' in item) ? items : []
       const verdict = await this.#options.replica.receive(taken, note, false, beginnings)
@@ -117,6 +119,7 @@ export class LogFollower {
 
   /** Fetches missing entries. Runs only once at a time. */
   catchUp(): void {
+    if (this.#stop.signal.aborted) return
     this.#catching ??= this.#catchUp().finally(() => {
       this.#catching = undefined
     })

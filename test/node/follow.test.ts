@@ -105,6 +105,14 @@ describe('a node that listens to the primary', () => {
     ])
   }
 
+  it('a node that is stopping ignores gossip, and fetches no more entries', async (t) => {
+    await follow.close()
+    const resume = t.mock.method(replica, 'resume')
+    assert.equal(await follow.receive(batch(START)), 'ignore')
+    follow.catchUp()
+    assert.deepEqual([replica.head.number, resume.mock.callCount()], [0, 0])
+  })
+
   it('does not treat messages from before a sleep as new', async () => {
     let isRead = false
     feeds.push(
