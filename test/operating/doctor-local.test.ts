@@ -207,6 +207,7 @@ describe('the doctor of a part that runs on this machine', () => {
       CAIRN_DATA: 'failed',
       CAIRN_STORAGE: `s3://files/a?endpoint=http://127.0.0.1:${await freePort()}`,
       AWS_ACCESS_KEY_ID: 'unused',
+      AWS_EC2_METADATA_DISABLED: 'true',
     }
     const { stderr } = spawnSync(process.execPath, [built('deploy/cairn.js'), 'primary'], { cwd: folder, env })
     assert.match(String(stderr), /keys are not in/)
