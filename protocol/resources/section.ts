@@ -55,7 +55,10 @@ export interface ConfigurationSection {
   sensitive?: (resource: FieldValues) => readonly string[]
   /** Other resources that must exist although the handlers do not demand it, as pairs of a section and a name. */
   mentions?: (resource: FieldValues) => [section: string, name: unknown][]
-  /** For a deny or a rule: the resources that it restricts. It is created before others of its section, and pruned after these resources. */
+  /**
+   * For a deny or a rule: the resources that it restricts, by name or pattern. It is created before others of its section, and pruned after
+   * these resources.
+   */
   restricts?: (resource: FieldValues) => [section: string, name: unknown][] | undefined
   /** The part of a resource that an export has; undefined: none. */
   exported?: (stored: FieldValues) => FieldValues | undefined

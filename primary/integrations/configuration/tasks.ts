@@ -2,6 +2,7 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { OperationCall } from '../../../protocol/resources/section.js'
+import { matches } from '../../../protocol/runtime/glob.js'
 import type { BoundSection, StoredResource } from './bound-section.js'
 import type { FileEntry } from './entries.js'
 import type { Operations } from './operations.js'
@@ -39,9 +40,14 @@ export async function runTasks(tasks: ResourceTask[], operations: Operations, by
 
   const removals = tasks.filter(({ entry }) => !entry)
   const removalsByName = new Map(removals.map((task) => [`${task.section.declared.name} ${task.name}`, task]))
+  /** A pattern stands for the first kept resource that it matches. */
+  const removalOf = (section: string, name: string): ResourceTask | undefined =>
+    name.includes('*')
+      ? removals.find((one) => one.calls.length > 0 && one.section.declared.name === section && matches(name, one.name))
+      : removalsByName.get(`${section} ${name}`)
   const whyNeeded = (task: ResourceTask) => {
     const pruned = restrictedBy(task)
-      ?.map(([section, name]) => (name === undefined ? undefined : removalsByName.get(`${section} ${name}`)))
+      ?.map(([section, name]) => (typeof name === 'string' ? removalOf(section, name) : undefined))
       .filter((other) => other !== undefined)
     // A restriction has no effect any more once one of the resources that it names is gone.
     const first = pruned?.every(({ calls }) => calls.length > 0) ? pruned[0] : undefined

@@ -172,13 +172,16 @@ repositories: [{key: kept, format: generic, project: kept}]
 rules: [{kind: block, project: kept, format: generic, name: bad, reason: a}]
 grants:
   - {user: outsider, repository: kept, effect: deny, path: hr/, actions: [read]}
+  - {user: outsider, repository: "kep*", effect: deny, actions: [delete]}
+  - {user: outsider, repository: "other-*", effect: deny, actions: [delete]}
   - {group: kept, repository: "*", effect: deny, actions: [write]}
 users: [{username: outsider}]`,
     )
     await site.api('PUT', '/repository/kept/hr/a.json', {})
     await site.api('PATCH', '/api/v1/users/outsider', { groups: ['kept'] })
     const out = await site.apply('kept.yaml', 'users: [{username: outsider}]', '--prune')
-    assert.match(out, /denies user outsider on kept.hr. is kept: It restricts the repository kept.*No changes/s)
+    assert.match(out, /denies user outsider on kept.hr. is kept: It restricts the repository kept/)
+    assert.deepEqual(out.match(/^- .*/gm), ['- grant that denies user outsider on other-*'])
     await site.api('DELETE', '/api/v1/repositories/kept')
     assert.doesNotMatch(await site.apply('kept.yaml', '{}', '--prune'), /is kept/)
     await isMissing('/projects/kept')
