@@ -78,10 +78,12 @@ for (const format of formats)
     })
 
     it(`a denied ${format.name} name is not looked up at the upstream, also if no member has it`, async () => {
-      const askedFor = (name: string) => upstream.asked.map(({ path }) => path).filter((path) => path.includes(name))
+      const askedFor = (name: string) =>
+        upstream.asked.map(({ path }) => path).filter((path) => path.toLowerCase().includes(name))
       for (const key of ['own', 'far', 'all']) {
         const reader = await userWith(['own'], [key, deny('lily')])
         await routesAbout('lily', reader)
+        if (format.grammar?.name?.('LiLy') === 'lily') await routesAbout('LiLy', reader)
         assert.deepEqual(askedFor('lily'), [], key)
         await routesAbout(`iris${key}`, reader)
         await routesAbout(`aster${key}`, ann)
