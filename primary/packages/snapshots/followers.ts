@@ -20,14 +20,13 @@ import {
   type SnapshotRecord,
 } from '../../../protocol/snapshots/snapshot.js'
 
-type Configuration = Pick<Metadata, 'repositories' | 'scope' | 'accessAll'>
+type Configuration = Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'accessAll'>
 
 /** Replaces the fields of a snapshot that may change, for comparing the others. */
 const CHANGEABLE = { name: '', description: '', public: false, project: '', formerNames: [], hosts: [], mirrorOf: [] }
 
 export function withFollowers(steps: Step[], metadata: Configuration): Step[] {
-  const addsSnapshot = steps.some((step) => step.kind === 'repository' && step.record?.snapshot)
-  if (!addsSnapshot && !metadata.repositories().some(isSnapshot)) return steps
+  if (!mayAffectSnapshots(steps, metadata)) return steps
   const before = new Map(metadata.repositories().map((record) => [record.key, record]))
   const after = new Map(before)
   const others = steps.filter((step) => step.kind !== 'repository')
@@ -54,6 +53,18 @@ export function withFollowers(steps: Step[], metadata: Configuration): Step[] {
     return isChanged ? [{ kind: 'repository', key: one.key, record }] : []
   })
   return [...others, ...grants, ...changes, ...proposed.filter(({ record }) => record === null)]
+}
+
+/** A new local or remote repository affects no snapshot, unless it is a restored source. Configuration files create thousands of them. */
+function mayAffectSnapshots(steps: readonly Step[], metadata: Configuration): boolean {
+  if (steps.some((step) => step.kind === 'repository' && step.record?.snapshot)) return true
+  const snapshots = metadata.repositories().filter(isSnapshot)
+  const isUnrelated = (step: Step) =>
+    step.kind === 'repository' &&
+    step.record?.type !== 'virtual' &&
+    !metadata.repository(step.key) &&
+    snapshots.every(({ snapshot }) => snapshot.source.key !== step.key)
+  return snapshots.length > 0 && !steps.every(isUnrelated)
 }
 
 /** The snapshot with the rights of its source, and with the blocks that the source has gained or lost between `was` and `is`. */
