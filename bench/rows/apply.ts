@@ -6,34 +6,60 @@ import { stringify } from 'yaml'
 import { EXIT } from '../../deploy/exit-code.js'
 import type { Bench, Context, Row } from '../bench.js'
 import { PROGRAM, startCairn } from '../rig/cairn.js'
+import { Rig } from '../rig/rig.js'
+import { median } from '../statistics.js'
 
 export const apply: Bench = { name: 'apply', title: 'configuration as code', run }
 
+/** Runs the command, which must end with the expected exit code, and returns the milliseconds that it took. */
+type TimedApply = (expected: number, ...args: string[]) => Promise<number>
+
 async function run({ rig, quick }: Context): Promise<Row[]> {
-  const count = quick ? 100 : 10_000
-  const { primary, rest } = await startCairn(rig, { nodes: 0 })
+  const [count, rounds] = quick ? [100, 1] : [10_000, 5]
   const cwd = await rig.directory()
-  const env = { CAIRN_URL: primary, CAIRN_TOKEN: rest.authorization.replace('Bearer ', '') }
   await writeFile(join(cwd, 'company.yaml'), stringify(company(count)))
 
-  const timed = async (what: string, expected: number, ...args: string[]): Promise<Row> => {
+  const row = (what: string, ...ms: number[]): Row => ({
+    what: `${count} resources: ${what}`,
+    value: median(ms),
+    unit: 'ms',
+    ...(what.startsWith('dry run') && { must: { be: 'at most', value: 5000 } }),
+    raw: { ms },
+    notes: [],
+  })
+  const firstRuns: number[] = []
+  // Each round gets a new primary, because a second dry run would find its code compiled.
+  for (let round = 1; round < rounds; round++) {
+    const own = new Rig()
+    rig.onClose(() => own.close())
+    firstRuns.push(await (await startPrimary(own, cwd))(EXIT.found, 'company.yaml', '--dry-run'))
+    await own.close()
+  }
+  const timed = await startPrimary(rig, cwd)
+  firstRuns.push(await timed(EXIT.found, 'company.yaml', '--dry-run'))
+  return [
+    row(`dry run at an empty registry, median of ${rounds} first runs`, ...firstRuns),
+    row('creating them', await timed(EXIT.ok, 'company.yaml')),
+    row('dry run without a difference', await timed(EXIT.ok, 'company.yaml', '--dry-run')),
+    row('export', await timed(EXIT.ok, '--export', 'export.yaml')),
+    row('dry run of the export', await timed(EXIT.ok, 'export.yaml', '--dry-run')),
+  ]
+}
+
+async function startPrimary(rig: Rig, cwd: string): Promise<TimedApply> {
+  const { primary, rest } = await startCairn(rig, { nodes: 0 })
+  const env = { CAIRN_URL: primary, CAIRN_TOKEN: rest.authorization.replace('Bearer ', '') }
+  return async (expected, ...args) => {
     const began = performance.now()
     await new Promise<void>((resolve, reject) =>
       execFile(process.execPath, [PROGRAM, 'apply', ...args], { cwd, env, maxBuffer: 2 ** 26 }, (error) =>
-        (error?.code ?? EXIT.ok) === expected ? resolve() : reject(error ?? new Error(`${what}: no difference`)),
+        (error?.code ?? EXIT.ok) === expected
+          ? resolve()
+          : reject(error ?? new Error('The dry run found no difference')),
       ),
     )
-    const ms = performance.now() - began
-    const limit = args.includes('--dry-run') && ({ must: { be: 'at most', value: 5000 } } as const)
-    return { what: `${count} resources: ${what}`, value: ms, unit: 'ms', ...limit, raw: { ms: [ms] }, notes: [] }
+    return performance.now() - began
   }
-  return [
-    await timed('dry run at an empty registry', EXIT.found, 'company.yaml', '--dry-run'),
-    await timed('creating them', EXIT.ok, 'company.yaml'),
-    await timed('dry run without a difference', EXIT.ok, 'company.yaml', '--dry-run'),
-    await timed('export', EXIT.ok, '--export', 'export.yaml'),
-    await timed('dry run of the export', EXIT.ok, 'export.yaml', '--dry-run'),
-  ]
 }
 
 /** Each team has a group, two repositories, three users and four grants. */
