@@ -42,7 +42,7 @@ describe('verifying an import', () => {
   let planted: Record<string, string | number> = {}
   const verify = async (answers: typeof planted = {}, ...args: string[]) => {
     planted = answers
-    return verified(fleet, 'old', args).finally(() => {
+    return verified(fleet, 'old', ['--no-publish', ...args]).finally(() => {
       planted = {}
     })
   }
@@ -91,7 +91,7 @@ describe('verifying an import', () => {
   after(() => Promise.allSettled([source.close(), upstream.close(), fleet.close()]))
 
   it("a verification says what it has examined, keeps to the plan's limit, and counts no download", async () => {
-    const { code, out } = await cairn(fleet, ['import', 'verify', 'old'])
+    const { code, out } = await cairn(fleet, ['import', 'verify', 'old', '--no-publish'])
     assert.equal(code, 0, out)
     assert.match(out, /note {2}Who may publish was not compared.*Compared: repositories 5, files 6 .*No difference/s)
     assert.deepEqual([mostOpen, source.asked.filter(({ method }) => method !== 'GET')], [1, []])
@@ -164,6 +164,10 @@ describe('verifying an import', () => {
       /Most lines of odd/,
       /No read of the log/,
     ])
+  })
+
+  it('a verification gives no all-clear if the source cannot be asked who may publish', async () => {
+    assertFindings(await verified(fleet, 'old', ['--repository', 'js']), 9, [/^gap js\/:publish: .*--no-publish/])
   })
 
   it('wrong arguments of a verification are refused without repeating a secret', async () => {

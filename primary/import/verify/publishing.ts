@@ -11,6 +11,7 @@ const NEW_PACKAGE = 'cairn-import-verify'
 const ALLOWED = [400, 411, 415, 422]
 const REFUSED = [401, 403, 404]
 const UNKNOWN = 'Who may publish was not compared'
+const WAY_OUT = '--no-publish leaves the question out'
 
 /** Without a name, the question is about a new package. */
 export async function comparePublishing(run: VerifyRun, pair: RepositoryPair, name?: string): Promise<void> {
@@ -19,10 +20,10 @@ export async function comparePublishing(run: VerifyRun, pair: RepositoryPair, na
   if (!old || !roots[0] || record.type === 'remote') return
   const probe = run.asksToPublish ? old.view.publishing : undefined
   if (!probe) {
-    const why = run.asksToPublish
-      ? 'this source cannot be asked without the risk that it stores something'
-      : 'of --no-publish'
-    return name === undefined ? findings.note(`${UNKNOWN}, because ${why}`, planned.from) : undefined
+    if (name !== undefined) return
+    if (!run.asksToPublish) return findings.note(`${UNKNOWN}, because of --no-publish`, planned.from)
+    const sentence = `${UNKNOWN}, because the source might store a trial upload; ${WAY_OUT}`
+    return findings.gap({ ...pair.place, path: ':publish' }, sentence)
   }
   const url = new URL(probe.address(planned, roots[0].href, name ?? NEW_PACKAGE), old.url)
   for (const { name: user, principal, source } of run.callers) {
@@ -35,7 +36,7 @@ export async function comparePublishing(run: VerifyRun, pair: RepositoryPair, na
     await findings.attempt(place, async () => {
       const { status } = await source(url, { method: 'PUT', subject: url.pathname }, discard)
       if (status === 405) {
-        const sentence = `${UNKNOWN}, because the source is read-only; --no-publish leaves the question out`
+        const sentence = `${UNKNOWN}, because the source is read-only; ${WAY_OUT}`
         if (pair.once.add('read-only')) await findings.gap({ ...pair.place, path: ':publish' }, sentence)
         return
       }
