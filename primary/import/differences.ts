@@ -3,6 +3,7 @@
  * one, so these wait for an administrator. Files that differ are in the journals.
  */
 import type { ImportReportLine } from '../../protocol/api/shapes/imports.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 import { countUnderReview } from '../packages/admission/review-list.js'
 import { wantedSecrets } from './apply.js'
@@ -14,6 +15,14 @@ import { AgreedSettings } from './source-settings.js'
 
 /** The path is empty, or a word such as `:public`, by which one aspect can be accepted without all files of the repository. */
 export type RepositoryDifference = Pick<ImportReportLine, 'repository' | 'path' | 'outcome' | 'reason'>
+
+/** Takes the place of a repository in the name of a difference that concerns users or rights. */
+export const PEOPLE = ':people'
+
+/** The name follows from the sentence, so accepting one loss accepts no later one. */
+export function lossAsDifference(reason: string): RepositoryDifference {
+  return { repository: PEOPLE, path: sha256(reason).slice(0, 8), outcome: 'failed', reason }
+}
 
 /** `journals`: those of the plan's local repositories, which have their own problems. */
 export async function compareRepositories(

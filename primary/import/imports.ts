@@ -12,7 +12,7 @@ import type { JobRecord } from '../jobs/job-table.js'
 import type { OriginCredential, UpstreamCredential } from '../packages/upstream/credentials.js'
 import { applyRepositories, checkApplicable, type UpstreamSecrets, wantedSecrets } from './apply.js'
 import { checkSource, urlOf, withSource } from './connect.js'
-import { obstaclesToSwitch } from './differences.js'
+import { obstaclesToSwitch, PEOPLE } from './differences.js'
 import { type ImportRecord, ImportTable } from './import-table.js'
 import { PLAN_JOB, type PlanInput, planInput, ROUND_JOB, type RoundInput, type RoundOptions } from './job-inputs.js'
 import type { Journal } from './journal.js'
@@ -258,9 +258,10 @@ export class Imports {
     const principal = { name: by, user, token: undefined }
     const access = { ...plan, credential: await this.#table.credential(name), signal }
     const plannedNotes = record.survey?.notes ?? []
+    const knownLosses = new Set(record.differences.flatMap((one) => (one.repository === PEOPLE ? one.reason : [])))
     const { notes, differences, ...counts } = await this.#tracked(name, job, (progress) =>
       withSource(this.#parts, access, (source) =>
-        runRound(this.#parts, { source, input, plan, principal, progress, signal, job, plannedNotes }),
+        runRound(this.#parts, { source, input, plan, principal, progress, signal, job, plannedNotes, knownLosses }),
       ),
     )
     // A retry completes the last round that it follows directly.

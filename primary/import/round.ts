@@ -11,7 +11,7 @@ import type { RunningJob } from '../jobs/job.js'
 import { tagsChangedHere } from './changed-tags.js'
 import { Copy } from './copy.js'
 import { Destination, type ImportWriter } from './destination.js'
-import { compareRepositories, type RepositoryDifference } from './differences.js'
+import { compareRepositories, lossAsDifference, type RepositoryDifference } from './differences.js'
 import type { RoundInput } from './job-inputs.js'
 import { type ItemState, Journal } from './journal.js'
 import { listRepository, listVanished } from './listing.js'
@@ -31,6 +31,8 @@ export interface RoundParts extends ImportWriter {
   job: Pick<RunningJob, 'log'>
   /** What the plan has told the administrator already. */
   plannedNotes: readonly string[]
+  /** The losses of users and rights that the previous round has named. They stay differences even if a newer plan lists them. */
+  knownLosses: ReadonlySet<string>
 }
 
 interface Transfer {
@@ -75,7 +77,9 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
   for (const { repository, journal } of listed)
     if (withheld.has(repository.name)) await journal.setListed(input.round, undefined, withheld.get(repository.name))
   const hasPeople = await hasImportedPeople(parts, plan)
-  const aboutPeople = hasPeople ? await followPeople(parts, round, 'before copying') : []
+  let people = hasPeople
+    ? await followPeople(parts, round, 'before copying')
+    : { notes: [], losses: [...round.knownLosses] }
   if (progress.done.files > 1000) await transfers[0]?.journal.analyse()
   progress.beginCopying(await sumOf(transfers, ['pending', 'early']))
   let files = 0
@@ -103,11 +107,19 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
   // Waits for the indexes, so that clients find the imported files once the round has ended.
   await Promise.race([parts.indexer.settled(), delay(INDEXES_MS, undefined, { ref: false })])
   const failed = (await sumOf(transfers, FAILED)).files
-  if (!hasPeople && isComplete) aboutPeople.push(...(await followPeople(parts, round, 'after copying')))
+  if (!hasPeople && isComplete) people = await followPeople(parts, round, 'after copying')
   const differences = await compareRepositories(parts, plan, latest, await plannedJournals(parts, plan))
+  for (const loss of people.losses) differences.push(lossAsDifference(loss))
   for (const { destination, journal } of input.last ? transfers : [])
     for (const tag of await tagsChangedHere(destination, journal)) differences.push(tag)
-  return { files, bytes: progress.done.bytes, removed, failed, notes: [...notes.values(), ...aboutPeople], differences }
+  return {
+    files,
+    bytes: progress.done.bytes,
+    removed,
+    failed,
+    notes: [...notes.values(), ...people.notes],
+    differences,
+  }
 }
 
 /** Makes the files pending that the round tries again. Returns whether the round has yet to list the repository. */
@@ -174,17 +186,20 @@ async function closePrivate(
   return closed.withheld
 }
 
-/** Returns sentences about the rights that were withdrawn, and those about people and rights that the plan did not have. */
+/** Returns what the plan did not say: the users and rights that cannot come, and notes such as those about withdrawn rights. */
 async function followPeople(
   parts: ImportParts,
-  { source, plan, principal, job, plannedNotes }: RoundParts,
+  { source, plan, principal, job, plannedNotes, knownLosses }: RoundParts,
   when: Parameters<typeof importPeople>[4],
-): Promise<string[]> {
-  const { log, withdrawn } = await importPeople(parts, source, plan, principal.name, when)
+): Promise<Record<'notes' | 'losses', string[]>> {
+  const { log, withdrawn, losses } = await importPeople(parts, source, plan, principal.name, when)
   for (const line of [...log, ...withdrawn]) job.log(line)
-  const news = log.filter((line) => !plannedNotes.includes(line))
+  const news = log.filter((line) => !plannedNotes.includes(line) && !losses.includes(line))
   const more = news.length > PEOPLE_NOTES ? ["The log of the round's job says more about people and rights"] : []
-  return [...withdrawn, ...news.slice(0, PEOPLE_NOTES), ...more]
+  return {
+    notes: [...withdrawn, ...news.slice(0, PEOPLE_NOTES), ...more],
+    losses: losses.filter((loss) => knownLosses.has(loss) || !plannedNotes.includes(loss)),
+  }
 }
 
 const PEOPLE_NOTES = 20

@@ -167,6 +167,17 @@ describe('switching from Verdaccio', { skip }, () => {
     assert.match((await verify()).join(), /tag stable/)
   })
 
+  it('a new user of Verdaccio who cannot come stops the last round until that is accepted by name', async () => {
+    await signUp('admin')
+    const { state, differences } = await job.round({ last: true })
+    assert.deepEqual([state, differences.open], ['copied', 1])
+    const { reason, difference } = differences.first[0] ?? assert.fail()
+    assert.match(reason, /The user admin and their rights are left out/)
+    assert.equal((await job.run({ address: 'old' })).differences.open, 1)
+    await fleet.api('POST', `${job.path}/accept`, { names: [difference?.name] })
+    assert.equal((await job.round({ last: true })).state, 'finished')
+  })
+
   it("after the switch, npm installs Verdaccio's lock file, and publishes and changes packages at the old address", async () => {
     await old.stop()
     behind = fleet.primaryUrl

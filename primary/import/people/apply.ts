@@ -27,6 +27,8 @@ export interface PeopleSummary {
   groups: number
   grants: number
   notes: string[]
+  /** The notes about users and rights that are left out or narrowed. */
+  losses: string[]
 }
 
 const STEPS = 500
@@ -69,9 +71,13 @@ export async function applyPeople(people: SourcePeople, target: PeopleImport, by
 
 async function prepare(people: SourcePeople, { pool, accounts, source, options, keys }: PeopleImport) {
   const before = await readApplied(pool, source)
-  const notes = new Set(people.losses)
+  const [losses, notes] = [new Set(people.losses), new Set<string>()]
   const naming = { source, options, directory: accounts.directory, ownGroups: new Set(before.group.keys()) }
-  const wanted = translatePeople(people, keys, { ...naming, note: (sentence) => void notes.add(sentence) })
+  const wanted = translatePeople(people, keys, {
+    ...naming,
+    note: (sentence) => void notes.add(sentence),
+    noteLoss: (sentence) => void losses.add(sentence),
+  })
   const own = wanted.users.filter(({ joins }) => !joins)
   const administrators = own.filter(({ user }) => user.admin).map(({ name }) => name)
   const successors = own.filter((one) => isSuccessor(one, before)).map(({ name }) => name)
@@ -94,11 +100,13 @@ async function prepare(people: SourcePeople, { pool, accounts, source, options, 
           `Users without a password: ${withoutPassword.length}. "cairn import secrets" takes hashes and tokens from a file, and "cairn user link" makes links for the others.`,
         ]
       : []),
+    ...losses,
     ...notes,
   ]
   const more = sentences.length > MAX_NOTES ? [`${sentences.length - MAX_NOTES} more notes are not shown.`] : []
   const counts = { users: wanted.users.length, groups: wanted.groups.length, grants: wanted.grants.length }
-  return { wanted, before, successors, summary: { ...counts, notes: [...sentences.slice(0, MAX_NOTES), ...more] } }
+  const summary = { ...counts, notes: [...sentences.slice(0, MAX_NOTES), ...more], losses: [...losses] }
+  return { wanted, before, successors, summary }
 }
 
 /** Whether the source has given the name of an imported account to another one. */

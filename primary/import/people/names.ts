@@ -17,6 +17,8 @@ export interface Naming {
   /** Groups that earlier rounds of this source have made or used. */
   ownGroups: ReadonlySet<string>
   note(sentence: string): void
+  /** Notes that somebody gets less here than at the source. */
+  noteLoss(sentence: string): void
 }
 
 export interface NamedUser {
@@ -31,7 +33,7 @@ const MAX_GROUP_CHARACTERS = 110
 
 /** The keys are the users' names at the source. Users that are left out are missing. */
 export function nameUsers(users: readonly SourceUser[], naming: Naming): Map<string, NamedUser> {
-  const { source, options, directory, note } = naming
+  const { source, options, directory, note, noteLoss } = naming
   const named = new Map<string, NamedUser>()
   const taken = new Set<string>()
   // A name that needs no change has priority over one that only becomes the same.
@@ -41,12 +43,14 @@ export function nameUsers(users: readonly SourceUser[], naming: Naming): Map<str
     const here = directory.user(name)
     const isOther = here !== undefined && !(here.imported?.source === source && here.imported.name === user.name)
     const leaveOut = (why: string, advice: string) =>
-      note(`The user ${user.name} and their rights are left out: ${why}. The option user.${user.name}=NAME ${advice}.`)
+      noteLoss(
+        `The user ${user.name} and their rights are left out: ${why}. The option user.${user.name}=NAME ${advice}.`,
+      )
     if (!isUserName(name) || taken.has(name)) leaveOut(`${name} is no valid or free name`, 'chooses one')
     else if (isOther && (chosen === undefined || isService(here)))
       leaveOut(`there is an account ${name} here`, 'chooses another name, or gives an account here these rights')
     else if (user.kind === 'external' && options.provider === undefined && !isOther)
-      note(
+      noteLoss(
         'People of a directory or of single sign-on get their accounts at their first log-in, with the rights of their groups only. The option provider=KEY keeps their personal rights for that identity provider.',
       )
     else {

@@ -37,15 +37,15 @@ export async function hasImportedPeople({ pool }: ImportParts, plan: ImportPlan)
   return user.size + grant.size > 0
 }
 
-/** `log`: lines for the job's log. `withdrawn`: sentences about the rights that were removed. */
+/** `log`: lines for the job's log. `withdrawn`: sentences about the rights that were removed. `losses`: as in `PeopleSummary`. */
 export async function importPeople(
   parts: ImportParts,
   source: Source,
   plan: ImportPlan,
   by: string,
   when: 'before copying' | 'after copying',
-): Promise<{ log: string[]; withdrawn: string[] }> {
-  if (!source.people || !plan.people) return { log: [], withdrawn: [] }
+): Promise<Record<'log' | 'withdrawn' | 'losses', string[]>> {
+  if (!source.people || !plan.people) return { log: [], withdrawn: [], losses: [] }
   if (!parts.metadata.access('user', by)?.admin)
     throw new RegistryError('forbidden', `${by} may no longer import people; start a round yourself`)
   try {
@@ -56,6 +56,7 @@ export async function importPeople(
     return {
       log: [counted(summary), ...summary.notes],
       withdrawn: withdrawals(before.filter(({ id }) => !left.has(id))),
+      losses: summary.losses,
     }
   } catch (cause) {
     if (!(cause instanceof RegistryError)) throw cause

@@ -63,7 +63,7 @@ class Translation {
 
   #grantWithExceptions(right: SourceRight, except: RightPath[]): void {
     const { origin, repository } = right
-    const { note } = this.#naming
+    const { note, noteLoss } = this.#naming
     // Every user here may do what anonymous clients may do, and no deny can cover them all.
     const isOpen = right.holder.kind === 'everybody'
     if (isOpen && right.sparesNewUsers) {
@@ -72,7 +72,9 @@ class Translation {
       return
     }
     if (isOpen)
-      note(`In ${repository}, ${origin} has exceptions, so it holds for imported users only, and not without a log-in.`)
+      noteLoss(
+        `In ${repository}, ${origin} has exceptions, so it holds for imported users only, and not without a log-in.`,
+      )
     const holder: RightHolder = isOpen ? { kind: 'users' } : right.holder
     const isExternal = holder.kind === 'group' && this.#groups.get(holder.name)?.isExternal
     const members = this.#membersOf(holder)
