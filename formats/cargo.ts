@@ -16,6 +16,7 @@ import { installed } from './cargo/installed.js'
 import { lock } from './cargo/lock.js'
 import { readMe, readUser } from './cargo/me.js'
 import { idOf } from './cargo/name.js'
+import { ownPath } from './cargo/other-paths.js'
 import { addOwners, readOwners, removeOwners } from './cargo/owners.js'
 import { promotion } from './cargo/promotion.js'
 import { publish } from './cargo/publish.js'
@@ -37,8 +38,7 @@ export const cargo: Format = {
   title: 'Rust',
   sign: { letters: 'Rs', colour: '#8a4b1f' },
   hashes: [],
-  // Artifactory has the index in a folder, and downloads without /api.
-  ownPath: (path) => path.replace(/^\/index(?=\/)/, '').replace(/^\/v1\/crates\/(?=.+\/download$)/, '/api/v1/crates/'),
+  ownPath,
   routes: [
     read('/config.json', readConfig),
     read('/1/:crate', readIndex, { ...OF_CRATE, params: NAME }),

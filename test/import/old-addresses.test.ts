@@ -97,6 +97,8 @@ const DOWNLOADS: [product: string, url: string, own: string][] = [
     '/artifactory/api/cargo/Old.Name/v1/crates/fern/1.0.0/download',
     'cargo/api/v1/crates/fern/1.0.0/download',
   ],
+  ['Artifactory', '/artifactory/my-cargo/crates/fern/fern-1.0.0.crate', 'cargo/api/v1/crates/fern/1.0.0/download'],
+  ['Nexus 3', '/repository/my-cargo/crates/fern/1.0.0/download', 'cargo/api/v1/crates/fern/1.0.0/download'],
   ['Artifactory', '/artifactory/api/helm/Old.Name/team/fern/fern-1.0.0.tgz', 'helm/charts/fern-1.0.0.tgz'],
   ['Harbor', '/api/chartrepo/Old.Name/charts/fern/1.0.0', 'helm/api/charts/fern/1.0.0'],
   ['Gitea', '/api/api/packages/Old.Name/helm/charts/fern/1.0.0', 'helm/api/charts/fern/1.0.0'],
