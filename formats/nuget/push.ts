@@ -17,7 +17,6 @@ import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { findPart, type PackageArchive, readArchive } from './archive.js'
 import { type PackageEntry, writeEntry } from './entry.js'
-import { knownVersion } from './known.js'
 import { idOf, nuspecPath, packagePath, symbolsPath } from './name.js'
 import { notesAfter, readNotes, writeNotes } from './notes.js'
 import { invalidNuspec, NUSPEC_LIMIT } from './nuspec.js'
@@ -114,7 +113,12 @@ async function addSymbols(
 ): Promise<boolean> {
   const file = { path: symbolsPath(id, version), ...stored }
   const position = await changePackage(call, id, async () => {
-    await knownVersion(call.repository, id, version)
+    if (!(await call.repository.version(id, version)))
+      throw new RegistryError(
+        'missing',
+        `There is no version ${version} of ${id} here: publish the package before its symbols`,
+        { code: 'version_missing' },
+      )
     if (await isRecorded(call, target, file)) return undefined
     return { steps: [{ kind: 'add', package: id, version, files: [file] }] }
   })

@@ -49,7 +49,7 @@ interface CallParts {
   address: RepositoryAddress
   /** The same as in `RequestTarget`. */
   through: RepositoryRecord | undefined
-  holders: ((digest: Digest) => Promise<ScopedPath[]>) | undefined
+  holders: ((digest: Digest, scope?: string) => Promise<ScopedPath[]>) | undefined
   consult: RouteCall['consult']
   audit: RouteCall['audit']
   search: FindForClient | undefined
@@ -198,6 +198,13 @@ export class RepositoryCall implements RouteCall {
       if (file?.path === path && file.digest === digest) return file
     }
     return undefined
+  }
+
+  /** The paths at which this repository records the digest. Access is not checked. */
+  async pathsWith(digest: Digest): Promise<string[]> {
+    const { scope } = this.repository.record
+    const holders = (await this.#parts.holders?.(digest, scope)) ?? []
+    return holders.filter((holder) => holder.scope === scope).map(({ path }) => path)
   }
 
   async search(search: ClientSearch): Promise<ClientMatches> {

@@ -9,7 +9,9 @@ import { type HttpRequest, withRequestView } from '../../http/request.js'
 import type { ForeignParts } from '../call.js'
 
 const DEPLOY = 'x-checksum-deploy'
-const CHECKSUMS = ['x-checksum-sha256', 'x-checksum', 'x-checksum-sha1']
+/** The second one may also hold a shorter checksum. */
+export const SHA256_HEADERS = ['x-checksum-sha256', 'x-checksum']
+const CHECKSUMS = [...SHA256_HEADERS, 'x-checksum-sha1']
 /** If none of so many files with the checksum can be used, the client sends the bytes. */
 const MOST_TRIED = 20
 

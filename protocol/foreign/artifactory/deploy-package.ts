@@ -12,6 +12,7 @@ import type { StoredBlob } from '../../records/files.js'
 import type { RepositoryCall } from '../../serving/calling.js'
 import { QUARANTINE_HEADER } from '../../serving/quarantine-notice.js'
 import type { RequestTarget } from '../../serving/resolver.js'
+import { RECEIVED_DIGEST } from './uploaded-file.js'
 
 type DeployCall = RouteCall<unknown> & Partial<Pick<RepositoryCall, 'onCommit'>>
 
@@ -36,7 +37,7 @@ export function withPackageRoute(target: RequestTarget, request: HttpRequest, re
     const bytes = await repository.open({ path: name, ...stored })
     const { signal } = request
     const file: BareFile = { name, bytes, sha256: stored.digest, repository, base, signal, field: () => undefined }
-    const headers: Record<string, string> = {}
+    const headers: Record<string, string> = { [RECEIVED_DIGEST]: stored.digest }
     for await (const sent of support.requests(file)) {
       const wrapped = asRequest(request, `/repository/${record.key}`, sent, stored)
       const reply = await registry.handleFor(principal, wrapped, call.onCommit)

@@ -5,23 +5,26 @@
 
 import { validate } from '../../api/body.js'
 import { type Properties, propertyChanges, readProperties, writeProperties } from '../../api/properties.js'
+import { isDigest } from '../../blobs/layout.js'
 import { RegistryError } from '../../errors.js'
 import type { FormatRoute } from '../../format/route.js'
 import type { Reply } from '../../http/reply.js'
 import { type HttpRequest, siteUrl } from '../../http/request.js'
 import { changePackage } from '../../kinds/change-package.js'
-import type { FileRecord, VersionKey } from '../../records/packages.js'
+import type { Step } from '../../records/changes.js'
+import type { VersionKey } from '../../records/packages.js'
 import { jsonIn } from '../../runtime/json-in.js'
 import type { RepositoryCall } from '../../serving/calling.js'
 import type { RequestTarget } from '../../serving/resolver.js'
 import { propertiesInPath, type RepositoryAddress } from '../../serving/url-forms.js'
 import { notOffered } from '../call.js'
 import { laidOut } from '../layout.js'
-import { unlessRefused } from './checksum-deploy.js'
+import { SHA256_HEADERS } from './checksum-deploy.js'
 import { fileInfo } from './items.js'
 import { ownProperties, splitPair } from './property-lists.js'
 import { removeFile } from './remove-file.js'
 import { removeFolder } from './remove-folder.js'
+import { RECEIVED_DIGEST, uploadedFile } from './uploaded-file.js'
 
 /** `jf` uploads a symbolic link as an empty file with these properties. A file that replaces it must lose them. */
 const NO_LINK = { 'symlink.dest': null, 'symlink.destsha1': null }
@@ -61,15 +64,17 @@ export async function writeAsArtifactory(
       'Unpack the archive and upload its files, with "jf rt upload" or "cairn put"',
     )
   const properties = propertiesOf(request)
-  // Some formats choose the path of a package themselves.
-  let stored = path.slice(1)
+  let committed: string[] = []
   call.onCommit = async (steps) => {
-    const files = steps.flatMap((step) => (step.kind === 'publish' ? step.manifest.files : []))
-    if (files[0] && !files.some((file) => file.path === stored)) stored = files[0].path
+    const paths = steps.flatMap(filesOf).map((file) => file.path)
+    // A format may commit the parts of a package before the package itself.
+    if (paths.length > 0) committed = paths
   }
   const reply = await route.handle(call)
   if (reply.status !== 200 && reply.status !== 201) return reply
-  const file = (await fileAt(call, path.slice(1))) ?? (await fileAt(call, stored))
+  const stated = [reply.headers?.[RECEIVED_DIGEST], ...SHA256_HEADERS.map((name) => request.headers.get(name))]
+  const digest = stated.map((sum = '') => sum.toLowerCase()).find(isDigest)
+  const file = await uploadedFile(call, { asked: path.slice(1), committed, digest })
   const hasProperties = Object.keys(properties).length > 0
   if (!file) return hasProperties ? { ...reply, headers: { ...reply.headers, warning: NOT_STORED } } : reply
   if (hasProperties || (format.isPlain && repository.record.redeploy)) await storeProperties(call, file, properties)
@@ -109,7 +114,7 @@ async function storeProperties(
   })
 }
 
-/** Unlike `Repository.file`, this does not throw for a file that a rule withholds. */
-async function fileAt({ repository }: RepositoryCall, path: string): Promise<FileRecord | undefined> {
-  return repository.file(path).catch(unlessRefused)
+function filesOf(step: Step): readonly { path: string }[] {
+  if (step.kind === 'publish') return step.manifest.files
+  return step.kind === 'add' ? step.files : []
 }

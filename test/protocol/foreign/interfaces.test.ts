@@ -2,9 +2,12 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { chart } from '../../support/chart.js'
 import { debOf } from '../../support/debian-package.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../../support/fleet.js'
 import { packed, publishDocument } from '../../support/npm-package.js'
+import { packageOf } from '../../support/nuget-package.js'
+import { WRAPPED_FILES } from '../../support/package-files.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../../support/upstream.js'
 
 interface NexusResult {
@@ -205,6 +208,49 @@ describe('the interfaces of Artifactory and Nexus', () => {
     assert.equal(await upload('@ann/b', 'ann', { 'x-checksum-sha1': sum('sha1', 'other') }), 400)
     assert.deepEqual(await names({ repo: 'tarballs' }), ['a-1.0.0.tgz'])
     await api('DELETE', '/repositories/tarballs')
+  })
+
+  it("an upload at another package's path neither describes nor changes that package", async () => {
+    for (const run of ['first', 'repeated']) {
+      const tarball = packed({ name: 'moss', version: '1.0.0' })
+      const { path } = JSON.parse(await put(`/artifactory/js/@corp/fern/-/fern-1.0.0.tgz;run=${run}`, tarball))
+      assert.equal(path, '/moss/-/moss-1.0.0.tgz')
+      assert.deepEqual(await names({ repo: 'js', '@run': run }), ['moss-1.0.0.tgz'])
+    }
+  })
+
+  for (const { format, file, bytes: content } of WRAPPED_FILES)
+    it(`a repeated upload of a ${format} package stores its properties, which --sync-deletes relies on`, async () => {
+      const key = `again-${format}`
+      await api('POST', '/repositories', { key, format })
+      await until(async () => (await status(`${STORAGE}/${key}`)) === 200)
+      for (const run of [1, 2]) await put(`/artifactory/${key}/${file};run=${run}`, content)
+      assert.deepEqual(await names({ repo: key, name: file, '@run': '2' }), [file])
+    })
+
+  it('a repeated upload of a Debian package with its checksum stores its properties', async () => {
+    const deb = debOf({ package: 'moss' })
+    const headers = { 'x-checksum': createHash('sha256').update(deb).digest('hex') }
+    for (const run of [1, 2])
+      await put(`/artifactory/apt/pool/x.deb;deb.distribution=stable;deb.component=main;run=${run}`, deb, headers)
+    assert.equal((await names({ repo: 'apt', '@run': '2' })).length, 1)
+  })
+
+  it('the properties of an uploaded chart belong to its archive, and not to one of its parts', async () => {
+    await api('POST', '/repositories', { key: 'charts', format: 'helm' })
+    await until(async () => (await status(`${STORAGE}/charts`)) === 200)
+    await put('/artifactory/charts/moss-1.0.0.tgz;qa=ok', chart({ name: 'moss', version: '1.0.0' }))
+    assert.deepEqual(await names({ repo: 'charts', path: 'moss', '@qa': 'ok' }), ['moss-1.0.0.tgz'])
+  })
+
+  it('symbols are refused with advice before their package, and are described after it', async () => {
+    await api('POST', '/repositories', { key: 'symbols', format: 'nuget' })
+    await until(async () => (await status(`${STORAGE}/symbols`)) === 200)
+    const draft = { id: 'moss', version: '1.0.0' }
+    const symbols = packageOf({ ...draft, more: '<packageTypes><packageType name="SymbolsPackage"/></packageTypes>' })
+    await assert.rejects(put('/artifactory/symbols/a.snupkg', symbols), /404 .*before its symbols/)
+    await put('/artifactory/symbols/a.nupkg', packageOf(draft))
+    assert.equal(JSON.parse(await put('/artifactory/symbols/a.snupkg', symbols)).path, '/moss/1.0.0/moss.1.0.0.snupkg')
   })
 
   it("an upload or delete that the format lacks is refused with Cairn's own command", async () => {
