@@ -29,8 +29,7 @@ export async function uploadedFile(
   const namesakes = copies.filter((path) => nameOf(path) === nameOf(asked))
   for (const path of new Set([asked, ...namesakes, ...copies])) {
     const file = await fileAt(path)
-    if (!file || (digest !== undefined && file.digest !== digest)) continue
-    if (call.may('write', file.path) || call.may('write', file.package)) return file
+    if (file && (digest === undefined || file.digest === digest) && call.may('write', file.path)) return file
   }
   return undefined
 }

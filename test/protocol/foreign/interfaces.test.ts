@@ -223,10 +223,28 @@ describe('the interfaces of Artifactory and Nexus', () => {
     it(`a repeated upload of a ${format} package stores its properties, which --sync-deletes relies on`, async () => {
       const key = `again-${format}`
       await api('POST', '/repositories', { key, format })
-      await until(async () => (await status(`${STORAGE}/${key}`)) === 200)
-      for (const run of [1, 2]) await put(`/artifactory/${key}/${file};run=${run}`, content)
+      await api('POST', '/grants', { user: 'ann', repository: key, actions: ['read', 'write'], path: 'leaf' })
+      const upload = (run: number) =>
+        send(`/artifactory/${key}/${file};run=${run}`, 'ann', { method: 'PUT', body: new Uint8Array(content) })
+      await until(async () => (await upload(1)).ok)
+      await upload(2)
       assert.deepEqual(await names({ repo: key, name: file, '@run': '2' }), [file])
+      await api('DELETE', `/repositories/${key}`)
     })
+
+  it('an upload that states the checksum of a denied file does not describe that file', async () => {
+    await api('POST', '/repositories', { key: 'jars', format: 'maven' })
+    const rights = { user: 'ann', repository: 'jars', actions: ['read', 'write'] }
+    await api('POST', '/grants', { ...rights, effect: 'deny', path: 'org/x/hidden/' })
+    await api('POST', '/grants', rights)
+    await until(
+      async () => (await status(`/artifactory/jars/${jar('own', '1')}`, 'ann', { method: 'PUT', body: 'own' })) === 201,
+    )
+    await put(`/artifactory/jars/${jar('hidden', '1')}`, 'hidden')
+    const checksum = { method: 'PUT', body: sum('sha1', 'own'), headers: { 'x-checksum': sum('sha256', 'hidden') } }
+    assert.doesNotMatch(await text(`/artifactory/jars/${jar('own', '1', '.jar.sha1')}`, 'ann', checksum), /hidden/)
+    await api('DELETE', '/repositories/jars')
+  })
 
   it('a repeated upload of a Debian package with its checksum stores its properties', async () => {
     const deb = debOf({ package: 'moss' })
