@@ -49,7 +49,7 @@ export interface GateOptions {
   uses?: TokenUses
   /** On a node: returns why its data is too old to serve a repository. */
   stale?: (repository: RepositoryRecord) => string | undefined
-  /** The formats tell which paths are indexes, and whether their routes ask about names of packages. Default: none. */
+  /** The formats tell which paths are indexes, whether their routes ask about names, and how they spell names. Default: none. */
   formats?: readonly Format[]
 }
 
@@ -97,10 +97,13 @@ export class Gate implements Access {
     this.#imported = new ImportedTokens(metadata)
     this.#nowMs = options.nowMs ?? Date.now
     this.#isTimeKnown = options.isTimeKnown ?? (() => true)
-    this.#context = { metadata, anonymousReads: options.anonymousReads ?? true }
     this.#uses = options.uses
     this.#stale = options.stale
     const { formats = [] } = options
+    const canonicalNames = new Map(
+      formats.map(({ name, grammar }) => [name, grammar?.path ? undefined : grammar?.name?.bind(grammar)]),
+    )
+    this.#context = { metadata, anonymousReads: options.anonymousReads ?? true, canonicalNames }
     this.#indexAt = indexPathsOf(formats)
     const naming = formats.filter(({ isPlain, routes }) => !isPlain && routes.some(({ subject }) => subject))
     this.#naming = new Set(naming.map(({ name }) => name))

@@ -24,6 +24,11 @@ export function writtenPath(path: string, isExact: boolean): string {
   return isExact || /^$|[/*]$/.test(path) ? path : `${path}*`
 }
 
+/** The pattern and, if that differs, the pattern with the package name at its beginning in the canonical spelling. */
+export function spellingsOf(pattern: string, canonical: ((name: string) => string) | undefined): string[] {
+  return canonical ? [...new Set([pattern, pattern.replace(/^\/?[^/*\0]+/, (name) => canonical(name))])] : [pattern]
+}
+
 /** Ignores a leading slash in both arguments. */
 export function beginsWith(path: string, pattern: string): boolean {
   if (pattern === '') return true

@@ -18,12 +18,20 @@ import type { Action, GrantRecord, ProjectMember, ProjectRecord, Subject, UserRe
 import type { RepositoryRecord } from '../records/repositories.js'
 import { matchesAny } from '../runtime/glob.js'
 import { readOnlySentence } from '../snapshots/snapshot.js'
-import { beginsWith, exactly, intersectPrefixes, literalPrefix, splitsPrefix, withoutNestedPrefixes } from './path.js'
+import {
+  beginsWith,
+  exactly,
+  intersectPrefixes,
+  literalPrefix,
+  spellingsOf,
+  splitsPrefix,
+  withoutNestedPrefixes,
+} from './path.js'
 import { actionsOf } from './roles.js'
 import { scopedPaths } from './scope.js'
 
 /** The properties of a repository that a decision needs. */
-export type RuledRepository = Pick<RepositoryRecord, 'key' | 'public' | 'project' | 'snapshot'>
+export type RuledRepository = Pick<RepositoryRecord, 'key' | 'public' | 'project' | 'snapshot'> & { format?: string }
 
 export interface RuleSource {
   effect: 'allow' | 'deny'
@@ -63,6 +71,8 @@ export interface RuleContext {
   metadata: Pick<Metadata, 'access' | 'grantsTo'>
   /** Whether anonymous clients may do what everybody may. */
   anonymousReads: boolean
+  /** `Grammar.name` of the formats whose paths begin with the canonical name of a package. */
+  canonicalNames?: ReadonlyMap<string, ((name: string) => string) | undefined>
 }
 
 export const NODE_PRINCIPAL = 'node:'
@@ -99,11 +109,13 @@ export function ruleFor(
     outOfScope: no(() => `The token's scopes do not include ${action} on ${key}.`),
     closed: no(() => `No grant lets ${name} ${action} ${key}.`),
   }
+  const canonical = context.canonicalNames?.get(repository.format ?? '')
   for (const source of sourcesOf(principal, repository, context)) {
     if (!coversAction(source, action)) continue
     const path = source.exact ? exactly(source.path) : source.path
     const part = { path, decision: decisionBy(source, action, key) }
-    if (source.effect === 'deny') rule.denies.push(part)
+    if (source.effect === 'deny')
+      rule.denies.push(...spellingsOf(path, canonical).map((one) => ({ ...part, path: one })))
     else if (isEverybody(source.subject)) rule.open.push(part)
     else rule.allows.push(part)
   }

@@ -77,6 +77,16 @@ for (const format of formats)
       assert.deepEqual(await routesAbout('tulip', ann), whole)
     })
 
+    if (['cargo', 'nuget', 'pypi'].includes(format.name))
+      it(`a deny that spells a ${format.name} name in capitals hides that package`, async () => {
+        const [capitals, small] = [
+          await userWith(['own'], ['own', deny('TuLip')]),
+          await userWith(['own'], ['own', deny('tulip')]),
+        ]
+        for (const key of ['own', 'all'])
+          assert.deepEqual(await routesAbout('tulip', capitals, key), await routesAbout('tulip', small, key))
+      })
+
     it(`a denied ${format.name} name is not looked up at the upstream, also if no member has it`, async () => {
       const askedFor = (name: string) =>
         upstream.asked.map(({ path }) => path).filter((path) => path.toLowerCase().includes(name))
