@@ -19,7 +19,7 @@ export type RepositoryDifference = Pick<ImportReportLine, 'repository' | 'path' 
 /** Takes the place of a repository in the name of a difference that concerns users or rights. */
 export const PEOPLE = ':people'
 
-/** The name follows from the sentence, so accepting one loss accepts no later one. */
+/** The name follows from the sentence, so accepting one loss accepts no other that is worded differently. */
 export function lossAsDifference(reason: string): RepositoryDifference {
   return { repository: PEOPLE, path: sha256(reason).slice(0, 8), outcome: 'failed', reason }
 }

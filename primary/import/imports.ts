@@ -22,7 +22,7 @@ import type { SecretsSummary } from './people/secrets.js'
 import { importSecrets, surveyPeople } from './people/step.js'
 import { checkPlan, type ImportPlan, invalidPlan, wantedIn } from './plan.js'
 import { parsePlan } from './plan.reader.js'
-import { planText, withAccepted } from './plan-text.js'
+import { planText, saidIn, withAccepted } from './plan-text.js'
 import { RoundProgress } from './progress.js'
 import { countDifferences, type ListPage, type ReportParts, reportOf } from './report.js'
 import { plannedJournals, runRound } from './round.js'
@@ -211,7 +211,8 @@ export class Imports {
         ? { name, source: { ...given, kind: '' }, validate: true, repositories: [] }
         : await parsePlan(applied),
     )
-    const { kind: named = earlier.source.kind || undefined, options = earlier.source.options } = given
+    const { kind: named = earlier.source.kind || undefined } = given
+    const options = given.options ? { ...earlier.source.options, ...given.options } : earlier.source.options
     const wanted = { ...given, kind: named, options }
     const limits = { ...earlier.limits, ...asked, requests: asked?.requests ?? earlier.limits.requests }
     const access = { source: wanted, limits, credential: await this.#table.credential(name), signal }
@@ -236,7 +237,9 @@ export class Imports {
         const plan = checkPlan({ ...earlier, source: { ...wanted, kind: kind.name }, limits, repositories })
         const people = await surveyPeople(this.#parts, source, plan)
         found.notes.push(validatorsNote(this.#parts, plan), ...people.notes)
-        await this.#table.setDraft(name, planText({ ...plan, people: people.canCome }, found), found)
+        // A passing refusal must not stop an applied import from following the source's rights.
+        const bringsPeople = applied === undefined ? people.canCome : plan.people
+        await this.#table.setDraft(name, planText({ ...plan, people: bringsPeople }, found), found)
         return { files: found.files, bytes: found.bytes }
       }),
     )
@@ -257,11 +260,11 @@ export class Imports {
       throw new RegistryError('forbidden', `${by} may no longer import; start a round yourself`)
     const principal = { name: by, user, token: undefined }
     const access = { ...plan, credential: await this.#table.credential(name), signal }
-    const plannedNotes = record.survey?.notes ?? []
+    const isPlanned = saidIn(record.plan ?? '')
     const knownLosses = new Set(record.differences.flatMap((one) => (one.repository === PEOPLE ? one.reason : [])))
     const { notes, differences, ...counts } = await this.#tracked(name, job, (progress) =>
       withSource(this.#parts, access, (source) =>
-        runRound(this.#parts, { source, input, plan, principal, progress, signal, job, plannedNotes, knownLosses }),
+        runRound(this.#parts, { source, input, plan, principal, progress, signal, job, isPlanned, knownLosses }),
       ),
     )
     // A retry completes the last round that it follows directly.

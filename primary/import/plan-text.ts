@@ -52,6 +52,12 @@ export function withAccepted(text: string, accept: readonly string[]): string {
   return document.toString({ lineWidth: 0 })
 }
 
+/** Returns a test for whether a sentence is among the comments of a plan, which the administrator has confirmed by applying it. */
+export function saidIn(text: string): (sentence: string) => boolean {
+  const lines = new Set(text.split(/[\r\n]/).map((line) => line.trim()))
+  return (sentence) => lines.has(`#${comment([sentence])}`)
+}
+
 function counted({ files, bytes }: { files: number; bytes: number }): string {
   return `${files} ${files === 1 ? 'file' : 'files'}, ${amount(bytes)}`
 }

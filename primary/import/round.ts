@@ -29,8 +29,8 @@ export interface RoundParts extends ImportWriter {
   input: RoundInput
   progress: RoundProgress
   job: Pick<RunningJob, 'log'>
-  /** What the plan has told the administrator already. */
-  plannedNotes: readonly string[]
+  /** Whether the applied plan has told the administrator this already. */
+  isPlanned: (sentence: string) => boolean
   /** The losses of users and rights that the previous round has named. They stay differences even if a newer plan lists them. */
   knownLosses: ReadonlySet<string>
 }
@@ -189,16 +189,16 @@ async function closePrivate(
 /** Returns what the plan did not say: the users and rights that cannot come, and notes such as those about withdrawn rights. */
 async function followPeople(
   parts: ImportParts,
-  { source, plan, principal, job, plannedNotes, knownLosses }: RoundParts,
+  { source, plan, principal, job, isPlanned, knownLosses }: RoundParts,
   when: Parameters<typeof importPeople>[4],
 ): Promise<Record<'notes' | 'losses', string[]>> {
   const { log, withdrawn, losses } = await importPeople(parts, source, plan, principal.name, when)
   for (const line of [...log, ...withdrawn]) job.log(line)
-  const news = log.filter((line) => !plannedNotes.includes(line) && !losses.includes(line))
+  const news = log.filter((line) => !isPlanned(line) && !losses.includes(line))
   const more = news.length > PEOPLE_NOTES ? ["The log of the round's job says more about people and rights"] : []
   return {
     notes: [...withdrawn, ...news.slice(0, PEOPLE_NOTES), ...more],
-    losses: losses.filter((loss) => knownLosses.has(loss) || !plannedNotes.includes(loss)),
+    losses: losses.filter((loss) => knownLosses.has(loss) || !isPlanned(loss)),
   }
 }
 

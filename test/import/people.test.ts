@@ -156,6 +156,17 @@ describe('importing people and rights', () => {
     assert.deepEqual(await passwordLinks.createForImported(7), [])
   })
 
+  it('each user of a directory who loses personal rights is named, and no other', async () => {
+    const users = ['dora', 'emil', 'fay'].map((name) =>
+      person(name, { kind: 'external', groups: name === 'emil' ? ['devs'] : [] }),
+    )
+    const { losses } = await world.apply(people(users, [reads({ kind: 'user', name: 'dora' })]))
+    assert.deepEqual(
+      losses.map((loss) => /rights of (\w+)/.exec(loss)?.[1]),
+      ['dora', 'emil'],
+    )
+  })
+
   it('an included pattern is translated only if it covers no more, and an excluded one covers no less', () => {
     const rows: [string, string, unknown, unknown][] = [
       ['**/*', 'pypi', { path: '' }, { path: '' }],

@@ -41,11 +41,16 @@ function assertSays(status: ImportStatus, ...patterns: RegExp[]): void {
 
 describe('importing from Nexus', () => {
   const assets = nexusAssets()
+  let isRefusingPeople = false
   /** Delays the pages of a repository. */
   let hold = async (_: string | null): Promise<void> => undefined
   let [job, done, address] = [] as unknown as [TestImport, ImportStatus, string]
   before(async () => {
-    const answer = nexusAnswers(assets, images)
+    const usual = nexusAnswers(assets, images)
+    const answer: ProductAnswer = (request) =>
+      usual(
+        isRefusingPeople && request.path.includes('security/users') ? { ...request, isAdministrator: false } : request,
+      )
     address = (
       await serve((request) => hold(request.query.get('repository')).then(() => answer(request)), {
         server: 'Nexus/3.70.1-02 (OSS)',
@@ -96,7 +101,7 @@ describe('importing from Nexus', () => {
     )
     assertSays(
       done,
-      /selector jars for maven, and narrows it to nothing/,
+      /selector jars for maven, and narrows it to nothing for the role /,
       /user admin and their rights are left out/,
       /option provider=KEY/,
     )
@@ -137,6 +142,27 @@ describe('importing from Nexus', () => {
     assert.equal(await here.status('releases/com/acme/lib/1.0/lib-1.0.pom', builder), 404)
     await job.run({ address, auth, options: { members: 'read' } })
     assert.equal(await here.status('maven-public/com/acme/lib/1.0/lib-1.0.pom', builder), 200)
+  })
+
+  it('planning again keeps earlier options, and keeps people although the source refuses to list them', async () => {
+    isRefusingPeople = true
+    const planned = await job.plan({ address, options: { provider: 'corp' } })
+    isRefusingPeople = false
+    assertSays(planned, /People and rights cannot come/)
+    assert.match(planned.plan ?? '', /members: read\s+provider: corp.*^people: true/ms)
+  })
+
+  it('a loss of rights is a difference unless the applied plan has named it', async () => {
+    const losses = async () =>
+      (await job.report()).flatMap(({ repository, reason }) => (repository === ':people' ? reason : []))
+    assert.deepEqual(await losses(), [])
+    // The plan that waits says nothing about users.
+    await job.apply()
+    assert.match((await losses()).join(), /user admin and their rights are left out/)
+    const { plan } = await job.ended()
+    await fleet.api('DELETE', job.path)
+    await job.apply({ plan: plan ?? '', auth })
+    assert.match((await losses()).join(), /No rights come for releases/)
   })
 
   it('a plan without an administrator of Nexus leaves people out, and says so', async () => {

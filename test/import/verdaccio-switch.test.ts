@@ -169,11 +169,13 @@ describe('switching from Verdaccio', { skip }, () => {
 
   it('a new user of Verdaccio who cannot come stops the last round until that is accepted by name', async () => {
     await signUp('admin')
-    const { state, differences } = await job.round({ last: true })
-    assert.deepEqual([state, differences.open], ['copied', 1])
+    await job.plan({ address: 'old' })
+    await fleet.api('POST', `${job.path}/rounds`, { last: true })
+    const { rounds, differences } = await job.ended()
+    assert.equal(rounds[0]?.differences, 1)
     const { reason, difference } = differences.first[0] ?? assert.fail()
     assert.match(reason, /The user admin and their rights are left out/)
-    assert.equal((await job.run({ address: 'old' })).differences.open, 1)
+    assert.equal((await job.apply()).differences.open, 1)
     await fleet.api('POST', `${job.path}/accept`, { names: [difference?.name] })
     assert.equal((await job.round({ last: true })).state, 'finished')
   })

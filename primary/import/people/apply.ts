@@ -71,7 +71,7 @@ export async function applyPeople(people: SourcePeople, target: PeopleImport, by
 
 async function prepare(people: SourcePeople, { pool, accounts, source, options, keys }: PeopleImport) {
   const before = await readApplied(pool, source)
-  const [losses, notes] = [new Set(people.losses), new Set<string>()]
+  const [losses, notes] = [new Set(people.losses), new Set(people.notes)]
   const naming = { source, options, directory: accounts.directory, ownGroups: new Set(before.group.keys()) }
   const wanted = translatePeople(people, keys, {
     ...naming,

@@ -7,7 +7,7 @@ import { isService } from '../../../protocol/access/rule.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Directory } from '../../people/accounts/directory.js'
 import { isUserName } from '../../people/accounts/users.js'
-import type { SourceGroup, SourceUser } from './people.js'
+import type { SourceGroup, SourcePeople, SourceUser } from './people.js'
 
 export interface Naming {
   /** Address or folder of the old registry. */
@@ -32,10 +32,14 @@ const MAX_USER_CHARACTERS = 63
 const MAX_GROUP_CHARACTERS = 110
 
 /** The keys are the users' names at the source. Users that are left out are missing. */
-export function nameUsers(users: readonly SourceUser[], naming: Naming): Map<string, NamedUser> {
+export function nameUsers({ users, groups, rights }: SourcePeople, naming: Naming): Map<string, NamedUser> {
   const { source, options, directory, note, noteLoss } = naming
   const named = new Map<string, NamedUser>()
   const taken = new Set<string>()
+  const holders = new Set(rights.flatMap(({ holder }) => (holder.kind === 'user' ? holder.name : [])))
+  const localGroups = new Set(groups.flatMap(({ name, isExternal }) => (isExternal ? [] : name)))
+  const hasPersonalRights = (user: SourceUser) =>
+    user.admin || holders.has(user.name) || user.groups.some((group) => localGroups.has(group))
   // A name that needs no change has priority over one that only becomes the same.
   for (const user of users.toSorted((a, b) => Number(isUserName(b.name)) - Number(isUserName(a.name)))) {
     const chosen = options[`user.${user.name}`]
@@ -46,14 +50,16 @@ export function nameUsers(users: readonly SourceUser[], naming: Naming): Map<str
       noteLoss(
         `The user ${user.name} and their rights are left out: ${why}. The option user.${user.name}=NAME ${advice}.`,
       )
-    if (!isUserName(name) || taken.has(name)) leaveOut(`${name} is no valid or free name`, 'chooses one')
+    if (!isUserName(name) || taken.has(name)) leaveOut(`${name || user.name} is no valid or free name`, 'chooses one')
     else if (isOther && (chosen === undefined || isService(here)))
       leaveOut(`there is an account ${name} here`, 'chooses another name, or gives an account here these rights')
-    else if (user.kind === 'external' && options.provider === undefined && !isOther)
-      noteLoss(
+    else if (user.kind === 'external' && options.provider === undefined && !isOther) {
+      note(
         'People of a directory or of single sign-on get their accounts at their first log-in, with the rights of their groups only. The option provider=KEY keeps their personal rights for that identity provider.',
       )
-    else {
+      if (hasPersonalRights(user))
+        noteLoss(`The personal rights of ${user.name} are left out without the option provider=KEY.`)
+    } else {
       if (name !== user.name.toLowerCase() && user.kind !== 'robot') note(`The user ${user.name} is ${name} here.`)
       taken.add(name)
       named.set(user.name, { user, name, joins: isOther })

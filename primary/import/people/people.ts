@@ -5,8 +5,10 @@ export interface SourcePeople {
   users: SourceUser[]
   groups: SourceGroup[]
   rights: SourceRight[]
-  /** One sentence for each right that is narrowed or is not imported. */
+  /** One sentence for each right that is narrowed or is not imported. It names the holder, so that a further loss is a new sentence. */
   losses: string[]
+  /** Advice that does not stop the last round. */
+  notes?: string[]
 }
 
 export interface SourceUser {

@@ -22,9 +22,7 @@ export async function surveyPeople(
   try {
     const { target, shared } = await targetOf(parts, plan)
     const summary = await planPeople(await source.people(), target)
-    const kept =
-      shared.length > 0 ? [`No rights come for ${shared.join(', ')}, where they would reach other packages, too.`] : []
-    return { canCome: true, notes: [counted(summary), ...kept, ...summary.notes] }
+    return { canCome: true, notes: [counted(summary), ...shared.map(withoutRights), ...summary.notes] }
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error
     return { canCome: false, notes: [`People and rights cannot come: ${error.message}.`] }
@@ -49,14 +47,14 @@ export async function importPeople(
   if (!parts.metadata.access('user', by)?.admin)
     throw new RegistryError('forbidden', `${by} may no longer import people; start a round yourself`)
   try {
-    const [people, { target }] = [await source.people(), await targetOf(parts, plan)]
+    const [people, { target, shared }] = [await source.people(), await targetOf(parts, plan)]
     const before = parts.metadata.accessAll('grant')
     const summary = await applyPeople(people, target, by)
     const left = new Set(parts.metadata.accessAll('grant').map(({ id }) => id))
     return {
       log: [counted(summary), ...summary.notes],
       withdrawn: withdrawals(before.filter(({ id }) => !left.has(id))),
-      losses: summary.losses,
+      losses: [...shared.map(withoutRights), ...summary.losses],
     }
   } catch (cause) {
     if (!(cause instanceof RegistryError)) throw cause
@@ -106,6 +104,10 @@ async function targetOf(parts: ImportParts, plan: ImportPlan): Promise<{ target:
     target: { pool, accounts: access.accounts, source: sourceOf(plan), options: plan.source.options ?? {}, keys },
     shared: [...shared],
   }
+}
+
+function withoutRights(key: string): string {
+  return `No rights come for ${key}, where they would reach other packages, too.`
 }
 
 function sourceOf({ source: { address } }: ImportPlan): string {

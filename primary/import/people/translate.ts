@@ -47,7 +47,7 @@ class Translation {
     this.#naming = naming
     this.#nameGroup = groupNamer(naming)
     for (const group of people.groups) this.#group(group, [])
-    for (const [old, named] of nameUsers(people.users, naming)) {
+    for (const [old, named] of nameUsers(people, naming)) {
       const groups = named.user.groups.flatMap((group) => this.#groups.get(group)?.name ?? [])
       this.#users.set(old, { ...named, groups: new Set(groups) })
     }

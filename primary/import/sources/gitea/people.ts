@@ -19,7 +19,7 @@ const ALL: Action[] = ['read', 'write', 'delete']
 const WRITING = ['write', 'admin', 'owner']
 /** Restricted users see only what their teams allow. */
 const UNRESTRICTED = { name: 'gitea-users', description: 'Everybody with an account at Gitea that is not restricted' }
-const LOSSES = [
+const NOTES = [
   'Second factors stay behind.',
   'Gitea lets a deleted version be published again with other bytes; here that takes the setting redeploy.',
   'Gitea lets an owner begin a new format at any time; here an administrator creates the repository.',
@@ -30,7 +30,7 @@ export async function giteaPeople(
   owned: readonly { owner: GiteaOwner; repositories: SourceRepository[] }[],
 ): Promise<SourcePeople> {
   const users = (await allOf(giteaList(http, 'admin/users', giteaUser))).map(userOf)
-  const people: SourcePeople = { users, groups: [UNRESTRICTED], rights: [], losses: LOSSES }
+  const people: SourcePeople = { users, groups: [UNRESTRICTED], rights: [], losses: [], notes: NOTES }
   for (const { owner, repositories } of owned.filter((one) => one.repositories.length > 0)) {
     const allow = (holder: RightHolder, actions: Action[], to = repositories) =>
       people.rights.push(

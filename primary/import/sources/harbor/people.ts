@@ -54,7 +54,9 @@ export async function harborPeople(http: SourceHttp, mode: string): Promise<Sour
     )) {
       if (entity_type === 'g') groups.add(name)
       if (role_id === PROJECT_ADMINISTRATOR)
-        losses.add('Project administrators read, publish and delete, and no longer change settings or members.')
+        losses.add(
+          `The project administrator ${name} reads, publishes and deletes, and no longer changes settings or members.`,
+        )
       const holder = { kind: entity_type === 'g' ? ('group' as const) : ('user' as const), name }
       rights.push({ holder, repository, actions: ROLES[role_id] ?? [], origin: `a role in ${repository}` })
     }

@@ -115,7 +115,7 @@ function rightsOf(holder: RightHolder, held: readonly Privilege[], reader: Right
       if (holder.kind === 'everybody' && repository.docker?.forceBasicAuth) continue
       const paths =
         view.type === 'repository-content-selector'
-          ? selected(view.contentSelector ?? '', repository, reader)
+          ? selected(view.contentSelector ?? '', origin, repository, reader)
           : undefined
       const isReadOnly = repository.storage?.writePolicy?.toUpperCase() === 'DENY'
       const actions = view.actions.flatMap((action) => ACTIONS[action.toLowerCase().replace('*', 'all')] ?? [])
@@ -136,7 +136,12 @@ function viewOf(given: Privilege): Privilege | undefined {
   return found ? { ...given, format, repository, actions: actions.split(',') } : undefined
 }
 
-function selected(name: string, repository: NexusRepository, { selectors, losses }: RightsReader): RightPath[] {
+function selected(
+  name: string,
+  origin: string,
+  repository: NexusRepository,
+  { selectors, losses }: RightsReader,
+): RightPath[] {
   const format = formatOf(repository)
   const { prefixes, isNarrowed } = select(selectors.get(name) ?? '', repository.format)
   const root = format === 'oci' ? '/v2/' : '/'
@@ -146,7 +151,9 @@ function selected(name: string, repository: NexusRepository, { selectors, losses
   })
   if (isNarrowed || paths.length < prefixes.length) {
     const left = paths.map(({ path }) => path || 'all paths').join(', ') || 'nothing'
-    losses.add(`Cairn cannot express the content selector ${name} for ${format}, and narrows it to ${left}.`)
+    losses.add(
+      `Cairn cannot express the content selector ${name} for ${format}, and narrows it to ${left} for ${origin}.`,
+    )
   }
   return paths
 }

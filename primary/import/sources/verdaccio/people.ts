@@ -35,9 +35,11 @@ export function verdaccioPeople(
     if (LOGGED_IN.includes(word)) return { kind: 'users' }
     return { kind: plugins.length === 0 || users.some(({ name }) => name === word) ? 'user' : 'group', name: word }
   }
+  const notes = new Set([
+    'Verdaccio keeps no list of its tokens. Clients log in again, unless "cairn import secrets" is given the values.',
+  ])
   const losses = new Set(
     sentences(
-      'Verdaccio keeps no list of its tokens. Clients log in again, unless "cairn import secrets" is given the values.',
       plugins.length > 0 &&
         `People who log in through ${plugins.join(', ')} need an identity provider here. Only rights of their groups are prepared.`,
     ),
@@ -52,7 +54,9 @@ export function verdaccioPeople(
       for (const rule of own) {
         const path = pathOf(rule.pattern)
         if (!path) {
-          losses.add(`Cairn cannot express the pattern ${rule.pattern}, so its rights are left out.`)
+          losses.add(
+            `Cairn cannot express the pattern ${rule.pattern}, so the rights that it gives to ${word} are left out.`,
+          )
           continue
         }
         const earlier = rules.slice(0, rules.indexOf(rule))
@@ -76,7 +80,7 @@ export function verdaccioPeople(
           rights.push(...forAnonymous(right, secret.length === 0 || isPublicUplink, names))
           if (holder.kind !== 'everybody' || secret.length === 0) continue
           const patterns = secret.map(({ pattern }) => pattern).join(', ')
-          losses.add(
+          notes.add(
             isPublicUplink
               ? `The uplink of ${repository} needs no credentials, so users who are created here later may read ${patterns} from it.`
               : `In ${repository}, clients without a log-in get the open names by their first letters. A new name that begins like ${patterns} may need another grant for anonymous.`,
@@ -87,7 +91,13 @@ export function verdaccioPeople(
   const groups = [...named]
     .filter((word) => holderOf(word).kind === 'group')
     .map((name) => ({ name, isExternal: true }))
-  return { users: [...new Map(users.map((user) => [user.name, user])).values()], groups, rights, losses: [...losses] }
+  return {
+    users: [...new Map(users.map((user) => [user.name, user])).values()],
+    groups,
+    rights,
+    losses: [...losses],
+    notes: [...notes],
+  }
 }
 
 function includes(wider: RightHolder, holder: RightHolder): boolean {
