@@ -74,6 +74,8 @@ export class Imports {
     const statusOf = (journal: Journal) => repositoryStatus(this.#parts, journal, openIn.get(journal.head.source) ?? 0)
     return {
       ...summary,
+      // An acceptance can be taken back after the last round.
+      state: summary.state === 'finished' && differences.open > 0 ? 'copied' : summary.state,
       asked: planInput.safeParse((await this.#jobOf(record))?.input).data ?? null,
       plan: text ?? null,
       survey: record.survey ?? null,
@@ -237,7 +239,7 @@ export class Imports {
         const plan = checkPlan({ ...earlier, source: { ...wanted, kind: kind.name }, limits, repositories })
         const people = await surveyPeople(this.#parts, source, plan)
         found.notes.push(validatorsNote(this.#parts, plan), ...people.notes)
-        // A passing refusal must not stop an applied import from following the source's rights.
+        // A temporary refusal must not stop an applied import from following the source's rights.
         const bringsPeople = applied === undefined ? people.canCome : plan.people
         await this.#table.setDraft(name, planText({ ...plan, people: bringsPeople }, found), found)
         return { files: found.files, bytes: found.bytes }

@@ -178,6 +178,8 @@ describe('switching from Verdaccio', { skip }, () => {
     assert.equal((await job.apply()).differences.open, 1)
     await fleet.api('POST', `${job.path}/accept`, { names: [difference?.name] })
     assert.equal((await job.round({ last: true })).state, 'finished')
+    await fleet.api('POST', `${job.path}/accept`, { names: [difference?.name], undo: true })
+    assert.equal((await job.ended()).state, 'copied')
   })
 
   it("after the switch, npm installs Verdaccio's lock file, and publishes and changes packages at the old address", async () => {
