@@ -2,6 +2,7 @@
  * Finds the file that an upload has stored. Some formats choose its path themselves, so the path in the URL may belong to another package,
  * and a repeated upload commits nothing that would name the file.
  */
+import { posix } from 'node:path'
 import type { Digest } from '../../records/files.js'
 import type { FileRecord } from '../../records/packages.js'
 import type { RepositoryCall } from '../../serving/calling.js'
@@ -26,14 +27,10 @@ export async function uploadedFile(
   const fileAt = (path: string) => call.repository.file(path).catch(unlessRefused)
   if (committed[0] !== undefined) return fileAt(committed.includes(asked) ? asked : committed[0])
   const copies = digest === undefined ? [] : await call.pathsWith(digest)
-  const namesakes = copies.filter((path) => nameOf(path) === nameOf(asked))
+  const namesakes = copies.filter((path) => posix.basename(path) === posix.basename(asked))
   for (const path of new Set([asked, ...namesakes, ...copies])) {
     const file = await fileAt(path)
     if (file && (digest === undefined || file.digest === digest) && call.may('write', file.path)) return file
   }
   return undefined
-}
-
-function nameOf(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1)
 }
