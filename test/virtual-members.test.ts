@@ -111,6 +111,8 @@ describe('the members of a virtual repository', () => {
       await fleet.api('PUT', `/repository/mix/${name}`, publishDocument({ name, version }))
     await grant('mix-local')
     for (const path of ['secret', 'open-kit/-/open-kit-7']) await grant('mix-local', { effect: 'deny', path })
+    // The catalogue follows the publishes in the background, and may have the first of them without the last.
+    await until(async () => /7\.7\.7.*secret-kit/s.test(await (await admin(`${REST}/mix/packages`)).text()))
     const hidden = /secret|7\.7\.7/
     const lists = [
       'packages',
