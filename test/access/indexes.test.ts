@@ -54,10 +54,10 @@ describe('indexes over a whole repository', () => {
       await plant(send, `/repository/${secret}`, format, 'aster')
     }
     dev = `Basic ${Buffer.from(`dev:${PASSWORD}`).toString('base64')}`
+    // Each RPM repository generates an RSA key for its first index, which takes long on a busy machine.
     for (const [format, index] of Object.entries(INDEXES))
-      await until(
-        async () => (await statusOf(fleet.nodeUrls[0], `/repository/${format}-held/${index}`, fleet.admin)) === 200,
-      )
+      for (const key of [`${format}-own`, `${format}-all`, `${format}-held`])
+        await until(async () => (await statusOf(fleet.nodeUrls[0], `/repository/${key}/${index}`, fleet.admin)) === 200)
   })
   after(() => fleet.close())
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
-import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { CHROMIUM, newVisitor, openBrowser } from './chromium.js'
 import { missing } from './client.js'
@@ -30,6 +30,8 @@ describe('searching in a browser', missing(CHROMIUM), () => {
         publishDocument({ name, version: '1.0.0', description }),
       )
     browser = await openBrowser()
+    const found = () => fleet.api('GET', '/api/v1/search/packages?q=garden') as Promise<{ items: unknown[] }>
+    await until(async () => (await found()).items.length === 3)
   })
   after(async () => {
     await browser?.close()

@@ -40,7 +40,8 @@ describe('the home pages and the search', () => {
         await (await fetch(url, { headers: { authorization: fleet.admin } })).arrayBuffer()
     }
     admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
-    await until(async () => (await search('q=grid')).items.length === 3)
+    const found = async () => foundPackageList.parse(await fleet.api('GET', '/api/v1/search/packages?q=grid'))
+    await until(async () => (await found()).items.length === PACKAGES.length)
   })
   after(() => fleet?.close())
 
