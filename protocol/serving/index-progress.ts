@@ -3,6 +3,7 @@
  * their changes, so that many uploads share one build. It is therefore the reader who waits, and only while a build is due. The primary knows
  * that from its indexer (primary/packages/index-sets/indexer.ts), and a node asks the primary (node/link/index-progress.ts).
  */
+import { RegistryError } from '../errors.js'
 import { OUTDATED_INDEX } from '../format/index-set.js'
 import type { Reply } from '../http/reply.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -14,8 +15,21 @@ const FIRST_PATIENCE_MS = 25_000
 const NEW_MS = 60_000
 
 /** How many milliseconds a reader waits for a build. */
-export function indexPatience({ createdAt }: RepositoryRecord, nowMs: number): number {
-  return nowMs - Date.parse(createdAt) < NEW_MS ? FIRST_PATIENCE_MS : PATIENCE_MS
+export function indexPatience(record: RepositoryRecord, nowMs: number): number {
+  return isNew(record, nowMs) ? FIRST_PATIENCE_MS : PATIENCE_MS
+}
+
+/**
+ * Called with the error of a reader who has waited for a build in vain. A new repository may have no index yet, and a 404 would tell the
+ * client that its address is wrong. Older repositories keep the 404, because clients also ask for lists that are optional.
+ */
+export function refuseUnbuilt(error: unknown, record: RepositoryRecord, nowMs: number): void {
+  if (error instanceof RegistryError && error.kind === 'missing' && isNew(record, nowMs))
+    throw new RegistryError('unavailable', `The indexes of ${record.key} are not ready yet`, { retryAfter: 5 })
+}
+
+function isNew({ createdAt }: RepositoryRecord, nowMs: number): boolean {
+  return nowMs - Date.parse(createdAt) < NEW_MS
 }
 
 export interface IndexProgress {

@@ -43,7 +43,7 @@ import { type CountFor, counting } from './counting.js'
 import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
 import { HotReplies } from './hot.js'
-import { asOutdated, type IndexProgress } from './index-progress.js'
+import { asOutdated, type IndexProgress, refuseUnbuilt } from './index-progress.js'
 import { PublishMembers } from './publish-member.js'
 import {
   asksAsSigner,
@@ -318,6 +318,7 @@ export class Registry {
         reply = await writeAsArtifactory(call, route, target, address)
       else reply = await (route ? route.handle(call) : call.send(path.slice(1)))
     } catch (error) {
+      if (!isCurrent) refuseUnbuilt(error, record, (this.#options.nowMs ?? Date.now)())
       const lacksCatalogue = error instanceof RegistryError && error.code === 'catalogue_incomplete'
       if (lacksCatalogue && isRead(request) && this.#options.primary?.reachable) return this.#forwarding.send(request)
       const member = await this.#publishMembers.targetAfter(error, target, request, principal)

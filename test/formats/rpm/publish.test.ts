@@ -53,3 +53,17 @@ it('the indexes of an RPM repository leave out packages whose licence is blocked
   )
   assert.equal((await ann(`${at}/Packages/free-1.0-1.noarch.rpm`)).status, 403)
 })
+
+it('a new repository whose first index is late answers 503 instead of saying that it has no index', async (t) => {
+  t.mock.method(fleet.indexer, 'note', () => undefined)
+  t.mock.method(fleet.indexer, 'isBehind', () => true)
+  t.mock.method(fleet.indexer, 'listed', async () => false)
+  await fleet.repository('late', 'rpm', { createdAt: fleet.now() })
+  const reply = await ann(`${ORIGIN}/repository/late/repodata/repomd.xml`)
+  assert.deepEqual([reply.status, reply.headers.get('retry-after')], [503, '5'])
+  assert.match(await reply.text(), /indexes of late are not ready/)
+  assert.equal((await ann(`${ORIGIN}/repository/late/absent.rpm`)).status, 404)
+  // Clients ask for optional lists, too, and must go on with the previous index of an older repository.
+  await fleet.repository('older', 'rpm', { createdAt: '2020-01-01T00:00:00.000Z' })
+  assert.equal((await ann(`${ORIGIN}/repository/older/repodata/comps.xml`)).status, 404)
+})
