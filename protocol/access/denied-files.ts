@@ -135,7 +135,9 @@ async function describedVersions(
     const { package: name, version } = step
     if (step.kind === 'amend' && growing.some((one) => one.package === name && one.version === version)) continue
     const before = step.kind === 'tag' ? await metadata.tag(scope, name, step.tag) : undefined
-    for (const one of [version, before]) if (one) found.push(await metadata.version(scope, name, one))
+    // The version of a plain file is ''.
+    for (const one of [version, before])
+      if (typeof one === 'string') found.push(await metadata.version(scope, name, one))
   }
   return found.filter((version) => version !== undefined)
 }

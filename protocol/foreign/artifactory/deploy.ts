@@ -23,7 +23,7 @@ import { SHA256_HEADERS } from './checksum-deploy.js'
 import { fileInfo } from './items.js'
 import { ownProperties, splitPair } from './property-lists.js'
 import { removeFile } from './remove-file.js'
-import { removeFolder } from './remove-folder.js'
+import { namesTopFolder, removeFolder } from './remove-folder.js'
 import { RECEIVED_DIGEST, uploadedFile } from './uploaded-file.js'
 
 /** `jf` uploads a symbolic link as an empty file with these properties. A file that replaces it must lose them. */
@@ -52,7 +52,10 @@ export async function writeAsArtifactory(
   const { request, repository } = call
   const { format, path } = target
   const isFolder = format.isPlain && path.endsWith('/')
-  if (request.method === 'DELETE') return isFolder ? removeFolder(call, target) : removeFile(call, route, target)
+  if (request.method === 'DELETE') {
+    if (await namesTopFolder(call, target)) return removeFolder(call, { ...target, path: `${path}/` })
+    return isFolder ? removeFolder(call, target) : removeFile(call, route, target)
+  }
   if (isFolder) throw notOffered('empty folders', 'Upload a file with its whole path, and its folders exist')
   if (
     ['x-explode-archive', 'x-explode-archive-atomic'].some(

@@ -11,12 +11,11 @@ import { unlessRefused } from './checksum-deploy.js'
 
 export async function removeFile(call: RepositoryCall, route: FormatRoute, target: RequestTarget): Promise<Reply> {
   const path = target.path.slice(1)
-  // Other clients rely on removing a whole version by naming one of its files.
-  const isJf = /jfrog/i.test(call.request.headers.get('user-agent') ?? '')
   call.onCommit = async (steps) => {
     for (const step of steps) {
       const paths = await pathsRemovedBy(call, step)
-      if (isJf && paths.includes(path)) refuseOtherFiles(path, paths)
+      // Other clients rely on removing a whole version by naming one of its files.
+      if (isJf(call) && paths.includes(path)) refuseOtherFiles(path, paths)
       if (!target.through) continue
       for (const removed of paths) {
         const file = await call.repository.file(removed).catch(unlessRefused)
@@ -25,6 +24,10 @@ export async function removeFile(call: RepositoryCall, route: FormatRoute, targe
     }
   }
   return route.handle(call)
+}
+
+export function isJf({ request }: RouteCall<unknown>): boolean {
+  return /jfrog/i.test(request.headers.get('user-agent') ?? '')
 }
 
 /** Throws `conflict` if the virtual repository that the client has addressed serves another member's file in place of this one. */

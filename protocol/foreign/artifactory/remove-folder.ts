@@ -6,9 +6,27 @@ import { empty, type Reply } from '../../http/reply.js'
 import type { Step } from '../../records/changes.js'
 import type { RequestTarget } from '../../serving/resolver.js'
 import { notOffered } from '../call.js'
-import { refuseShadowed } from './remove-file.js'
+import { isJf, refuseShadowed } from './remove-file.js'
 
 const MOST_FILES = 1000
+
+/** `jf` names a top-level folder without a trailing slash. Throws `conflict` if a file has that name too, since `jf` may mean either. */
+export async function namesTopFolder(
+  call: RouteCall<unknown>,
+  { format, path, through }: RequestTarget,
+): Promise<boolean> {
+  const name = path.slice(1)
+  if (!format.isPlain || !isJf(call) || name.includes('/')) return false
+  const { key } = through ?? call.repository
+  const firstAt = async (prefix: string): Promise<string | undefined> =>
+    (await call.elsewhere(key, prefix)?.held().files({ prefix, limit: 1 }))?.[0]?.path
+  if ((await firstAt(`${name}/`)) === undefined) return false
+  if ((await firstAt(name)) !== name) return true
+  throw new RegistryError(
+    'conflict',
+    `${name} is both a file and a folder in ${key}, and jf does not say which one it means. Remove the file with "cairn rm KEY/PATH", or the folder's files with "jf rt delete KEY/PATH/"`,
+  )
+}
 
 /** Removes all of those files or none. Files that the caller cannot see stay, also quarantined ones, since `jf` could not exclude them. */
 export async function removeFolder(call: RouteCall<unknown>, { path: asked, through }: RequestTarget): Promise<Reply> {

@@ -184,6 +184,25 @@ describe('the interfaces of Artifactory and Nexus', () => {
     assert.deepEqual([await remove('both/docs/own'), await remove('scratch/docs/a.txt')], [204, 204])
   })
 
+  it("a virtual repository's deny keeps a repeated upload from changing the properties of a plain file", async () => {
+    const rights = { user: 'ann', repository: 'both', actions: ['write'] }
+    await api('POST', '/grants', { ...rights, effect: 'deny', path: 'fixed' })
+    await api('POST', '/grants', rights)
+    const upload = (name: string) => send(`/artifactory/both/${name};by=ann`, 'ann', { method: 'PUT', body: name })
+    await until(async () => (await upload('loose')).ok)
+    await put('/artifactory/scratch/fixed', 'fixed')
+    assert.equal((await upload('fixed')).status, 403)
+  })
+
+  it('jf deletes a top-level folder, but never a file of that name in its place', async () => {
+    for (const path of ['top', 'top/a', 'top2']) await put(`/artifactory/scratch/${path}`, path)
+    const remove = (client: string) =>
+      status('/artifactory/scratch/top', 'admin', { method: 'DELETE', headers: { 'user-agent': client } })
+    assert.deepEqual([await remove('jfrog'), await remove('curl'), await remove('curl')], [409, 204, 404])
+    assert.equal(await remove('jfrog'), 204)
+    assert.deepEqual(await names({ repo: 'scratch', $or: [{ path: 'top' }, { name: 'top2' }] }), ['top2'])
+  })
+
   it('jf cannot remove a whole version by deleting one of its files, but other clients can', async () => {
     const sources = jar('pair', '1', '-sources.jar')
     for (const path of [jar('pair', '1'), sources, jar('pair', '2')]) await put(`/artifactory/maven2/${path}`, path)
