@@ -74,8 +74,6 @@ export class Imports {
     const statusOf = (journal: Journal) => repositoryStatus(this.#parts, journal, openIn.get(journal.head.source) ?? 0)
     return {
       ...summary,
-      // An acceptance can be taken back after the last round.
-      state: summary.state === 'finished' && differences.open > 0 ? 'copied' : summary.state,
       asked: planInput.safeParse((await this.#jobOf(record))?.input).data ?? null,
       plan: text ?? null,
       survey: record.survey ?? null,
@@ -198,9 +196,10 @@ export class Imports {
       throw new RegistryError('conflict', `The import ${name} is at work; verify it afterwards`, {
         code: 'import_busy',
       })
+    const losses = record.differences.filter(({ repository }) => repository === PEOPLE)
     await verify(
       this.#parts,
-      { plan, credential: await this.#table.credential(name), turn: this.#sourceTurn(name) },
+      { plan, losses, credential: await this.#table.credential(name), turn: this.#sourceTurn(name) },
       request,
     )
   }
@@ -341,7 +340,10 @@ export class Imports {
     const job = await this.#jobOf(before)
     // A job that has just ended has changed the record.
     const [record = before] = isBusy(job) ? [] : await this.#table.list(before.name)
-    return summaryOf(this.#parts, record, job, this.#running.get(record.name)?.status)
+    const summary = await summaryOf(this.#parts, record, job, this.#running.get(record.name)?.status)
+    // An acceptance can be taken back after the last round.
+    const isReopened = summary.state === 'finished' && (await countDifferences(await this.#reported(record))).open > 0
+    return isReopened ? { ...summary, state: 'copied' } : summary
   }
 
   async #reported(record: ImportRecord): Promise<ReportParts> {

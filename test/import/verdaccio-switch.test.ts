@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
@@ -16,6 +16,7 @@ import { publishDocument } from '../support/npm-package.js'
 import { basic } from './people-world.js'
 import { type RunningVerdaccio, skip, startVerdaccio } from './products/verdaccio.js'
 import { notesOf } from './products/visitor.js'
+import { verified } from './verifying.js'
 
 const RULES = `
   '@payroll/*': { access: ann, publish: ann, proxy: public }
@@ -167,6 +168,14 @@ describe('switching from Verdaccio', { skip }, () => {
     assert.match((await verify()).join(), /tag stable/)
   })
 
+  it("the last round names Verdaccio's files of users and rights if its folder lacks them", async () => {
+    const files = ['conf/config.yaml', 'storage/htpasswd'].map((path) => join(importFolder(fleet), 'old', path))
+    for (const file of files) await rename(file, `${file}.away`)
+    const { differences } = await job.round({ last: true })
+    for (const file of files) await rename(`${file}.away`, file)
+    assert.match(JSON.stringify(differences.first), /no file config\.yaml.*no file htpasswd/)
+  })
+
   it('a new user of Verdaccio who cannot come stops the last round until that is accepted by name', async () => {
     await signUp('admin')
     await job.plan({ address: 'old' })
@@ -180,6 +189,8 @@ describe('switching from Verdaccio', { skip }, () => {
     assert.equal((await job.round({ last: true })).state, 'finished')
     await fleet.api('POST', `${job.path}/accept`, { names: [difference?.name], undo: true })
     assert.equal((await job.ended()).state, 'copied')
+    assert.match(JSON.stringify(await fleet.api('GET', '/api/v1/imports')), /"state":"copied"/)
+    assert.match((await verified(fleet, 'old')).findings.join(), /login :people\/\w+: The user admin/)
   })
 
   it("after the switch, npm installs Verdaccio's lock file, and publishes and changes packages at the old address", async () => {

@@ -13,6 +13,7 @@ import { Resolver } from '../../../protocol/serving/resolver.js'
 import { credentialOf } from '../../packages/repositories/repositories.endpoints.js'
 import type { OriginCredential } from '../../packages/upstream/credentials.js'
 import { urlOf, withSource } from '../connect.js'
+import type { RepositoryDifference } from '../differences.js'
 import { refuseOwnAddress } from '../own-address.js'
 import type { ImportParts } from '../parts.js'
 import { type ImportPlan, wantedIn } from '../plan.js'
@@ -41,6 +42,8 @@ export interface VerifyRequest {
 
 export interface VerifiedImport {
   plan: ImportPlan
+  /** The users and rights that the newest round could not bring. Asking as other users would not find them. */
+  losses: readonly RepositoryDifference[]
   credential: OriginCredential | undefined
   /** Keeps rounds and other verifications away from the source meanwhile. */
   turn: Slots
@@ -102,7 +105,7 @@ export async function verify(parts: ImportParts, imported: VerifiedImport, reque
 
 async function compare(
   run: VerifyRun,
-  { plan, credential }: VerifiedImport,
+  { plan, losses, credential }: VerifiedImport,
   { users: given, address, reads, repositories }: VerifyOptions,
   source: Source,
   http: SourceHttp | undefined,
@@ -119,6 +122,7 @@ async function compare(
   const isChosen = (name: string) => names.size === 0 || names.has(name)
   const chosen = pairs.filter(({ planned }) => isChosen(planned.from))
   if (reads) return replayReads(run, chosen, reads)
+  for (const { repository, path, reason } of losses) await findings.difference('login', { repository, path }, reason)
   for (const { from } of wantedIn(plan)) if (!isChosen(from)) findings.note('These repositories were not chosen', from)
   await compareRepositories(run, source, pairs, isChosen)
   if (address !== undefined) await compareLivePackages(run, chosen, users)

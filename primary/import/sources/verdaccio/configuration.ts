@@ -29,6 +29,8 @@ export interface VerdaccioConfiguration {
   storage: string
   database: string
   htpasswd: string | undefined
+  /** The files with rights and users that the folder lacks. */
+  missing: string[]
   /** The first rule that matches a package decides. */
   rules: PackageRule[]
   uplinks: Record<string, z.output<typeof uplink>>
@@ -63,13 +65,18 @@ export async function readConfiguration(tree: Tree): Promise<VerdaccioConfigurat
       'invalid',
       `${file} is not understood at ${parsed.error.issues[0]?.path.join('.') || 'its top'}`,
     )
+  const htpasswd = await first([...places(parsed.data.auth?.htpasswd?.file ?? 'htpasswd'), 'storage/htpasswd'])
+  const plugins = Object.keys(auth).filter((name) => name !== 'htpasswd')
+  const missing = file === undefined ? ['config.yaml'] : []
+  if (htpasswd === undefined && ('htpasswd' in auth || plugins.length === 0)) missing.push('htpasswd')
   return {
     storage: database.replace(/[^/]*$/, ''),
     database,
-    htpasswd: await first([...places(parsed.data.auth?.htpasswd?.file ?? 'htpasswd'), 'storage/htpasswd']),
+    htpasswd,
+    missing,
     rules: Object.entries(packages).map(([pattern, one]) => ({ pattern, ...one })),
     uplinks,
-    plugins: Object.keys(auth).filter((name) => name !== 'htpasswd'),
+    plugins,
   }
 }
 

@@ -18,7 +18,7 @@ const LISTS: [Action, (rule: PackageRule) => string[]][] = [
 ]
 
 export function verdaccioPeople(
-  { rules, plugins }: VerdaccioConfiguration,
+  { rules, plugins, missing }: VerdaccioConfiguration,
   repositories: readonly SourceRepository[],
   names: readonly string[],
   htpasswd: string,
@@ -40,6 +40,10 @@ export function verdaccioPeople(
   ])
   const losses = new Set(
     sentences(
+      ...missing.map(
+        (file) =>
+          `The folder has no file ${file}, so the users or rights in that file are left out. Copy it into the folder.`,
+      ),
       plugins.length > 0 &&
         `People who log in through ${plugins.join(', ')} need an identity provider here. Only rights of their groups are prepared.`,
     ),
