@@ -74,12 +74,13 @@ async function settleClaims(run: ApplyRun, begun: Set<ResourceTask>, unfinished:
   const { plan, target, claims } = run
   const state = await readState(target)
   const settled = new Map<StoredResource, ResourceClaim>()
+  const spared = new Set(plan.spared.map(({ section, stored }) => plan.claimOn(section, stored)))
   for (const [section, resources] of state)
     for (const stored of resources) {
       const claim = plan.claimOn(section, stored)
       const isOwn = plan.owns(section, stored)
-      // A resource that the file only found is released when the file stops describing it.
-      if (claim && (!isOwn || claim.isMade || unfinished.size > 0))
+      // A resource that the file only found is released when the file stops describing it, unless the next run must spare its denies.
+      if (claim && (!isOwn || claim.isMade || spared.has(claim) || unfinished.size > 0))
         settled.set(stored, { ...claim, instance: stored.instance, owner: isOwn ? plan.owner : claim.owner })
     }
   const tasks = plan.tasks.filter((task) => (task.stored ? !unfinished.has(task) : begun.has(task)))

@@ -13,7 +13,7 @@ import { differenceOf } from './difference.js'
 import { FileEntries, type FileEntry, problemOf, type StoredState, spelledSecrets } from './entries.js'
 import { pair, unknownMentions } from './pairing.js'
 import { type ApplyTarget, readState } from './target.js'
-import { type RehearsedCall, type ResourceTask, runTasks } from './tasks.js'
+import { type RehearsedCall, type ResourceTask, restrictedAmong, runTasks } from './tasks.js'
 
 export class ApplyPlan {
   owner: string
@@ -23,6 +23,8 @@ export class ApplyPlan {
   readonly tasks: ResourceTask[] = []
   readonly changes = new Map<ResourceTask, ConfigurationChange>()
   calls: RehearsedCall[] = []
+  /** Resources that the file only found, and has dropped together with a deny or a rule that it made for them. */
+  spared: ResourceTask[] = []
   readonly #request: ConfigurationRequest
   readonly #claims: Claims
   #claimed: ReadonlyMap<string, ResourceClaim> = new Map()
@@ -66,7 +68,7 @@ export class ApplyPlan {
     this.#addRemovals(before, new Set(pairs.values()), this.#request.prune || entries.head.prune === true)
 
     const faults = await faultsIn(target, [])
-    const journal = await runTasks(this.tasks, target.operations, by)
+    const journal = await runTasks(this.tasks, this.spared, target.operations, by)
     for (const { section, name, entry, refusal } of this.tasks)
       if (refusal && entry) this.problems.push(problemOf(entry, refusal, fieldMeantBy(refusal, entry)))
       else if (refusal) this.notes.push(`The ${section.title(name)} is kept: ${refusal}`)
@@ -118,15 +120,20 @@ export class ApplyPlan {
   }
 
   #addRemovals(before: StoredState, described: ReadonlySet<StoredResource>, prunes: boolean): void {
+    const dropped: Record<'made' | 'found', ResourceTask[]> = { made: [], found: [] }
     for (const [section, resources] of [...before].reverse())
       for (const stored of section.declared.remove ? resources : []) {
         if (described.has(stored) || !this.owns(section, stored)) continue
         const { name, values } = stored
         const stays = (why: string) => this.notes.push(`The ${section.title(name)} is no longer described, ${why}`)
-        if (!this.claimOn(section, stored)?.isMade) stays('and stays because the file did not make it')
+        const removal = { section, name, entry: undefined, stored, fields: [], calls: section.removalOf(values) }
+        const isMade = this.claimOn(section, stored)?.isMade
+        dropped[isMade ? 'made' : 'found'].push(removal)
+        if (!isMade) stays('and stays because the file did not make it')
         else if (!prunes) stays('and stays until it is pruned')
-        else this.tasks.push({ section, name, entry: undefined, stored, fields: [], calls: section.removalOf(values) })
+        else this.tasks.push(removal)
       }
+    this.spared = restrictedAmong(dropped.found, dropped.made)
   }
 
   async #compare(after: StoredState, called: ReadonlySet<ResourceTask>): Promise<void> {

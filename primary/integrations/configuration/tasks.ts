@@ -31,14 +31,19 @@ export interface RehearsedCall {
 /**
  * A task that is refused is tried again as long as others succeed, since one of them may create what it needs or free a name. Removals wait
  * until nothing else can go on, and each section is settled before the next one begins. Denies come before the grants that they narrow and go
- * after them, in case the run is interrupted.
+ * after them, in case the run is interrupted. `spared`: removals that are never run, and whose denies and rules therefore stay.
  */
-export async function runTasks(tasks: ResourceTask[], operations: Operations, by: string): Promise<RehearsedCall[]> {
+export async function runTasks(
+  tasks: ResourceTask[],
+  spared: ResourceTask[],
+  operations: Operations,
+  by: string,
+): Promise<RehearsedCall[]> {
   const journal: RehearsedCall[] = []
   /** Tasks that failed because of another machine, which would only cost another deadline. */
   const hopeless = new Set<ResourceTask>()
 
-  const removals = tasks.filter(({ entry }) => !entry)
+  const removals = [...tasks.filter(({ entry }) => !entry), ...spared]
   const removalsByName = new Map(removals.map((task) => [`${task.section.declared.name} ${task.name}`, task]))
   /** A pattern stands for the first kept resource that it matches. */
   const removalOf = (section: string, name: string): ResourceTask | undefined =>
@@ -88,6 +93,17 @@ export async function runTasks(tasks: ResourceTask[], operations: Operations, by
   await settle(tasks.filter((task) => task.entry || !restrictedBy(task)))
   await settle(tasks)
   return journal
+}
+
+/** The candidates whose resources a deny or a rule among `others` names. */
+export function restrictedAmong(candidates: readonly ResourceTask[], others: readonly ResourceTask[]): ResourceTask[] {
+  const named = others.flatMap((task) => restrictedBy(task) ?? [])
+  const keys = new Set(named.flatMap(([section, name]) => (typeof name === 'string' ? `${section} ${name}` : [])))
+  const patterns = [...keys].filter((key) => key.includes('*'))
+  return candidates.filter(({ section, name }) => {
+    const key = `${section.declared.name} ${name}`
+    return keys.has(key) || patterns.some((pattern) => matches(pattern, key))
+  })
 }
 
 function restrictedBy({ section, entry, stored }: ResourceTask): [section: string, name: unknown][] | undefined {

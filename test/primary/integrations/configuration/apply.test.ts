@@ -187,6 +187,15 @@ users: [{username: outsider}]`,
     await isMissing('/projects/kept')
   })
 
+  it('pruning keeps the deny of a repository that stays because the file did not make it', async () => {
+    await site.api('POST', '/api/v1/repositories', { key: 'adopted', format: 'generic' })
+    const deny = 'grants: [{user: anonymous, repository: adopted, effect: deny, actions: [read]}]'
+    await site.apply('adopted.yaml', repositories('adopted') + deny)
+    await site.apply('adopted.yaml', '{}')
+    assert.match(await site.apply('adopted.yaml', '{}', '--prune'), /is kept: It restricts the repository adopted/)
+    assert.match(await site.apply('adopted.yaml', repositories('adopted'), '--prune'), /^- grant that denies/)
+  })
+
   it('a deny is created before the grant that it narrows, and pruned after it', async () => {
     const grant = (more: string) => `{group: ordered, repository: "*", actions: [read], ${more}}`
     const group = 'groups: [{name: ordered}]'
