@@ -1,11 +1,14 @@
 /** Artifactory's three calls that change properties. Each becomes a call of Cairn's own endpoint, with its checks and its audit entry. */
 import { z } from 'zod'
+import { touches } from '../../access/denied-files.js'
+import { requireAccess } from '../../access/refusal.js'
 import { readJson } from '../../api/body.js'
 import { propertyName } from '../../api/properties.js'
 import { encodePath } from '../../api/shapes.js'
 import { RegistryError } from '../../errors.js'
 import { empty, type Reply } from '../../http/reply.js'
 import { withRequestView } from '../../http/request.js'
+import type { RepositoryRecord } from '../../records/repositories.js'
 import { type ForeignCall, notOffered } from '../call.js'
 import { ownProperties, type PropertyLists, splitPair, splitValues } from './property-lists.js'
 import { requireItem } from './storage.js'
@@ -49,10 +52,19 @@ function listedIn({ query }: ForeignCall): string {
   return listed
 }
 
+/** The endpoint checks the member that holds the file. A virtual repository need not allow the change, but it can deny it. */
+function refuseDenied({ parts: { gate }, principal }: ForeignCall, addressed: RepositoryRecord, path: string): void {
+  if (addressed.type !== 'virtual') return
+  const denied = gate.deniedPaths(principal, 'write', addressed)
+  if (touches(denied, path) || gate.isDeniedEverywhere(principal, 'write', addressed))
+    requireAccess(gate, principal, 'write', addressed, path)
+}
+
 async function change(call: ForeignCall, set: PropertyLists, removed: string[]): Promise<Reply> {
   const { repository, path, file } = await requireItem(call)
   if (!file)
     throw notOffered('properties of folders', 'Set them on the files, as in: jf rt set-props "KEY/FOLDER/*" NAME=VALUE')
+  refuseDenied(call, repository.record, path)
   const properties = { ...Object.fromEntries(removed.map((name) => [propertyName(name), null])), ...ownProperties(set) }
   async function* body(): AsyncGenerator<Uint8Array> {
     yield Buffer.from(JSON.stringify({ properties }))

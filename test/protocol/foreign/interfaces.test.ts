@@ -184,14 +184,17 @@ describe('the interfaces of Artifactory and Nexus', () => {
     assert.deepEqual([await remove('both/docs/own'), await remove('scratch/docs/a.txt')], [204, 204])
   })
 
-  it("a virtual repository's deny keeps a repeated upload from changing the properties of a plain file", async () => {
+  it("a virtual repository's deny protects the properties of a plain file, also from a repeated upload", async () => {
     const rights = { user: 'ann', repository: 'both', actions: ['write'] }
     await api('POST', '/grants', { ...rights, effect: 'deny', path: 'fixed' })
-    await api('POST', '/grants', rights)
+    await api('POST', '/grants', { ...rights, actions: ['read'] })
     const upload = (name: string) => send(`/artifactory/both/${name};by=ann`, 'ann', { method: 'PUT', body: name })
     await until(async () => (await upload('loose')).ok)
     await put('/artifactory/scratch/fixed', 'fixed')
     assert.equal((await upload('fixed')).status, 403)
+    const set = (name: string) => status(`${STORAGE}/both/${name}?properties=a=b`, 'ann', { method: 'PUT' })
+    await until(async () => (await set('loose')) === 204)
+    assert.equal(await set('fixed'), 403)
   })
 
   it('jf deletes a top-level folder, but never a file of that name in its place', async () => {
