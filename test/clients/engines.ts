@@ -59,7 +59,11 @@ export class Engine {
   }
 
   async start(below: string): Promise<void> {
-    this.#options = { cwd: await mkdtemp(join(below, 'image-')), home: await newHome(below) }
+    const home = await newHome(below)
+    // By default, podman and buildah keep logins below /run, where skopeo would find them when a later test gets the same port.
+    const variables = { REGISTRY_AUTH_FILE: join(home, 'auth.json') }
+    await writeFile(variables.REGISTRY_AUTH_FILE, '{"auths":{}}')
+    this.#options = { cwd: await mkdtemp(join(below, 'image-')), home, variables }
     const content = `for ${this.name}\n${'moss '.repeat(1_000_000)}`
     await writeFile(join(this.#options.cwd, 'layer.tar'), tar([{ name: 'hello.txt', content }]))
     await writeFile(join(this.#options.cwd, 'Containerfile'), 'FROM scratch\nADD layer.tar /\n')
