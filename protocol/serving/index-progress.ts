@@ -20,7 +20,7 @@ export function indexPatience(record: RepositoryRecord, nowMs: number): number {
 }
 
 /**
- * Called with the error of a reader who has waited for a build in vain. A new repository may have no index yet, and a 404 would tell the
+ * Throws `unavailable` in place of `missing` after a build was late. A new repository may have no index yet, and a 404 would tell the
  * client that its address is wrong. Older repositories keep the 404, because clients also ask for lists that are optional.
  */
 export function refuseUnbuilt(error: unknown, record: RepositoryRecord, nowMs: number): void {

@@ -60,7 +60,7 @@ export class Engine {
 
   async start(below: string): Promise<void> {
     const home = await newHome(below)
-    // By default, podman and buildah keep logins below /run, where skopeo would find them when a later test gets the same port.
+    // Podman and buildah keep logins below /run by default, where skopeo would find them when a later test gets the same port.
     const variables = { REGISTRY_AUTH_FILE: join(home, 'auth.json') }
     await writeFile(variables.REGISTRY_AUTH_FILE, '{"auths":{}}')
     this.#options = { cwd: await mkdtemp(join(below, 'image-')), home, variables }
