@@ -7,12 +7,13 @@ import { nodeList } from '../../protocol/api/shapes/nodes.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, testFleet, until } from '../support/fleet.js'
 import { newDatabase, query } from '../support/shared-postgres.js'
-import { bytes, scriptedUpstream } from '../support/upstream.js'
+import { gated, scriptedUpstream } from '../support/upstream.js'
 
 const KIB = 1024
 
 it('a node’s page says what it served and saved, also before a restart without the primary', async (test) => {
-  const upstream = await scriptedUpstream(bytes(randomBytes(200 * KIB)))
+  const far = gated(randomBytes(200 * KIB), 100 * KIB)
+  const upstream = await scriptedUpstream(far.answer)
   const databaseUrl = (await newDatabase()) ?? assert.fail('npm test provides the database server')
   const fleet = await testFleet({ nodes: 1, primary: { databaseUrl, upstreamAllow: ['127.0.0.1'] } })
   test.after(() => fleet.close().then(() => upstream.close()))
@@ -30,7 +31,12 @@ it('a node’s page says what it served and saved, also before a restart without
     until(
       async () => (await (await fetch(`${fleet.nodeUrls[0]}/repository/${path}`)).arrayBuffer()).byteLength > 10 * KIB,
     )
-  for (const path of ['files/a/1/a.bin', 'far/b.bin', 'far/b.bin']) await download(path)
+  await download('files/a/1/a.bin')
+  // The upstream waits until the node answers, because a file that has arrived whole counts as the primary's.
+  const arriving = await fetch(`${fleet.nodeUrls[0]}/repository/far/b.bin`)
+  far.open()
+  assert.equal((await arriving.arrayBuffer()).byteLength, 200 * KIB)
+  await download('far/b.bin')
   await fleet.stopPrimary()
   await download('files/a/1/a.bin')
   await fleet.stopNode(0)
