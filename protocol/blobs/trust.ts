@@ -3,7 +3,7 @@
  * unchanged and the check is recent, the bytes are read without hashing them again, which would halve the throughput.
  */
 import type { Stats } from 'node:fs'
-import { LRUCache } from 'lru-cache'
+import { lru } from '../runtime/lru.js'
 
 /** The properties of a file that are compared. */
 export type FileState = Pick<Stats, 'dev' | 'ino' | 'size' | 'mtimeMs' | 'ctimeMs'>
@@ -19,7 +19,7 @@ export interface FileCheck {
 }
 
 export class Trust {
-  readonly #checks = new LRUCache<string, FileCheck>({ max: ENTRIES })
+  readonly #checks = lru<FileCheck>(ENTRIES)
   readonly #reverifyMs: number
   readonly #now: () => number
 

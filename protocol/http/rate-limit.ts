@@ -4,8 +4,9 @@
  * without a limit cost nothing. Replies include the remaining number of requests (draft-ietf-httpapi-ratelimit-headers), but for downloads
  * only refusals do, because the headers of cached replies are formatted only once.
  */
-import { LRUCache } from 'lru-cache'
+import type { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
+import { lru } from '../runtime/lru.js'
 import { isConsolePath } from './path.js'
 import type { Reply } from './reply.js'
 import type { HttpRequest } from './request.js'
@@ -41,7 +42,7 @@ const OWN = new Set(['/health', '/ready', '/metrics'])
 
 export function rateLimited(answer: Handle, options: RateOptions): Handle {
   const { logins, api, downloads } = options.limits
-  const windows = new LRUCache<string, Window>({ max: REMEMBERED })
+  const windows = lru<Window>(REMEMBERED)
   return (request) => {
     const kind = kindOf(request)
     const limit = kind === 'downloads' ? downloads : kind === 'api' ? api : kind === 'logins' ? logins : 0

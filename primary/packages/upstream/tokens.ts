@@ -9,8 +9,9 @@
  *
  * If the realm gives out no token for a package, or the token does not suffice, the caller gets the 401 reply.
  */
-import { LRUCache } from 'lru-cache'
+
 import { RegistryError } from '../../../protocol/errors.js'
+import { lru } from '../../../protocol/runtime/lru.js'
 import type { Guard } from '../../network/guard.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient, UpstreamReply } from './client.js'
@@ -59,8 +60,8 @@ export class UpstreamTokens {
   readonly #guard: Pick<Guard, 'names'>
   readonly #nowMs: () => number
   /** The last challenge, by repository, origin and subject. */
-  readonly #challenges = new LRUCache<string, Challenge>({ max: REMEMBERED })
-  readonly #tokens = new LRUCache<string, Promise<Token | undefined>>({ max: REMEMBERED })
+  readonly #challenges = lru<Challenge>(REMEMBERED)
+  readonly #tokens = lru<Promise<Token | undefined>>(REMEMBERED)
 
   constructor(client: Pick<UpstreamClient, 'get'>, guard: Pick<Guard, 'names'>, nowMs: () => number) {
     this.#client = client

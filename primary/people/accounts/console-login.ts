@@ -4,11 +4,11 @@
  * minutes. The ticket becomes invalid when the account changes.
  */
 import { randomBytes } from 'node:crypto'
-import { LRUCache } from 'lru-cache'
 import type { LoginStep, OpenedSession } from '../../../admin/console-accounts.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
+import { lru } from '../../../protocol/runtime/lru.js'
 import type { ConsoleSessions } from './console-sessions.js'
 import type { Directory } from './directory.js'
 import type { SecondFactorPolicy } from './second-factor-policy.js'
@@ -28,7 +28,7 @@ export class ConsoleLogin {
   readonly #sessions: ConsoleSessions
   readonly #steps: SecondFactorPolicy
   readonly #directory: Directory
-  readonly #pending = new LRUCache<string, Pending>({ max: PENDING, ttl: TICKET_MS })
+  readonly #pending = lru<Pending>(PENDING, TICKET_MS)
 
   constructor(sessions: ConsoleSessions, steps: SecondFactorPolicy, directory: Directory) {
     this.#sessions = sessions

@@ -2,8 +2,9 @@
  * Slows down password guessing, by address and by account, in memory. Only failures count. No one is locked out for good: the
  * buckets refill, and an address that has logged in to an account before is not affected by other clients' failures.
  */
-import { LRUCache } from 'lru-cache'
+
 import { RegistryError } from '../../../protocol/errors.js'
+import { lru } from '../../../protocol/runtime/lru.js'
 
 interface Rate {
   /** Number of failures allowed at once. */
@@ -34,8 +35,8 @@ const REMEMBERED = 50_000
 export class Throttle {
   readonly #nowMs: () => number
   readonly #rates: Rates
-  readonly #buckets = new LRUCache<string, Bucket>({ max: REMEMBERED })
-  readonly #familiar = new LRUCache<string, true>({ max: REMEMBERED })
+  readonly #buckets = lru<Bucket>(REMEMBERED)
+  readonly #familiar = lru<true>(REMEMBERED)
 
   constructor(nowMs: () => number = Date.now, rates = PASSWORDS) {
     this.#nowMs = nowMs
