@@ -15,6 +15,15 @@ import { asking, type Told, told, type Way } from './told.js'
 
 const PLACES = ['primary', 'node', 'node cut off'] as const
 
+// Most of these requests are refused, and nobody reads the stack traces of the refusals.
+const { stackTraceLimit } = Error
+before(() => {
+  Error.stackTraceLimit = 0
+})
+after(() => {
+  Error.stackTraceLimit = stackTraceLimit
+})
+
 for (const format of formats) {
   describe(`access to routes: ${format.name}`, () => {
     let fleet: MemoryFleet

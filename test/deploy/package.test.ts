@@ -15,6 +15,7 @@ import { packageRoot } from '../../deploy/root.js'
 import { isRunning } from '../../primary/database/postgres/process.js'
 import { missing, newHome, program as onPath, succeeds } from '../clients/client.js'
 import { buildR, installR, R } from '../clients/r.js'
+import { MACHINE_AUTHORITIES } from '../support/authorities.js'
 import { until } from '../support/fleet.js'
 import { manualBlock } from '../support/manual-blocks.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -23,6 +24,8 @@ import { freePortOfUp } from '../support/ports.js'
 const run = promisify(execFile)
 const START_MS = 300_000
 const NOT_IN_A_CLONE = /^(?:\.git|\.build|\.dist-.*|node_modules|dist|data|coverage|.*\.tgz)$/
+/** The files at the top of these two folders are enough to show that the package leaves them out. The others would only slow each build. */
+const DEEP_IN_TESTS = /^(?:test|bench)\/[^/]+\//
 /** Settings of a careful server, each of which could keep the build from running. */
 const CAREFUL = { NODE_ENV: 'production', npm_config_omit: 'dev', npm_config_ignore_scripts: 'true' }
 const COMMIT = 'git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -q -a -m Sources'
@@ -49,7 +52,8 @@ before(async () => {
   }
   machineSettings = (await run('npm', ['config', 'get', 'globalconfig'])).stdout.trim()
 
-  const filter = (path: string) => !NOT_IN_A_CLONE.test(relative(packageRoot(), path))
+  const filter = (path: string) =>
+    ![NOT_IN_A_CLONE, DEEP_IN_TESTS].some((left) => left.test(relative(packageRoot(), path)))
   await cp(packageRoot(), origin, { recursive: true, filter })
   await paste(`git init -q && git add . && ${COMMIT}`, origin)
 
@@ -206,6 +210,7 @@ it('the types of cairn/format are complete, accept the example, and refuse a fau
 async function paste(lines: string, cwd: string, variables: Record<string, string> = {}): Promise<string> {
   const env = {
     ...process.env,
+    ...MACHINE_AUTHORITIES,
     npm_config_prefix: join(dir, 'unused'),
     npm_config_globalconfig: machineSettings,
     npm_config_prefer_offline: 'true',

@@ -4,10 +4,12 @@
  */
 import { after, describe } from 'node:test'
 import { setGlobalDispatcher } from 'undici'
+import { MACHINE_AUTHORITIES } from '../support/authorities.js'
 import { FreshConnections } from './connections.js'
 import { chargeTo } from './processor-time.js'
 import { findPromiseTracking } from './promise-tracking.js'
 
+for (const name of Object.keys(MACHINE_AUTHORITIES)) delete process.env[name]
 setGlobalDispatcher(new FreshConnections())
 const endTracking = findPromiseTracking()
 let start = (): void => undefined

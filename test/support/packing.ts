@@ -38,7 +38,7 @@ export function zstd(content: Uint8Array): Buffer {
   const blocks: Buffer[] = []
   for (let at = 0; at < content.length; at += ZSTD_BLOCK) {
     const block = Buffer.from(content.subarray(at, at + ZSTD_BLOCK))
-    const isZero = block.every((byte) => byte === 0)
+    const isZero = block.equals(Buffer.alloc(block.length))
     blocks.push(blockHeader(block.length, isZero ? 1 : 0, false), isZero ? Buffer.alloc(1) : block)
   }
   // A window of 8 MiB.

@@ -15,7 +15,7 @@ export interface Entry {
 }
 
 export function tar(entries: Entry[], end = Buffer.alloc(1024)): Buffer {
-  return Buffer.concat([...entries.map(blockOf), end])
+  return Buffer.concat([...entries.flatMap(partsOf), end])
 }
 
 export function tgz(entries: Entry[]): Buffer {
@@ -31,8 +31,8 @@ export function pax(key: string, value: string): string {
   return `${length}${body}`
 }
 
-function blockOf(entry: Entry): Buffer {
-  const content = Buffer.from(entry.content ?? '')
+function partsOf(entry: Entry): Uint8Array[] {
+  const content = entry.content instanceof Uint8Array ? entry.content : Buffer.from(entry.content ?? '')
   const header = Buffer.alloc(512)
   header.write(entry.name, 0, 100)
   header.write('0000644\0', 100)
@@ -48,5 +48,5 @@ function blockOf(entry: Entry): Buffer {
   header.fill(0x20, 148, 156)
   const sum = header.reduce((total, byte) => total + byte, entry.badChecksum ? 1 : 0)
   header.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148)
-  return Buffer.concat([header, content, Buffer.alloc((512 - (content.length % 512)) % 512)])
+  return [header, content, Buffer.alloc((512 - (content.length % 512)) % 512)]
 }

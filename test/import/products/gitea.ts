@@ -15,7 +15,8 @@ const NOBODY = 65_534
 
 export type RunningGitea = Awaited<ReturnType<typeof startGitea>>
 
-export async function startGitea() {
+/** `pageSize`: the most items in a reply of its API. Short pages take long, because Gitea hashes the token of every request. */
+export async function startGitea({ pageSize = 50 } = {}) {
   const [dir, port] = [await mkdtemp(join(tmpdir(), 'cairn-gitea-')), await freePort()]
   const [url, program, isRoot] = [`http://127.0.0.1:${port}/`, join(dir, 'gitea'), process.getuid?.() === 0]
   const user = isRoot ? 'nobody' : userInfo().username
@@ -27,7 +28,7 @@ export async function startGitea() {
   if (isRoot) await chown(dir, NOBODY, NOBODY)
   await copyFile(GITEA.command?.[0] ?? '', program)
   const configure = async (name: string, hashes: string) => {
-    await writeFile(join(dir, name), settings(user, port, hashes))
+    await writeFile(join(dir, name), settings(user, port, hashes, pageSize))
     if (isRoot) await chown(join(dir, name), NOBODY, NOBODY)
     return ['--work-path', dir, '--config', join(dir, name)]
   }
@@ -73,7 +74,7 @@ export async function startGitea() {
   }
 }
 
-function settings(user: string, port: number, hashes: string): string {
+function settings(user: string, port: number, hashes: string, pageSize: number): string {
   return `RUN_USER = ${user}
 [server]
 HTTP_ADDR = 127.0.0.1
@@ -87,7 +88,7 @@ DB_TYPE = sqlite3
 INSTALL_LOCK = true
 PASSWORD_HASH_ALGO = ${hashes}
 [api]
-MAX_RESPONSE_ITEMS = 2
+MAX_RESPONSE_ITEMS = ${pageSize}
 [cron.update_checker]
 ENABLED = false
 [picture]

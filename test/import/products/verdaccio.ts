@@ -16,14 +16,14 @@ export interface RunningVerdaccio {
   stop: () => Promise<void>
 }
 
-/** `rules`: the YAML that follows `packages:`. */
+/** `rules`: the YAML that follows `packages:`. Verdaccio hashes the password of every request, so its hashes get the lowest cost. */
 export async function startVerdaccio(folder: string, uplink: string, rules: string): Promise<RunningVerdaccio> {
   const file = join(folder, 'conf', 'config.yaml')
   await mkdir(join(folder, 'conf'), { recursive: true })
   await writeFile(
     file,
     `storage: ${folder}/storage/data
-auth: { htpasswd: { file: ${folder}/storage/htpasswd } }
+auth: { htpasswd: { file: ${folder}/storage/htpasswd, rounds: 4 } }
 uplinks: { public: { url: '${uplink}' } }
 packages:${rules}
 middlewares: { audit: { enabled: false } }
