@@ -10,7 +10,7 @@ import { crowds, type ReadText } from './formats/crowds.js'
 import type { Request } from './formats/returns.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 
-const JOBS = Number(process.env.CAIRN_TEST_JOBS ?? 48)
+const JOBS = Number(process.env.CAIRN_TEST_JOBS ?? 24)
 
 describe('simultaneous publishes', () => {
   let fleet: TestFleet

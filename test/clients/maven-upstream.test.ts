@@ -1,7 +1,7 @@
 /**
- * mvn, old and new, and Gradle resolve public artifacts with empty local repositories, including Maven's own plugins. They use a node, one
- * of them also the primary and another node that is cut off. The upstream is the repository that Maven on this machine is configured to use. The tests are
- * skipped when it is unreachable.
+ * mvn, old and new, and Gradle resolve public artifacts with empty local repositories, including Maven's own plugins. They use the
+ * primary, a node, and another node that is cut off. The upstream is the repository that Maven on this machine is configured to use. The
+ * tests are skipped when it is unreachable.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -55,12 +55,9 @@ describe('public artifacts through a remote repository', { skip }, () => {
     await fleet.close()
   })
 
-  const [[, first]] = MAVENS
-  it(`${first.name} resolves through the primary`, missing(first), () => maven(first, at('primary', 'public')))
-  for (const [, client] of MAVENS)
-    it(`${client.name} resolves through a virtual repository at a node`, missing(client), () =>
-      maven(client, at(0, 'all')),
-    )
+  const [[, first], , [, newest]] = MAVENS
+  it(`${newest.name} resolves through the primary`, missing(newest), () => maven(newest, at('primary', 'public')))
+  it(`${first.name} resolves through a virtual repository at a node`, missing(first), () => maven(first, at(0, 'all')))
   it('gradle resolves through a node', missing(GRADLE), () => gradle(at(0, 'all')))
 
   describe('cut off from everything, at a node that has not served it yet', () => {

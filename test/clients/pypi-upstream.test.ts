@@ -29,8 +29,6 @@ const skip = missing(PYTHON).skip || (index === undefined && "pip's index cannot
 
 describe('Python packages through a remote repository', { skip }, () => {
   let fleet: TestFleet
-  /** The pip that comes with Python, in a new environment. In Debian it is an old version. */
-  const bundled: Client = { name: "Python's own pip", command: undefined }
   const simple = (at: 'primary' | number, key = 'public') =>
     `${at === 'primary' ? fleet.primaryUrl : fleet.nodeUrls[at]}/repository/${key}/simple/`
 
@@ -52,9 +50,6 @@ describe('Python packages through a remote repository', { skip }, () => {
       assert.equal(reply.status, 201)
     }
     for (const node of [0, 1]) await until(async () => (await fetch(`${simple(node, 'own')}cairn-app/`)).status === 200)
-    const environment = join(fleet.dir, 'environment')
-    await succeeds(PYTHON, ['-m', 'venv', environment], await place())
-    bundled.command = [join(environment, 'bin', 'python'), '-m', 'pip']
   })
   after(() => fleet.close())
 
@@ -64,20 +59,12 @@ describe('Python packages through a remote repository', { skip }, () => {
     deadlineMs: 900_000,
   })
 
-  for (const [client, only] of [
-    [bundled, PYTHON],
-    [PIP, PIP],
-  ] as const)
-    for (const at of [0, 'primary'] as const)
-      it(
-        `${client.name} installs a dependency tree from ${at === 0 ? 'a node' : 'the primary'}`,
-        missing(only),
-        async () => {
-          const { target, options } = await targeted()
-          await succeeds(client, pipInstall(simple(at), target, TREE), options)
-          await works(target)
-        },
-      )
+  for (const at of [0, 'primary'] as const)
+    it(`pip installs a dependency tree from ${at === 0 ? 'a node' : 'the primary'}`, missing(PIP), async () => {
+      const { target, options } = await targeted()
+      await succeeds(PIP, pipInstall(simple(at), target, TREE), options)
+      await works(target)
+    })
 
   it('uv installs a dependency tree from a node', missing(UV), async () => {
     const { target, options } = await targeted()

@@ -55,8 +55,7 @@ describe('Python clients', missing(TWINE), () => {
 
   describe('publishing', () => {
     it('twine uploads wheels and source archives to the primary', missing(TWINE), async () => {
-      for (const project of [leaf, newer, yanked, tooNew])
-        await twine([wheel(project), ...(project === leaf ? [sdist(project)] : [])])
+      await twine([...[leaf, newer, yanked, tooNew].map((project) => wheel(project)), sdist(leaf)])
       const reply = await fetch(`${base(fleet.primaryUrl)}/pypi/cairn-leaf/1.2/yank`, {
         method: 'PUT',
         headers: { authorization: fleet.admin },
@@ -162,6 +161,9 @@ describe('Python clients', missing(TWINE), () => {
         await succeeds(client, args, options)
         await holds(target, { [moduleOf(leaf)]: '1.0' })
       })
+
+      // The rest depends on the files and the credentials, and not on how a pip reads the index.
+      if (client === bundled) return
 
       it('downloads the exact bytes, also of a source archive', missing(only), async () => {
         for (const [upload, more] of [

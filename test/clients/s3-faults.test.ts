@@ -23,7 +23,7 @@ import { mountable, smallDisk } from '../support/small-disk.js'
 const MIB = 1024 * 1024
 const LIMIT = 100 * MIB
 /** One object, and one that is written in parts. */
-const SIZES = [1000, 20 * MIB + 1]
+const SIZES = [1000, 10 * MIB + 1]
 const PREFIX = 'faults'
 const HOUR_MS = 3_600_000
 

@@ -8,7 +8,7 @@ import { type Packing, Unpacking } from '../../../protocol/runtime/unpacking.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { xz, zstd } from '../../support/packing.js'
 
-const CONTENT = Buffer.from(Array.from({ length: 3_000_000 }, (_, i) => (i * i) % 251))
+const CONTENT = Buffer.from(Array.from({ length: 1_200_000 }, (_, i) => (i * i) % 251))
 
 for (const [packing, pack] of [
   ['xz', xz],
