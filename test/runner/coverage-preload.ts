@@ -1,5 +1,5 @@
 /**
- * Preloaded into every Node process of a whole run: writes which of the product's own code ran when the process ends, in V8's format.
+ * Preloaded in a whole run: when a process of tests ends, it writes which of the product's own code ran in it, in V8's format.
  * NODE_V8_COVERAGE would do the same for all dependencies and their source maps, which takes longer than many tests.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -14,9 +14,8 @@ const product = ['protocol', 'formats', 'primary', 'node', 'admin', 'deploy'].ma
 /** The bundled program: the product and its dependencies. */
 const bundles = `${dist}program/`
 
-/** Counting slows a process down. It would be wasted on npm, and on the programs of test/support, which tests mostly kill. */
-const main = pathToFileURL(process.argv[1] ?? '').href
-if (main.startsWith(dist) && !main.startsWith(`${dist}test/support/`)) count()
+// The hundreds of processes that tests start cover little else, and merging their counts would take minutes.
+if (pathToFileURL(process.argv[1] ?? '').href === `${dist}test/runner/together.js`) count()
 
 function count(): void {
   const session = new Session()

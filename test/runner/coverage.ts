@@ -1,4 +1,4 @@
-/** Counts which lines of the product the processes of a run have executed. */
+/** Counts which lines of the product the test processes of a run have executed. */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
