@@ -63,7 +63,7 @@ describe('verifying an import from Gitea', { skip }, () => {
   const verify = (...args: string[]) => verified(fleet, 'old', ['--users', 'users.txt', ...args])
 
   before(async () => {
-    ;[fleet, gitea] = [await importingFleet(), await startGitea({ pageSize: 2 })]
+    ;[fleet, gitea] = [await importingFleet(), await startGitea()]
     const home = await newHome(fleet.dir)
     where = { cwd: home, home }
     // Gitea checks a password anew for each request, so a token is much faster.

@@ -15,8 +15,7 @@ const NOBODY = 65_534
 
 export type RunningGitea = Awaited<ReturnType<typeof startGitea>>
 
-/** `pageSize`: the most items in a reply of its API. Short pages take long, because Gitea hashes the token of every request. */
-export async function startGitea({ pageSize = 50 } = {}) {
+export async function startGitea() {
   const [dir, port] = [await mkdtemp(join(tmpdir(), 'cairn-gitea-')), await freePort()]
   const [url, program, isRoot] = [`http://127.0.0.1:${port}/`, join(dir, 'gitea'), process.getuid?.() === 0]
   const user = isRoot ? 'nobody' : userInfo().username
@@ -28,7 +27,7 @@ export async function startGitea({ pageSize = 50 } = {}) {
   if (isRoot) await chown(dir, NOBODY, NOBODY)
   await copyFile(GITEA.command?.[0] ?? '', program)
   const configure = async (name: string, hashes: string) => {
-    await writeFile(join(dir, name), settings(user, port, hashes, pageSize))
+    await writeFile(join(dir, name), settings(user, port, hashes))
     if (isRoot) await chown(join(dir, name), NOBODY, NOBODY)
     return ['--work-path', dir, '--config', join(dir, name)]
   }
@@ -74,7 +73,7 @@ export async function startGitea({ pageSize = 50 } = {}) {
   }
 }
 
-function settings(user: string, port: number, hashes: string, pageSize: number): string {
+function settings(user: string, port: number, hashes: string): string {
   return `RUN_USER = ${user}
 [server]
 HTTP_ADDR = 127.0.0.1
@@ -88,7 +87,7 @@ DB_TYPE = sqlite3
 INSTALL_LOCK = true
 PASSWORD_HASH_ALGO = ${hashes}
 [api]
-MAX_RESPONSE_ITEMS = ${pageSize}
+MAX_RESPONSE_ITEMS = 2
 [cron.update_checker]
 ENABLED = false
 [picture]
