@@ -24,8 +24,6 @@ import { freePortOfUp } from '../support/ports.js'
 const run = promisify(execFile)
 const START_MS = 300_000
 const NOT_IN_A_CLONE = /^(?:\.git|\.build|\.dist-.*|node_modules|dist|data|coverage|.*\.tgz)$/
-/** The files at the top of these two folders are enough to show that the package leaves them out. The others would only slow each build. */
-const DEEP_IN_TESTS = /^(?:test|bench)\/[^/]+\//
 /** Settings of a careful server, each of which could keep the build from running. */
 const CAREFUL = { NODE_ENV: 'production', npm_config_omit: 'dev', npm_config_ignore_scripts: 'true' }
 const COMMIT = 'git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -q -a -m Sources'
@@ -52,8 +50,7 @@ before(async () => {
   }
   machineSettings = (await run('npm', ['config', 'get', 'globalconfig'])).stdout.trim()
 
-  const filter = (path: string) =>
-    ![NOT_IN_A_CLONE, DEEP_IN_TESTS].some((left) => left.test(relative(packageRoot(), path)))
+  const filter = (path: string) => !NOT_IN_A_CLONE.test(relative(packageRoot(), path))
   await cp(packageRoot(), origin, { recursive: true, filter })
   await paste(`git init -q && git add . && ${COMMIT}`, origin)
 
