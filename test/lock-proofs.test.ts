@@ -8,6 +8,7 @@ import { cairn } from './deploy/scripted.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 import { moduleUrl, moduleZip } from './support/go-module.js'
 import { packed, publishDocument } from './support/npm-package.js'
+import { untilSigned } from './support/signed-head.js'
 
 const PACKAGES = 12
 
@@ -41,6 +42,7 @@ describe('a lock file', () => {
     await writeLock('package-lock.json', right())
     await writeLock('package-lock.tampered.json', { ...right(), p3: integrity('other') })
     await writeLock('package-lock.more.json', { ...right(), unheard: integrity('unheard') })
+    await untilSigned(fleet)
     logKey = ((await (await fetch(`${fleet.primaryUrl}/api/v1/log`)).json()) as { key: string }).key
   })
   after(() => fleet.close())
@@ -134,6 +136,7 @@ describe('a lock file', () => {
     const { sum, go_mod_sum: goModSum } = (await reply.json()) as { sum: string; go_mod_sum: string }
     const lines = [`example.com/m v1.0.0 ${sum}`, `example.com/m v1.0.0/go.mod ${goModSum}`]
     await writeFile(join(fleet.dir, 'go.sum'), `${lines.join('\n')}\n`)
+    await untilSigned(fleet)
     const args = ['verify', 'go.sum', '--repository', 'mods', '--log-key', logKey]
     const { code, out, err } = await run(...args)
     assert.deepEqual([code, err], [0, ''], out)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { cairn } from './deploy/scripted.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { untilSigned } from './support/signed-head.js'
 
 describe('proofs of what was published', () => {
   let fleet: TestFleet
@@ -87,6 +88,7 @@ describe('proofs of what was published', () => {
     const headers = { authorization: fleet.admin }
     const url = `${fleet.primaryUrl}/repository/closed/a.bin`
     assert.equal((await fetch(url, { method: 'PUT', headers, body: 'secret' })).status, 201)
+    await untilSigned(fleet)
     const proof = `${fleet.primaryUrl}/api/v1/repositories/closed/proof/a.bin`
     assert.equal((await fetch(proof, { headers })).status, 200)
     assert.ok([401, 404].includes((await fetch(proof)).status))

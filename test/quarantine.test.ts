@@ -83,10 +83,13 @@ describe('a repository that quarantines every new version', () => {
     await until(async () => receiver.types().includes('version.rejected'))
     assert.deepEqual(reviews(receiver.types()), expected)
     assert.ok(!receiver.types().some((type) => type.startsWith('files.')))
-    const trail = (await fleet.api('GET', '/api/v1/admin/audit?repository=own&package=left')) as {
-      items: { action: string }[]
+    const audited = async () => {
+      const trail = await fleet.api('GET', '/api/v1/admin/audit?repository=own&package=left')
+      return reviews((trail as { items: { action: string }[] }).items.map(({ action }) => action)).reverse()
     }
-    assert.deepEqual(reviews(trail.items.map(({ action }) => action)).reverse(), expected)
+    // The trail follows the log in the background.
+    await until(async () => (await audited()).includes('version.rejected'))
+    assert.deepEqual(await audited(), expected)
     await run('webhook', 'delete', 'watcher')
   })
 

@@ -67,6 +67,7 @@ describe('a recovery key', () => {
   })
 
   it('opens what the nodes keep: the primary’s keys and its accounts', async () => {
+    const before = (await status()).sealed
     await fleet.api('POST', '/api/v1/users', { username: 'alice', password: 'a long password of alice, 2026' })
     await fleet.api('PUT', '/api/v1/trust-rules/ci', {
       issuer: 'https://ci.example',
@@ -74,7 +75,6 @@ describe('a recovery key', () => {
       account: 'alice',
       scopes: ['read'],
     })
-    const before = (await status()).sealed
     await until(async () => (await status()).sealed === before + 2)
     const key = parseRecoveryKey(await readFile(file, 'utf8'))
     const parcels = new Map(

@@ -34,7 +34,11 @@ describe('the space of a registry', () => {
     const planned = await json('job', 'schedule')
     await fleet.stopPrimary()
     await fleet.startPrimary()
-    assert.deepEqual(await json('job', 'schedule'), planned)
+    const restarted = await json('job', 'schedule')
+    // A job whose time of day has come meanwhile is planned anew.
+    for (const [i, { next_at }] of planned.entries())
+      if (Date.parse(next_at) <= Date.now()) planned[i].next_at = restarted[i].next_at
+    assert.deepEqual(restarted, planned)
     assert.match(await run('job', 'list', '--kind', 'garbage'), new RegExp(`^${id} +garbage +done .* deleted 0,`, 'm'))
     const later = await fleet.api('POST', '/api/v1/jobs', { kind: 'garbage', due_at: '2999-01-01T00:00:00Z' })
     assert.match(await run('job', 'cancel', (later as { id: string }).id), /is cancelled/)

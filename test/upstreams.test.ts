@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { withResolvers } from '../protocol/runtime/with-resolvers.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 import { packed } from './support/npm-package.js'
-import { bytes, gated, half, hang, type ScriptedUpstream, scriptedUpstream, tagged } from './support/upstream.js'
+import { bytes, gated, hang, type ScriptedUpstream, scriptedUpstream, tagged } from './support/upstream.js'
 
 /** How long the primary waits for an upstream's first byte. */
 const FIRST_BYTE_MS = 20_000
@@ -70,11 +71,17 @@ describe('remote repositories', () => {
 
   it('a body that breaks off reaches nobody whole, and nothing of it is kept', async () => {
     const body = randomBytes(1024 * 1024)
-    upstream.answer('/broken.bin', half(body))
-    const read = async () => (await fetch(at(1, 'files/broken.bin'))).arrayBuffer()
-    await assert.rejects(read)
+    const begun = withResolvers<void>()
+    upstream.answer('/broken.bin', (_, response) => {
+      response.writeHead(200, { 'content-length': body.length }).write(body.subarray(0, body.length / 2))
+      // An earlier break would reach the client as a complete reply with an error status.
+      void begun.promise.then(() => response.destroy())
+    })
+    const reply = await fetch(at(1, 'files/broken.bin'))
+    begun.resolve()
+    await assert.rejects(reply.arrayBuffer())
     upstream.answer('/broken.bin', bytes(body))
-    assert.equal(sha256(new Uint8Array(await read())), sha256(body))
+    assert.equal(await digestAt(1, 'files/broken.bin'), sha256(body))
   })
 
   it('a file that changed upstream changes at each node, small or large', async () => {
@@ -111,7 +118,8 @@ describe('remote repositories', () => {
       return upstream.count('/left') > before
     })
     const slowest = await slowestOf(200, at(0, 'pkgs/left'))
-    assert.ok(slowest < FIRST_BYTE_MS / 4, `${slowest} ms`)
+    // A read may wait four seconds by design, and a busy machine adds its pauses.
+    assert.ok(slowest < FIRST_BYTE_MS * 0.6, `${slowest} ms`)
   })
 
   it('a node whose question hangs at the upstream says so, and does not take the primary for gone', async () => {
@@ -127,6 +135,9 @@ describe('remote repositories', () => {
     const body = randomBytes(1024 * 1024)
     upstream.answer('/large.bin', bytes(body))
     assert.equal(await digestAt(0, 'files/large.bin'), sha256(body))
+    // Nodes learn of each other from the primary.
+    for (const url of fleet.nodeUrls)
+      await until(async () => ((await (await fetch(`${url}/health`)).json()) as { peers: number }).peers === NODES - 1)
     await fleet.stopPrimary()
     for (const node of [0, 1]) assert.equal(await digestAt(node, 'files/large.bin'), sha256(body))
     await fleet.startPrimary()

@@ -52,6 +52,11 @@ describe('webhooks of a registry', () => {
     await run('webhook', 'create', 'scanner', '--to', receiver.url, '--event', 'version.published', '--plugin')
     await publish('left', '1.0.0')
     await publish('left', '1.1.0')
+    // A delivery ends after its verdict has been applied and audited.
+    await until(async () => {
+      const all: { state: string }[] = await json('webhook', 'deliveries', 'scanner')
+      return all.filter(({ state }) => state === 'delivered').length === 2
+    })
     for (const url of [fleet.primaryUrl, ...fleet.nodeUrls])
       await until(async () => String(await versions(url, 'left')) === '1.0.0')
     const explained = await json('explain', 'npm-local', 'left@1.1.0')

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { cairn } from './deploy/scripted.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { untilSigned } from './support/signed-head.js'
 
 interface Told {
   checkpoint: string
@@ -26,7 +27,7 @@ describe('witnesses of the log', () => {
     until(async () => {
       const note = (await told()).witnessed ?? ''
       return Number(note.split('\n')[1]) >= number && note.split('cairn-witness-').length === lines + 1
-    }, 60_000)
+    })
 
   before(async () => {
     fleet = await testFleet({ nodes: 2 })
@@ -34,6 +35,7 @@ describe('witnesses of the log', () => {
     url = `${fleet.primaryUrl}/repository/files/a`
     const headers = { authorization: fleet.admin }
     assert.equal((await fetch(url, { method: 'PUT', headers, body: 'a' })).status, 201)
+    await untilSigned(fleet)
     await writeFile(join(fleet.dir, 'a'), 'a')
   })
   after(() => fleet.close())
@@ -77,6 +79,7 @@ describe('witnesses of the log', () => {
     await fleet.stopNode(1)
     const headers = { authorization: fleet.admin }
     assert.equal((await fetch(`${url}/b`, { method: 'PUT', headers, body: 'b' })).status, 201)
+    await untilSigned(fleet)
     assert.equal((await run('verify', `${url}/b`)).code, 0)
     const number = Number((await told()).checkpoint.split('\n')[1])
     await covered(number, 1)

@@ -54,10 +54,18 @@ describe('indexes over a whole repository', () => {
       await plant(send, `/repository/${secret}`, format, 'aster')
     }
     dev = `Basic ${Buffer.from(`dev:${PASSWORD}`).toString('base64')}`
+    const head = async (url?: string) => ((await (await fetch(`${url}/health`)).json()) as { number: number }).number
+    const planted = await head(fleet.primaryUrl)
+    await until(async () => (await head(fleet.nodeUrls[0])) >= planted)
     // Each RPM repository generates an RSA key for its first index, which takes long on a busy machine.
     for (const [format, index] of Object.entries(INDEXES))
       for (const key of [`${format}-own`, `${format}-all`, `${format}-held`])
-        await until(async () => (await statusOf(fleet.nodeUrls[0], `/repository/${key}/${index}`, fleet.admin)) === 200)
+        await until(async () => {
+          const reply = await get(fleet.nodeUrls[0], `/repository/${key}/${index}`, fleet.admin)
+          await reply.arrayBuffer()
+          // An index with a warning is outdated, and the node would lack the bytes of the next one when the primary stops.
+          return reply.status === 200 && !reply.headers.has('warning')
+        })
   })
   after(() => fleet.close())
 

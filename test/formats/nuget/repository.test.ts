@@ -9,7 +9,7 @@ import type { Step } from '../../../protocol/records/changes.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 import { type PackageDraft, PUSH_TYPE, packageOf, pushForm } from '../../support/nuget-package.js'
 import { ORIGIN } from '../../support/request.js'
-import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../support/upstream.js'
+import { bytes, forbiddenUpstream, type ScriptedUpstream, scriptedUpstream, status } from '../../support/upstream.js'
 
 interface Registration {
   items: {
@@ -96,9 +96,12 @@ describe('NuGet repositories', () => {
     assert.equal(versions.at(-1), '1.129.0')
   })
 
-  it('do not read pages at other hosts', async () => {
-    answer('/registration/long/index.json', { items: [{ '@id': 'http://127.0.0.2/page' }] })
+  it('do not read pages at other hosts', async (t) => {
+    const other = await forbiddenUpstream()
+    t.after(() => other.close())
+    answer('/registration/long/index.json', { items: [{ '@id': `${other.url}page` }] })
     assert.equal((await get('far/v3/package/long/index.json')).status, 502)
+    assert.deepEqual(other.asked, [])
   })
 
   it('forget a removed version in searches, and remember it when it is restored', async () => {
