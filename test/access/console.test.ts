@@ -20,6 +20,7 @@ import { PROJECT, type Visitor } from './askers.js'
 import { ABSENT, type Garden, grow, REPOSITORIES } from './garden.js'
 import { may as mayDo, type Standing, sees, stands } from './model.js'
 import { apiParts, over } from './over.js'
+import { withoutStackTraces } from './stack-traces.js'
 
 type Asks =
   | Standing
@@ -339,14 +340,18 @@ FIELDS.set('settings', '{}')
 FIELDS.set('versions', 'mine/something')
 for (const name of ['password', 'description', 'scopes', 'reason', 'keys']) FIELDS.set(name, 'words-of-it')
 
+withoutStackTraces()
+
 describe('who may do what on the pages for administration', () => {
   let fleet: MemoryFleet
   let garden: Garden
+  let site: Awaited<ReturnType<typeof openConsoleSite>>
   /** Methods of the endpoints whose handlers were called. */
   const reached: string[] = []
   before(async () => {
     fleet = await MemoryFleet.open()
     garden = await grow(fleet, 'maven')
+    site = await siteOf()
   })
   after(() => fleet.close())
 
@@ -388,7 +393,6 @@ describe('who may do what on the pages for administration', () => {
 
   for (const { path, handlers = {}, isOpen = false } of pages)
     it(path, async () => {
-      const site = await siteOf()
       // A search without words asks nothing.
       const query = path === '/search' ? '?q=something' : ''
       const url = path.replace(/\{(\w+)\*?\}/g, (_, name: string) => PARAMETERS[name] ?? assert.fail(name)) + query
@@ -415,7 +419,6 @@ describe('who may do what on the pages for administration', () => {
     })
 
   it('what is hidden looks as if it were not there', async () => {
-    const site = await siteOf()
     const differences: string[] = []
     const told = async (url: string, who: Awaited<ReturnType<typeof visits>>, name: string) => {
       const reply = (await site(requestOf('GET', url), who)) ?? assert.fail(url)
@@ -442,13 +445,13 @@ describe('who may do what on the pages for administration', () => {
 
   it('what outlasts the session needs a fresh log-in', async () => {
     const old = () => Promise.reject(new RegistryError('forbidden', 'This session is old'))
-    const site = await siteOf(old)
+    const withOldSession = await siteOf(old)
     const root = garden.everybody.find(({ name }) => name === 'administrator') ?? assert.fail()
     for (const { path, handlers = {} } of pages)
       for (const name of Object.keys(handlers)) {
         const url = path.replace(/\{(\w+)\*?\}/g, (_, parameter: string) => PARAMETERS[parameter] ?? '')
         const fields = new URLSearchParams(`${FIELDS}&do=${name}`)
-        await site(requestOf('POST', url, sentForm(fields)), await visits(root))
+        await withOldSession(requestOf('POST', url, sentForm(fields)), await visits(root))
         const isDone = reached.splice(0).some((method) => method !== 'GET')
         assert.equal(isDone, !FRESH.includes(`${path} ${name}`), `${path} ${name}`)
       }

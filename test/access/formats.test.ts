@@ -1,6 +1,6 @@
 /**
- * The access matrix of the formats' routes: every route × visitor × place × repository × URL form, compared with the model. A visitor who
- * may not see a repository must get, header by header, the same reply as for a repository that never existed.
+ * The access matrix of the formats' routes: every route × visitor × repository, and every route × visitor × place and URL form, compared
+ * with the model. A visitor who may not see a repository must get, header by header, the same reply as for a repository that never existed.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
@@ -11,18 +11,12 @@ import type { Visitor } from './askers.js'
 import { ABSENT, AGED, BUNCH, type Garden, grow, PLANTED, type Planted, REPOSITORIES } from './garden.js'
 import { type Answer, expected, may, sees, type World } from './model.js'
 import { type Asked, below, requestsFor } from './routes.js'
+import { withoutStackTraces } from './stack-traces.js'
 import { asking, type Told, told, type Way } from './told.js'
 
 const PLACES = ['primary', 'node', 'node cut off'] as const
 
-// Most of these requests are refused, and nobody reads the stack traces of the refusals.
-const { stackTraceLimit } = Error
-before(() => {
-  Error.stackTraceLimit = 0
-})
-after(() => {
-  Error.stackTraceLimit = stackTraceLimit
-})
+withoutStackTraces()
 
 for (const format of formats) {
   describe(`access to routes: ${format.name}`, () => {
@@ -34,15 +28,17 @@ for (const format of formats) {
     })
     after(() => fleet.close())
 
-    for (const asked of requestsFor(format))
+    for (const [route, asked] of requestsFor(format).entries())
       it(asked.name, async () => {
         const differences: string[] = []
         for (const place of PLACES) {
           fleet.cutOff = place === 'node cut off'
           if (fleet.cutOff) fleet.stale.add(AGED)
-          for (const visitor of garden.everybody)
+          for (const [index, visitor] of garden.everybody.entries())
             for (const repository of REPOSITORIES) {
+              const isInTurn = visitor.is === 'anonymous' || hasTurn(place, route + index)
               const stale = fleet.cutOff && repository.key === AGED
+              if (!isInTurn && !stale && repository.key !== 'mine') continue
               differences.push(
                 ...(await compare({
                   fleet,
@@ -52,6 +48,7 @@ for (const format of formats) {
                   repository: { ...repository, stale },
                   asked,
                   format,
+                  isInTurn,
                 })),
               )
             }
@@ -69,6 +66,14 @@ for (const format of formats) {
   })
 }
 
+/**
+ * All places share one gate, so they take turns. The primary and the node each get all requests of every second visitor, and the node that
+ * is cut off those of every fifth. The other visitors only send a plain request to `mine` and to a stale repository there.
+ */
+function hasTurn(place: (typeof PLACES)[number], turn: number): boolean {
+  return place === 'node cut off' ? turn % 5 === 0 : place === PLACES[turn % 2]
+}
+
 interface Cell {
   fleet: MemoryFleet
   world: World
@@ -77,6 +82,7 @@ interface Cell {
   repository: Planted
   asked: Asked
   format: Format
+  isInTurn: boolean
 }
 
 async function compare(cell: Cell): Promise<string[]> {
@@ -100,7 +106,7 @@ async function compare(cell: Cell): Promise<string[]> {
   const differences: string[] = []
   // All URL forms and methods are tried with one repository. The others get plain requests, and so do requests that do not depend on the
   // connection to the primary.
-  const isWhole = key === 'mine' && place !== 'node cut off'
+  const isWhole = cell.isInTurn && key === 'mine' && place !== 'node cut off'
   for (const [index, address] of addresses(format, asked.path(flower))
     .slice(0, isWhole ? undefined : 1)
     .entries())

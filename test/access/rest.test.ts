@@ -25,6 +25,7 @@ import { ABSENT, AGED, type Garden, grow, PLANTED, type Planted, REPOSITORIES } 
 import { type Answer, expected, may, type Need, type Standing, sees, stands } from './model.js'
 import { apiParts, over } from './over.js'
 import { below } from './routes.js'
+import { withoutStackTraces } from './stack-traces.js'
 import { asking, type Told, told } from './told.js'
 
 const FORMAT = 'maven'
@@ -192,6 +193,8 @@ const QUERIES: Record<string, (flower: string) => string> = {
   'versions.compare': (flower) => `package=com.example:${flower}&from=1.0.0&to=1.0.0`,
 }
 
+withoutStackTraces()
+
 describe('access to the REST API', () => {
   let fleet: MemoryFleet
   let garden: Garden
@@ -269,7 +272,7 @@ async function differencesOf(garden: Garden, { place, visitor, endpoint, answer 
   const compare = async (url: string, should: Answer, hidden?: { url: string; key: string }, key = '…') => {
     for (const method of endpoint.method === 'GET' ? ['GET', 'HEAD'] : [endpoint.method]) {
       const reply = await answer(visitor, method, url, key)
-      const absent = hidden && (await answer(visitor, method, hidden.url, hidden.key))
+      const absent = hidden && reply.status === 404 ? await answer(visitor, method, hidden.url, hidden.key) : undefined
       const was = answerOf(reply, absent)
       if (was !== should)
         differences.push(`${place}, ${visitor.name}: ${method} ${url}: should be ${should}, was ${was}: ${reply.text}`)

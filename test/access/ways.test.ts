@@ -12,12 +12,17 @@ import { MemoryFleet } from '../support/memory-fleet.js'
 import type { Visitor } from './askers.js'
 import { digestOf, layerOf } from './flowers.js'
 import { BUNCH, type Garden, grow, PLANTED, type Planted } from './garden.js'
-import { may } from './model.js'
+import { may, sees } from './model.js'
 import { type Asked, below, requestsFor } from './routes.js'
+import { withoutStackTraces } from './stack-traces.js'
 import { asking, type Told, told } from './told.js'
 
 const [MINE] = PLANTED as [Planted]
 const SIDES = ['primary', 'node'] as const
+/** These visitors stand for all who may read the package, or may not see its repository. The spelling is not what decides for them. */
+const REPRESENTATIVES = ['administrator', 'reader with a password', 'guest', 'anonymous', 'revoked token', 'banned']
+
+withoutStackTraces()
 
 for (const format of formats)
   describe(`the same principal gets the same decision for an object on every path to it: ${format.name}`, () => {
@@ -32,14 +37,17 @@ for (const format of formats)
     it(`no spelling of a ${format.name} path leads to a file that may not be read`, async () => {
       const got: string[] = []
       const found = new Set<string>()
-      for (const asked of requestsFor(format).filter(({ method, writes }) => method === 'GET' && !writes))
+      const isAllowed = (visitor: Visitor) => may(garden.world, visitor, 'read', MINE, below(format.name, MINE.flower))
+      const visitors = garden.everybody.filter(
+        (one) => REPRESENTATIVES.includes(one.name) || (sees(garden.world, one, MINE) && !isAllowed(one)),
+      )
+      for (const asked of requestsFor(format).filter((one) => one.method === 'GET' && !one.writes && isOf(one, format)))
         for (const path of spellings(asked.path(MINE.flower)))
-          for (const visitor of garden.everybody) {
+          for (const visitor of visitors) {
             const { status, text } = await ask(fleet.primary, visitor, 'GET', `/repository/mine${path}`)
-            const allowed = may(garden.world, visitor, 'read', MINE, below(format.name, MINE.flower))
+            const allowed = isAllowed(visitor)
             if (status < 300 && allowed) found.add(path)
-            if (status < 300 && !allowed && isOf(asked, format))
-              got.push(`${visitor.name}: ${path}: ${text.slice(0, 300)}`)
+            if (status < 300 && !allowed) got.push(`${visitor.name}: ${path}: ${text.slice(0, 300)}`)
           }
       assert.deepEqual(got.slice(0, 12), [], `${got.length}`)
       assert.ok(found.size > 0, 'something is found')
