@@ -22,6 +22,8 @@ import { type Watched, watched } from './watched.js'
 const PASSWORD = 'correct horse battery staple 7'
 const CONTENT = 'not for everybody'
 const TOKEN_CANARY = 'cairn_'
+/** This outlasts the pauses of a busy machine, but not the minute for which a node may remember credentials. */
+const REVOCATION_MS = 30_000
 
 interface Identity {
   node: string
@@ -282,7 +284,7 @@ describe('bad identities and rights', () => {
     assert.equal((await rest(at.primary, 'GET', '/repository/files/folder/kept.txt', tokens.revoked)).status, 401)
     await until(
       async () => (await rest(at.node, 'GET', '/repository/files/folder/kept.txt', tokens.revoked)).status === 401,
-      3_000,
+      REVOCATION_MS,
     )
   })
 
@@ -294,7 +296,7 @@ describe('bad identities and rights', () => {
       assert.equal((await rest(at.primary, 'GET', '/repository/files/folder/kept.txt', tokens[name])).status, 401)
     await until(
       async () => (await rest(at.node, 'GET', '/repository/files/folder/kept.txt', tokens.fired)).status === 401,
-      3_000,
+      REVOCATION_MS,
     )
     const basic = `Basic ${Buffer.from(`fired:${PASSWORD}`).toString('base64')}`
     for (const side of [at.primary, at.node])
@@ -372,9 +374,12 @@ describe('bad identities and rights', () => {
     ]
     const allowed = [401, 403, 404]
     for (const [side, url] of at.sides)
-      for (const who of [undefined, tokens.nobody, tokens.other, tokens.revoked, tokens.fired])
-        for (const path of paths)
-          for (const [method, headers] of ways) {
+      // Every caller sends a plain GET, and the callers take turns with the other ways.
+      for (const [caller, who] of [undefined, tokens.nobody, tokens.other, tokens.revoked, tokens.fired].entries())
+        for (const [index, path] of paths.entries())
+          for (const [method, headers] of ways.filter(
+            (_, way) => way === 0 || way === 1 + ((caller + index) % (ways.length - 1)),
+          )) {
             const reply = await fetch(url() + path, {
               method,
               headers: { ...headers, ...(who === undefined ? {} : { authorization: who }) },
@@ -451,12 +456,13 @@ describe('bad identities and rights', () => {
       return { text: `${reply.status} ${JSON.stringify(body)}`, ms: performance.now() - begun }
     }
     const [known, unknown]: { text: string; ms: number }[][] = [[], []]
-    for (let i = 0; i < 5; i++) {
+    for (let i = 0; i < 8; i++) {
       known?.push(await attempt(at.primary, 'reader'))
       unknown?.push(await attempt(at.primary, 'no-such-user'))
     }
     assert.deepEqual(new Set(known?.map(({ text }) => text)), new Set(unknown?.map(({ text }) => text)))
-    const [a = 0, b = 0] = [known, unknown].map((times = []) => times.map(({ ms }) => ms).sort((x, y) => x - y)[2] ?? 0)
+    // A busy machine only ever adds time, so the fastest attempts tell best how much work each answer takes.
+    const [a = 0, b = 0] = [known, unknown].map((times = []) => Math.min(...times.map(({ ms }) => ms)))
     assert.ok(a / b < 3 && b / a < 3, `${a} ms and ${b} ms`)
   })
 

@@ -7,6 +7,7 @@ import { sha256 } from '../support/book.js'
 import { until } from '../support/fleet.js'
 import { type Document, type Manifest, packed, publishDocument } from '../support/npm-package.js'
 import { pax, tar, tgz } from '../support/tar-writer.js'
+import { withEmptyEntries, withZeros } from './bombs.js'
 import { type Watched, watched } from './watched.js'
 
 const REPOSITORY = '/repository/packages'
@@ -50,7 +51,7 @@ describe('bad packages', () => {
       })
     // Sends the worst cases once in advance: buffers and compiled code are allocated only once (70 MB from a cold start), and the test
     // looks for growth.
-    const bomb = packed(own('warm'), [{ name: 'package/zeros', content: Buffer.alloc(50 * 1024 * 1024) }])
+    const bomb = withZeros([manifest('warm')], 'package/zeros', 50)
     const worst = [
       JSON.stringify(publishDocument(own('warm'), { tarball: bomb })),
       `{"name":"${'x'.repeat(20_000_000)}"}`,
@@ -85,12 +86,8 @@ describe('bad packages', () => {
   })
 
   describe('I: archives', () => {
-    tarball('I01 50 MiB of zeros', (name) =>
-      packed(own(name), [{ name: 'package/zeros', content: Buffer.alloc(50 * 1024 * 1024) }]),
-    )
-    tarball('I01 zeros in front of the manifest', (name) =>
-      tgz([{ name: 'package/zeros', content: Buffer.alloc(50 * 1024 * 1024) }, manifest(name)]),
-    )
+    tarball('I01 50 MiB of zeros', (name) => withZeros([manifest(name)], 'package/zeros', 50))
+    tarball('I01 zeros in front of the manifest', (name) => withZeros([], 'package/zeros', 50, [manifest(name)]))
     tarball('I02 an archive in the archive’s place, gzipped twice', (name) => gzipSync(packed(own(name))))
     for (const path of ['../../x', 'package/../../x', '/etc/x', 'package/a\\..\\..\\x', 'C:/x'])
       tarball(`I04 an entry ${path}`, (name) => packed(own(name), [{ name: path, content: 'x' }]))
@@ -106,7 +103,7 @@ describe('bad packages', () => {
     tarball('I04 the manifest is a hard link', () =>
       tgz([{ name: 'package/package.json', type: '1', target: '../../x' }]),
     )
-    tarball(`I05 ${ENTRIES} empty entries`, (name) => many(manifest(name)))
+    tarball(`I05 ${ENTRIES} empty entries`, (name) => withEmptyEntries([manifest(name)], 'package/empty', ENTRIES))
     tarball('I05 a name of a mebibyte', (name) =>
       packed(own(name), [
         { name: 'p', type: 'x', content: pax('path', `package/${'n'.repeat(1_048_576)}`) },
@@ -342,10 +339,3 @@ describe('bad packages', () => {
     assert.equal((await put(at.primary, '/repository/files/unharmed', randomBytes(100_000))).status, 201)
   })
 })
-
-/** More empty entries than any package has, generated without keeping each in memory. */
-function many(manifest: { name: string; content: string }): Buffer {
-  const first = tar([manifest], Buffer.alloc(0))
-  const empty = tar([{ name: 'package/empty' }], Buffer.alloc(0))
-  return gzipSync(Buffer.concat([first, Buffer.alloc(empty.length * ENTRIES, empty), Buffer.alloc(1024)]), { level: 1 })
-}

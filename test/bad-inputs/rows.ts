@@ -5,6 +5,7 @@
 import { gzipSync } from 'node:zlib'
 import { type Entry, pax, tar, tgz } from '../support/tar-writer.js'
 import { type ArchiveDraft, type ZipDraft, zip } from '../support/zip-writer.js'
+import { withEmptyEntries, withZeros } from './bombs.js'
 
 export interface Row {
   what: string
@@ -31,7 +32,6 @@ export interface Table {
   before?: Sent[]
 }
 
-const ZEROS = Buffer.alloc(100 * 1024 * 1024)
 const ZIP_ENTRIES = 66_000
 
 /** Created when it is sent, because some are large. */
@@ -46,13 +46,13 @@ export function tarballs(folder: string, own: [Entry, ...Entry[]], tooMany: numb
   const inside = (name: string): string => `${folder}/${name}`
   const climbing = ['../../x', inside('../../x'), '/etc/x', inside('a\\..\\..\\x'), 'C:/x']
   return [
-    ['I01 100 MiB of zeros', () => packed({ name: inside('zeros'), content: ZEROS })],
-    ['I01 zeros in front', () => tgz([{ name: inside('zeros'), content: ZEROS }, ...own])],
+    ['I01 100 MiB of zeros', () => withZeros(own, inside('zeros'), 100)],
+    ['I01 zeros in front', () => withZeros([], inside('zeros'), 100, own)],
     ['I02 gzip in gzip', () => gzipSync(packed())],
     ...climbing.map((name): Made => [`I04 an entry ${name}`, () => packed({ name, content: 'x' })]),
     ['I04 a name with NUL', () => packed(extended('path', inside('a\0b')), { name: inside('x') })],
     ['I04 a link in its manifest’s place', () => tgz([{ ...own[0], type: '2', target: '/etc/passwd', content: '' }])],
-    [`I05 ${tooMany} empty entries`, () => many(own, inside('empty'), tooMany)],
+    [`I05 ${tooMany} empty entries`, () => withEmptyEntries(own, inside('empty'), tooMany)],
     ['I05 a name of a mebibyte', () => packed(extended('path', inside('n'.repeat(1_048_576))), { name: 'x' })],
     ...['-1', '9223372036854775808', '1e3'].map(
       (size): Made => [`I05 a size of ${size}`, () => packed(extended('size', size), { name: inside('x') })],
@@ -113,13 +113,6 @@ export const NO_DOCUMENTS = [
 /** Shortens a text for a title. */
 export function shown(text: string): string {
   return JSON.stringify(text.slice(0, 30))
-}
-
-/** More empty entries than any package has, generated without keeping each in memory. */
-function many(own: Entry[], name: string, count: number): Buffer {
-  const empty = tar([{ name }], Buffer.alloc(0))
-  const rest = Buffer.alloc(empty.length * count, empty)
-  return gzipSync(Buffer.concat([tar(own, Buffer.alloc(0)), rest, Buffer.alloc(1024)]), { level: 1 })
 }
 
 function numbered(folder: string): ZipDraft[] {
