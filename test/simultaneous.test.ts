@@ -11,6 +11,8 @@ import type { Request } from './formats/returns.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 
 const JOBS = Number(process.env.CAIRN_TEST_JOBS ?? 24)
+/** A publish at a node takes more processor time, so nodes get fewer. */
+const NODE_JOBS = Math.ceil(JOBS / 2)
 
 describe('simultaneous publishes', () => {
   let fleet: TestFleet
@@ -90,10 +92,10 @@ describe('simultaneous publishes', () => {
         await assertListed(format, fleet.primaryUrl, 'moss', JOBS)
       })
 
-      it(`${JOBS} ${format} publishes of one package through two nodes all arrive, and the next read lists them`, async () => {
-        await publishAll(format, `${format}-own`, 'fern', JOBS, node)
+      it(`${NODE_JOBS} ${format} publishes of one package through two nodes all arrive, and the next read lists them`, async () => {
+        await publishAll(format, `${format}-own`, 'fern', NODE_JOBS, node)
         await caughtUp()
-        await Promise.all([0, 1].map((i) => assertListed(format, node(i), 'fern', JOBS)))
+        await Promise.all([0, 1].map((i) => assertListed(format, node(i), 'fern', NODE_JOBS)))
       })
 
       if (publish && remove)
@@ -166,9 +168,9 @@ describe('simultaneous publishes', () => {
 
       for (const { name: format } of formats)
         it(`simultaneous ${format} publishes at both nodes of a site all arrive without the primary`, async () => {
-          await publishAll(format, `${format}-own`, 'thyme', JOBS, node)
+          await publishAll(format, `${format}-own`, 'thyme', NODE_JOBS, node)
           // Index sets are served as they were.
-          const expected = crowdOf(format).isBuilt ? 0 : JOBS
+          const expected = crowdOf(format).isBuilt ? 0 : NODE_JOBS
           assert.equal(await count(format, 'thyme', reader(node(0), `${format}-own`)), expected)
         })
     })

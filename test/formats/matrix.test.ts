@@ -10,7 +10,7 @@ import { ORIGIN } from '../support/request.js'
 import type { Place, Script, Step } from './script.js'
 import { scripts } from './scripts.js'
 
-const SIDES = ['primary', 'node', 'node cut off'] as const
+const SIDES = ['primary', 'node'] as const
 const READ_FROM = { local: 'hosted', virtual: 'all', remote: 'far', 'virtual over a remote': 'everything' }
 type Type = keyof typeof READ_FROM
 
@@ -26,7 +26,7 @@ for (const script of scripts) {
         before(async () => {
           fleet = await MemoryFleet.open()
           upstream = isRemote ? await front(fleet) : undefined
-          place = await placeIn(fleet, script, type, { side: side === 'primary' ? side : 'node', upstream })
+          place = await placeIn(fleet, script, type, { side, upstream })
         })
         after(async () => {
           await upstream?.close({ graceMs: 0 })
@@ -37,13 +37,21 @@ for (const script of scripts) {
         }
         const reads = script.reads.filter(({ hosted }) => !(isRemote && hosted))
         run('write', script.writes)
-        // A node only holds what clients have requested from it before.
-        if (isRemote && side === 'node cut off') run('fetch', reads)
-        it('sets the link to the primary', () => {
-          fleet.cutOff = side === 'node cut off'
-        })
-        run('read', reads)
-        if (side === 'node cut off' && !isRemote) run('refuse', script.refusals)
+        const setLink = (state: 'cut' | 'restored') =>
+          it(`the link to the primary is ${state}`, () => {
+            fleet.cutOff = state === 'cut'
+          })
+        // A node holds only those files of a remote repository that clients have requested from it before.
+        if (side === 'primary' || isRemote) run('read', reads)
+        if (side === 'node') {
+          setLink('cut')
+          run('read while cut off', reads)
+        }
+        if (side === 'node' && !isRemote) {
+          run('refuse', script.refusals)
+          setLink('restored')
+          run('read', reads)
+        }
         it('no request failed for an internal reason', () =>
           assert.deepEqual(
             fleet.failures.filter((error) => !isCutOff(error)),
