@@ -10,9 +10,12 @@ import { hashBody } from '../../../protocol/blobs/hashing.js'
 import { Cache } from '../../../protocol/cache/cache.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
 import type { BundleAsk, BundledBlob } from '../../../protocol/wire/swarm.js'
+import { until } from '../../support/fleet.js'
+import { TickingClock } from '../../support/ticking-clock.js'
 import { connectAll, newRig, type Rig } from './rig.js'
 
 export interface Blob {
@@ -39,6 +42,8 @@ export interface SwarmRig {
   rig: Rig
   primary: FakePrimary
   nodes: TestNode[]
+  /** A clock for nodes among which no peer may be late, not even when the disk is slow. */
+  patient: TimerClock
   blob(size: number, scope?: string): Promise<Blob>
   node(name: string, options?: NodeOptions): Promise<TestNode>
   connect(nodes?: TestNode[]): Promise<void>
@@ -124,13 +129,15 @@ export async function newSwarmRig(): Promise<SwarmRig> {
   const primary = new FakePrimary()
   const dir = await mkdtemp(join(tmpdir(), 'cairn-swarm-'))
   const nodes: TestNode[] = []
+  const clock = new TickingClock()
   return {
     rig,
     primary,
     nodes,
+    patient: { now: () => clock.now() / 50, after: (delayMs, call) => clock.after(delayMs, call) },
     blob: (size, scope = 's1') => newBlob(primary, size, scope),
     node: async (name, options) => {
-      const node = await newNode(rig, primary, join(dir, name), name, options)
+      const node = await newNode(rig, primary, join(dir, name), name, { clock, ...options })
       nodes.push(node)
       return node
     },
@@ -138,6 +145,7 @@ export async function newSwarmRig(): Promise<SwarmRig> {
     close: async () => {
       await Promise.all(nodes.map((node) => node.stop()))
       await rig.close()
+      clock.stop()
       await rm(dir, { recursive: true, force: true })
     },
   }
@@ -177,9 +185,7 @@ async function newNode(
     mesh,
     cache,
     blobs,
-    kept: async ({ stored }) => {
-      while (!cache.has(stored.digest)) await new Promise((resolve) => setImmediate(resolve))
-    },
+    kept: ({ stored }) => until(async () => cache.has(stored.digest)),
     path: ({ stored }) => join(dir, 'blobs', stored.digest.slice(0, 2), stored.digest),
     read: (blob, range) => readAll(blobs, blob, range),
     stop: () => {

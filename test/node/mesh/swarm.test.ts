@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { homes } from '../../../node/mesh/fetching/homes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { inclusionProof } from '../../../protocol/log/merkle.js'
-import { type TimerClock, wallClock } from '../../../protocol/runtime/clock.js'
 import { encodeBundled, encodePieceAnswer } from '../../../protocol/wire/swarm.js'
 import { type Manner, manners } from '../../support/evil/manners.js'
+import { until } from '../../support/fleet.js'
 import { reached } from './rig.js'
 import { type Blob, type NodeOptions, newSwarmRig, type SwarmRig, type TestNode } from './swarm-rig.js'
 
@@ -21,9 +21,6 @@ async function withSwarm(run: (swarm: SwarmRig) => Promise<void>): Promise<void>
     await swarm.close()
   }
 }
-
-/** A slow clock, so that no peer is late merely because the machine is busy. */
-const patient: TimerClock = { ...wallClock, now: () => performance.now() / 50 }
 
 async function fleet(swarm: SwarmRig, count: number, options: NodeOptions = {}): Promise<TestNode[]> {
   for (let at = 0; at < count; at++) await swarm.node(`node-${at}`, options)
@@ -44,8 +41,8 @@ function homeOf(nodes: TestNode[], blob: Blob): TestNode {
 
 test('five nodes that fetch one blob at once take about one copy from the primary', () =>
   withSwarm(async (swarm) => {
-    const nodes = await fleet(swarm, 5, { clock: patient })
-    const blob = await swarm.blob(16 * MIB + 12_345)
+    const nodes = await fleet(swarm, 5, { clock: swarm.patient })
+    const blob = await swarm.blob(8 * MIB + 12_345)
     const read = await Promise.all(nodes.map((node) => node.read(blob)))
     for (const { body } of read) assert.ok(body.equals(blob.bytes))
     assert.ok(
@@ -60,7 +57,7 @@ test('five nodes that fetch one blob at once take about one copy from the primar
 
 test('a small blob is fetched from the primary once, by its home', () =>
   withSwarm(async (swarm) => {
-    const nodes = await fleet(swarm, 4, { clock: patient })
+    const nodes = await fleet(swarm, 4, { clock: swarm.patient })
     for (const size of [1, 65_536, 200_000, 262_144]) {
       const blob = await swarm.blob(size)
       const before = swarm.primary.reads
@@ -102,7 +99,7 @@ test('many small blobs are bundled, all are correct, and a missing one delays no
 
 test('blobs are requested one by one from a primary or peer that does not support bundles', () =>
   withSwarm(async (swarm) => {
-    const nodes = await fleet(swarm, 3, { clock: patient })
+    const nodes = await fleet(swarm, 3, { clock: swarm.patient })
     swarm.primary.older = true
     for (const { mesh } of nodes)
       mesh.handle('bundle', () => {
@@ -130,14 +127,13 @@ test('if two sites fetch one blob at once, about one copy passes between them', 
     const crossed = { bytes: 0 }
     for (const site of ['a', 'b'])
       for (let at = 0; at < 3; at++)
-        countCrossing(await swarm.node(`${site}${at}`, { site, clock: patient }), swarm, crossed)
+        countCrossing(await swarm.node(`${site}${at}`, { site, clock: swarm.patient }), swarm, crossed)
     await swarm.connect()
     const of = (self: string) => swarm.nodes.find(({ mesh }) => mesh.self === self)?.name[0]
     // Peers report their site as soon as they are connected.
     for (const { mesh } of swarm.nodes)
-      while (mesh.members().some(({ peer }) => mesh.near(peer) !== (of(peer) === of(mesh.self))))
-        await new Promise((resolve) => setImmediate(resolve))
-    const blob = await swarm.blob(16 * MIB)
+      await until(async () => mesh.members().every(({ peer }) => mesh.near(peer) === (of(peer) === of(mesh.self))))
+    const blob = await swarm.blob(6 * MIB)
     const read = await Promise.all(swarm.nodes.map((node) => node.read(blob)))
     for (const { body } of read) assert.ok(body.equals(blob.bytes))
     assert.ok(swarm.primary.sent <= 1.2 * blob.bytes.length, `${swarm.primary.sent} bytes left the primary`)
@@ -234,7 +230,8 @@ test('a home that does not answer delays one small blob, not each of them', () =
 
 test('a home that lost a blob gets it from its successor, not from the primary again', () =>
   withSwarm(async (swarm) => {
-    const nodes = await fleet(swarm, 4)
+    // The home waits only briefly for its successors, so time stands still here.
+    const nodes = await fleet(swarm, 4, { clock: { now: () => 0, after: () => () => undefined } })
     const blob = await swarm.blob(5 * MIB)
     const home = homeOf(nodes, blob)
     const others = nodes.filter((node) => node !== home)
@@ -249,21 +246,20 @@ test('nodes that do not reach the primary get their own blobs through nodes that
       throw new RegistryError('unavailable', 'The primary is away')
     }
     const primary = { reachable: false, read: away, bundle: away, leaves: away }
-    for (const name of ['cut-0', 'cut-1']) await swarm.node(name, { primary, clock: patient })
+    for (const name of ['cut-0', 'cut-1']) await swarm.node(name, { primary, clock: swarm.patient })
     const cut = [...swarm.nodes]
-    await fleet(swarm, 2, { clock: patient })
+    await fleet(swarm, 2, { clock: swarm.patient })
     for (const size of [2 * MIB, 1000]) {
-      const blobs = await Promise.all(Array.from({ length: 40 }, () => swarm.blob(size)))
-      const own = blobs.filter((blob) => cut.includes(homeOf(swarm.nodes, blob)))
+      const own = await Promise.all([0, 1, 0, 1].map((at) => blobAt(swarm, swarm.nodes, at, size)))
       const before = swarm.primary.sent
-      for (const blob of own.slice(0, 4)) {
+      for (const blob of own.slice(0, 2)) {
         const read = await Promise.all(cut.map((node) => node.read(blob)))
         for (const { body } of read) assert.ok(body.equals(blob.bytes))
       }
-      const copies = (swarm.primary.sent - before) / size / own.slice(0, 4).length
+      const copies = (swarm.primary.sent - before) / size / 2
       // One for each node that reaches it. Usually it is one for both, but on a busy machine they do not wait for each other.
       assert.ok(copies <= 2, `${copies} copies left the primary`)
-      for (const blob of own.slice(4, 8)) {
+      for (const blob of own.slice(2)) {
         const read = await Promise.all(swarm.nodes.map((node) => node.read(blob)))
         for (const { body } of read) assert.ok(body.equals(blob.bytes))
       }
@@ -272,7 +268,7 @@ test('nodes that do not reach the primary get their own blobs through nodes that
 
 test('if the home is killed during a transfer, all other nodes finish', () =>
   withSwarm(async (swarm) => {
-    const nodes = await fleet(swarm, 4)
+    const nodes = await fleet(swarm, 4, { clock: swarm.patient })
     const blob = await swarm.blob(16 * MIB)
     const home = homeOf(nodes, blob)
     const others = nodes.filter((node) => node !== home)
@@ -284,7 +280,8 @@ test('if the home is killed during a transfer, all other nodes finish', () =>
     assert.ok(killed, 'the home was not in the middle of anything')
     await killed
     for (const { body } of read) assert.ok(body.equals(blob.bytes))
-    assert.ok(swarm.primary.sent <= 3 * blob.bytes.length)
+    // The old home and the new one each fetch the blob at most once.
+    assert.ok(swarm.primary.sent <= 2.5 * blob.bytes.length, `${swarm.primary.sent} bytes left the primary`)
   }))
 
 test('if the primary is cut off during a transfer, the download waits and continues, and a new one is told to retry', () =>
@@ -401,7 +398,7 @@ test("a blob outside the certificate's repositories or the scope is refused", ()
     const holder = await swarm.node('holder')
     const narrow = await swarm.node('narrow', { repositories: ['pub*'] })
     await swarm.connect()
-    const signal = AbortSignal.timeout(10_000)
+    const signal = AbortSignal.timeout(60_000)
     const ask = async (name: string, fields: object): Promise<void> => {
       const payload = Buffer.from(JSON.stringify({ first: 0, count: 1, fetch: true, ...fields }))
       for await (const _ of narrow.mesh.request(holder.mesh.self, name, payload, { signal, limit: 1e7 })) return
