@@ -4,11 +4,12 @@
  */
 import { randomInt } from 'node:crypto'
 import { createServer, type Server } from 'node:net'
-import { requireFreePorts } from '../../deploy/ports.js'
 
 const FIRST = 10_240
-const PARTS = 87
+const PARTS = 73
 const PART = 256
+/** `cairn up` derives ports up to 2,000 above its own, so it gets a range behind the parts. */
+const UP = { first: 29_000, end: 30_000, step: 10 }
 
 /** Its first port, on which this process listens as long as it lives, tells others that the part is taken. */
 let part: Promise<number> | undefined
@@ -54,13 +55,13 @@ function listen(port: number): Promise<Server | undefined> {
 
 /** A port for which all derived ports of `cairn up` with up to two nodes (HTTP, TLS, mesh) are free too. */
 export async function freePortOfUp(): Promise<number> {
-  for (;;) {
-    const base = 20_000 + Math.floor(Math.random() * 10_000)
-    const wanted = [0, 1, 2, 1000, 2001, 2002].map((offset) => base + offset)
-    const free = requireFreePorts(wanted.map((port) => ({ host: '127.0.0.1', port, setting: 'port' }))).then(
-      () => true,
-      () => false,
-    )
-    if (await free) return base
+  for (let base = UP.first; base < UP.end; base += UP.step) {
+    // A listener on the last port of the step keeps other tests away, also while `cairn up` is starting or stopped.
+    const claim = await listen(base + UP.step - 1)
+    if (claim === undefined) continue
+    claim.unref()
+    const free = await Promise.all([0, 1, 2, 1000, 2001, 2002].map((offset) => isFree(base + offset)))
+    if (free.every(Boolean)) return base
   }
+  throw new Error('Other processes have all ports for `cairn up`')
 }
