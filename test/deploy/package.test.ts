@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs'
 import { cp, lstat, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
-import { after, before, it } from 'node:test'
+import { after, before, describe, it } from 'node:test'
 import { promisify } from 'node:util'
 import { packageRoot } from '../../deploy/root.js'
 import { isRunning } from '../../primary/database/postgres/process.js'
@@ -141,21 +141,31 @@ it('the installed program makes a plugin, and runs it in the sandbox', async () 
   assert.match(stdout, /^ +refuse: The script "postinstall"/m)
 })
 
-it('the installed program serves an uploaded file, with the binaries of uWebSockets.js and Level that it brings', () =>
-  withRegistry(process.versions.modules === '115' ? ['--http-engine', 'uws'] : [], async ({ site, authorization }) => {
+describe('the installed program', () => {
+  let registry: RunningRegistry
+
+  before(async () => {
+    await cp(example, join(dir, 'my-format.js'))
+    const engine = process.versions.modules === '115' ? ['--http-engine', 'uws'] : []
+    registry = await startRegistry(program, ['--nodes', '0', '--formats', 'my-format.js', ...engine])
+  })
+  after(() => registry?.stop())
+
+  it('serves an uploaded file, with the binaries of uWebSockets.js and Level that it brings', async () => {
+    const { site, authorization } = registry
     const url = `${site}/repository/generic-local/a.txt`
     assert.equal((await fetch(url, { method: 'PUT', body: 'hello', headers: { authorization } })).status, 201)
     assert.equal(await (await fetch(url)).text(), 'hello')
-  }))
+  })
 
-it('the installed program serves the manual, and searches it', () =>
-  withRegistry([], async ({ site }) => {
+  it('serves the manual, and searches it', async () => {
+    const { site } = registry
     assert.match(await (await fetch(`${site}/docs/clients/npm`)).text(), /<h1 id="npm">npm<\/h1>/)
     assert.match(await (await fetch(`${site}/docs?q=CAIRN_PORT`)).text(), /<mark>\S*CAIRN_PORT/)
-  }))
+  })
 
-it('the installed program shows a README with highlighted code', () =>
-  withRegistry([], async ({ site, authorization }) => {
+  it('shows a README with highlighted code', async () => {
+    const { site, authorization } = registry
     const readme = '```js\nconst answer = 42\n```\n'
     const body = JSON.stringify(publishDocument({ name: 'shown', version: '1.0.0', readme }))
     const headers = { authorization, 'content-type': 'application/json' }
@@ -164,12 +174,11 @@ it('the installed program shows a README with highlighted code', () =>
       await (await fetch(`${site}/browse/npm-local/package/shown`)).text(),
       /<span class="\w+">const<\/span>/,
     )
-  }))
+  })
 
-it('the installed program serves R packages with a module from which no cairn can be found', missing(R), async () => {
-  await cp(example, join(dir, 'my-format.js'))
-  const { file, bytes } = await buildR(dir, { name: 'pebble', version: '1.0' })
-  await withRegistry(['--formats', 'my-format.js'], async ({ site, authorization }) => {
+  it('serves R packages with a module from which no cairn can be found', missing(R), async () => {
+    const { file, bytes } = await buildR(dir, { name: 'pebble', version: '1.0' })
+    const { site, authorization } = registry
     const repository = `${site}/repository/cran-local`
     const put = (name: string) =>
       fetch(`${repository}/src/contrib/${name}`, { method: 'PUT', body: bytes, headers: { authorization } })
@@ -228,7 +237,9 @@ async function freshClone(): Promise<string> {
 async function publishAndInstall(cairn: string): Promise<void> {
   const [author, user] = [await newHome(dir), await newHome(dir)]
   const npm = (args: string[], folder: string) => succeeds(onPath('npm'), args, { cwd: folder, home: folder })
-  const use = async ({ site, authorization, parts: [primary, node] }: RunningRegistry) => {
+  const { site, authorization, parts, stop } = await startRegistry(cairn, ['--nodes', '1'])
+  try {
+    const [primary, node] = parts
     assert.ok(primary && node)
     const registry = `${site}/repository/npm-local/`
     await writeFile(join(author, '.npmrc'), `${registry.slice('http:'.length)}:_auth=${authorization.split(' ')[1]}\n`)
@@ -245,22 +256,28 @@ async function publishAndInstall(cairn: string): Promise<void> {
     await writeFile(join(user, 'package.json'), '{}')
     await npm(['install', 'hello', '--registry', atNode, '--no-audit'], user)
     assert.equal(await readFile(join(user, 'node_modules', 'hello', 'index.js'), 'utf8'), 'exports.answer = 42\n')
+  } finally {
+    await stop()
   }
-  await withRegistry(['--nodes', '1'], use, cairn)
 }
 
 interface RunningRegistry {
   site: string
   authorization: string
   parts: { url: string; pid: number }[]
+  stop: () => Promise<unknown>
 }
 
-/** Runs `cairn up` while `use` runs. It has no nodes unless `more` asks for one. */
-async function withRegistry(more: string[], use: (registry: RunningRegistry) => Promise<void>, cairn = program) {
+/** Starts `cairn up` with a new data folder. */
+async function startRegistry(cairn: string, more: string[]): Promise<RunningRegistry> {
   const port = await freePortOfUp()
-  const options = ['--nodes', '0', '--data', await mkdtemp(join(dir, 'data-')), '--port', `${port}`]
+  const options = ['--data', await mkdtemp(join(dir, 'data-')), '--port', `${port}`]
   const up = spawn(cairn, ['up', '--json', ...options, ...more], { cwd: dir })
   const ended = once(up, 'exit')
+  const stop = () => {
+    up.kill('SIGTERM')
+    return ended
+  }
   try {
     let said = ''
     for (const stream of [up.stdout, up.stderr]) stream.setEncoding('utf8').on('data', (text) => (said += text))
@@ -268,9 +285,9 @@ async function withRegistry(more: string[], use: (registry: RunningRegistry) => 
     const welcome = said.split('\n').find((line) => line.startsWith('{"parts"')) ?? assert.fail(said)
     const { password, parts } = JSON.parse(welcome)
     const authorization = `Basic ${Buffer.from(`admin:${password}`).toString('base64')}`
-    await use({ site: `http://127.0.0.1:${port}`, authorization, parts })
-  } finally {
-    up.kill('SIGTERM')
-    await ended
+    return { site: `http://127.0.0.1:${port}`, authorization, parts, stop }
+  } catch (error) {
+    await stop()
+    throw error
   }
 }
