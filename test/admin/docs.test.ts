@@ -15,6 +15,7 @@ import { program } from '../../deploy/program.js'
 import { packageRoot } from '../../deploy/root.js'
 import { manualPath, REFUSAL_PAGES } from '../../protocol/manual.js'
 import { REFUSING } from '../../protocol/rules/reason.js'
+import { cutOff } from '../clients/nodes.js'
 import { cairn } from '../deploy/scripted.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -232,7 +233,7 @@ describe('the manual of a fleet without anonymous access', () => {
   })
 
   it('the manual is shown by a node that is cut off, also with credentials that it cannot check', async () => {
-    await fleet.stopPrimary()
+    await cutOff(fleet)
     const headers = { authorization: `Basic ${btoa('somebody:unknown')}` }
     assert.match((await get(`${fleet.nodeUrls[0]}/docs/nodes/leases`, headers)).text, /<h1 id="leases">/)
   })

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { historyList } from '../../protocol/api/shapes/history.js'
+import { caughtUp } from '../clients/nodes.js'
 import { chart } from '../support/chart.js'
 import { conanRecipe } from '../support/conan-package.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
 import { crateOf, manifestOf, publishBody } from '../support/crate.js'
 import { debOf } from '../support/debian-package.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import { gemOf } from '../support/gem.js'
 import { moduleZip } from '../support/go-module.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -221,7 +222,7 @@ describe('the history of a package', () => {
 
   it('is reduced to the publishes at a node, which says so', async () => {
     const read = () => visitorGets('/browse/story/package/leaf?tab=history', fleet.nodeUrls[0])
-    await until(async () => sentencesIn(await read()).length === 2)
+    await caughtUp(fleet)
     assert.deepEqual(sentencesIn(await read()), STORY.slice(-2))
     assert.match(await read(), /The primary knows the whole history/)
   })

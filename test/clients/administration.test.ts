@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
-import { CHROMIUM, newVisitor, openBrowser } from './chromium.js'
+import { CHROMIUM, newVisitor, openBrowser, whenLive } from './chromium.js'
 import { missing } from './client.js'
 
 const PASSWORD = 'correct horse battery staple'
@@ -114,6 +114,7 @@ describe('administration in a browser', missing(CHROMIUM), () => {
       await press(page, 'Save')
       await page.getByRole('alert').getByText(`There is no user or group ${group}x`).waitFor()
       assert.equal(await page.getByLabel('Repository', { exact: true }).inputValue(), `${project}-*`)
+      if (javaScriptEnabled) await whenLive(page.getByLabel('Who', { exact: true }))
       await page.getByLabel('Who', { exact: true }).fill(group)
       if (javaScriptEnabled) {
         await page.getByText(`${group} may read and publish in repositories like ${project}-*.`).waitFor()
@@ -162,7 +163,7 @@ describe('administration in a browser', missing(CHROMIUM), () => {
     for (const username of ['zoe', 'zora']) await fleet.api('POST', '/api/v1/users', { username })
     const { page, wrong } = await opened('admin', ADMIN_PASSWORD, {})
     await page.goto('/admin/users')
-    await page.getByRole('rowheader', { name: 'ann' }).waitFor()
+    await whenLive(page.getByRole('rowheader', { name: 'ann' }))
     await page.getByLabel('User name begins with').pressSequentially('zor')
     await page.getByRole('rowheader', { name: 'ann' }).waitFor({ state: 'detached' })
     await page.getByRole('rowheader', { name: 'zoe' }).waitFor({ state: 'detached' })

@@ -12,6 +12,7 @@ import { wheel } from '../support/python-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { fails, missing, newHome, ofPython, program, type RunOptions, succeeds } from './client.js'
 import { NPM } from './installers.js'
+import { caughtUp, cutOff } from './nodes.js'
 
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
 const PIP = ofPython('pip')
@@ -33,7 +34,6 @@ describe('the day a package turns bad', { skip: missing(NPM.client).skip || miss
   const ran = new Set<string>()
 
   const at = (path: string) => `${fleet.nodeUrls[0]}/repository/${path}`
-  const position = async (url = '') => ((await (await fetch(`${url}/health`)).json()) as { number: number }).number
   /** Runs the line of the page that has these words, and waits until the node has heard of it. */
   const follow = async (words: string, change = (line: string) => line) => {
     const line = LINES.find((one) => one.includes(words)) ?? assert.fail(`The page has no line with ${words}`)
@@ -44,8 +44,7 @@ describe('the day a package turns bad', { skip: missing(NPM.client).skip || miss
       ...machine,
       variables: { ...machine.variables, ...variables },
     })
-    const number = await position(fleet.primaryUrl)
-    await until(async () => (await position(fleet.nodeUrls[0])) >= number)
+    await caughtUp(fleet)
     return said
   }
   const npmVersion = async () =>
@@ -105,6 +104,7 @@ describe('the day a package turns bad', { skip: missing(NPM.client).skip || miss
     // Nodes report their downloads with their next heartbeat.
     const uses = async () => JSON.stringify(await fleet.api('GET', '/api/v1/who-uses?q=left-pad@1.3.1'))
     await until(async () => /"nodes":\["node-1"\].*"downloaders":\[\{/.test(await uses()))
+    await until(async () => (await uses()).includes('"indirect_dependents":[{'))
     const said = await follow('# or MAL')
     assert.match(said, /^left-pad@1\.3\.1 +npm-remote +served .* node-1$/m)
     assert.match(said, /^table@1\.0\.0 +npm-remote +left-pad \^1\.3\.0$/m)
@@ -129,7 +129,7 @@ describe('the day a package turns bad', { skip: missing(NPM.client).skip || miss
   })
 
   it('a node that is cut off and restarted refuses the version to npm and pip', async () => {
-    await fleet.stopPrimary()
+    await cutOff(fleet)
     await fleet.stopNode(0)
     await fleet.startNode(0)
     await writeFile(join(machine.cwd, 'package-lock.json'), await readFile(join(fleet.dir, 'package-lock.json')))

@@ -9,6 +9,7 @@ import { after, before, describe, it } from 'node:test'
 import { type CrateDraft, crateOf, manifestOf, publishBody } from '../support/crate.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const CARGO = program('cargo')
 const only = missing(CARGO)
@@ -108,7 +109,7 @@ describe('cargo through a remote repository', () => {
         adminOf(upstream),
       )
       if (CARGO.command) await succeeds(CARGO, ['generate-lockfile'], locked)
-      await fleet.stopPrimary()
+      await cutOff(fleet)
       await upstream.stopPrimary()
     })
 

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const CARGO = program('cargo')
 const only = missing(CARGO)
@@ -184,7 +185,7 @@ describe('cargo', () => {
       const at = await crate('primary', 'crates', { name: 'meadow', version: '0.0.1' }, { more: DEPENDS })
       if (CARGO.command) await succeeds(CARGO, ['generate-lockfile'], at)
       locked = at.cwd
-      await fleet.stopPrimary()
+      await cutOff(fleet)
     })
 
     for (const key of ['crates', 'closed'] as const)

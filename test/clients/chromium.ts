@@ -1,6 +1,13 @@
 /** Chromium for tests of pages. Its deadlines tell only a hang, on the slowest machine too. */
 import assert from 'node:assert/strict'
-import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
+import {
+  type Browser,
+  type BrowserContext,
+  type BrowserContextOptions,
+  chromium,
+  type Locator,
+  type Page,
+} from 'playwright-core'
 import { program } from './client.js'
 
 const HEADLESS_SHELL = program('chromium-headless-shell')
@@ -36,4 +43,14 @@ export async function visit(browser: Browser, work: (page: Page) => Promise<void
   } finally {
     await context.close()
   }
+}
+
+/**
+ * Waits until the page with this element is complete and reacts to input. A click returns as soon as the next page begins to arrive, and htmx
+ * starts in a timer, which may fire after the load event. The visitor must have scripts.
+ */
+export async function whenLive(element: Locator): Promise<void> {
+  await element.waitFor({ state: 'attached' })
+  await element.page().waitForLoadState()
+  await element.page().evaluate('new Promise((resolve) => setTimeout(resolve))')
 }

@@ -11,6 +11,7 @@ import { snippetText } from '../../protocol/format/guide-text.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { fails, missing, newHome, ofPython, type RunOptions, run, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
+import { caughtUp, cutOff } from './nodes.js'
 
 const CONAN = ofPython('conan')
 const only = missing(CONAN)
@@ -61,6 +62,7 @@ describe('conan', () => {
   })
 
   it('installs the newest version of a range from a virtual repository, and locks it', only, async () => {
+    await caughtUp(fleet)
     const at = await machine({ cairn: url(1, 'all') })
     const ranged = ['--requires', 'moss/[>=1 <2]', '-r', 'cairn']
     assert.match(await output(at, 'install', ...ranged, '--lockfile-out', 'conan.lock'), /moss\/1\.1/)
@@ -99,7 +101,7 @@ describe('conan', () => {
   })
 
   describe('with the primary stopped', () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
 
     for (const key of ['moss', 'closed'] as const)
       it(`installs from node 2 with an empty cache, ${key}`, only, async () => {

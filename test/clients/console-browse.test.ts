@@ -7,8 +7,9 @@ import type { Browser, Locator } from 'playwright-core'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { tgz } from '../support/tar-writer.js'
-import { CHROMIUM, newVisitor, openBrowser, visit } from './chromium.js'
+import { CHROMIUM, newVisitor, openBrowser, visit, whenLive } from './chromium.js'
 import { fails, missing, newHome, program, succeeds } from './client.js'
+import { caughtUp, cutOff } from './nodes.js'
 
 const SHELL = program('sh')
 const README = `# leaf <img src=x onerror="document.title='broken in'">
@@ -60,6 +61,13 @@ describe('browsing packages', missing(CHROMIUM), () => {
     await put('files/docs/deep/notes.txt', lines)
     await put('files/docs/app.tgz', tgz([{ name: 'app/main.c', content: 'int main() {}\n' }]))
     await put('plans/secret.txt', 'a plan')
+    // Lists, searches and dependents come from the catalogue of each machine, which follows a publish a little later.
+    await caughtUp(fleet)
+    for (const url of [fleet.primaryUrl, ...fleet.nodeUrls])
+      for (const name of ['leaf', '@acme/tree'])
+        await until(async () =>
+          (await (await fetch(`${url}/api/v1/search/packages?q=${name}`)).text()).includes(`"package":"${name}"`),
+        )
   })
   after(async () => {
     await browser?.close()
@@ -127,7 +135,11 @@ describe('browsing packages', missing(CHROMIUM), () => {
     visit(browser, async (page) => {
       const home = await newHome(fleet.dir)
       const url = `${fleet.primaryUrl}/repository/packages/leaf/-/leaf-0.9.0.tgz`
-      const said = await fails(SHELL, ['-c', `npm install ${url}`], { cwd: home, home })
+      const said = await fails(
+        SHELL,
+        ['-c', `npm install ${url} --registry ${fleet.primaryUrl}/repository/packages/`],
+        { cwd: home, home },
+      )
       const [link = ''] = /http:\S+\/why\/\S+/.exec(said) ?? assert.fail(said)
       await page.goto(link)
       const text = await textOf(page.locator('main'))
@@ -149,6 +161,7 @@ describe('browsing packages', missing(CHROMIUM), () => {
   it('folders open in place, and an archive and a text show what is in them, line by line', () =>
     visit(browser, async (page) => {
       await page.goto(`${fleet.primaryUrl}/browse/files/files`)
+      await whenLive(page.getByLabel('Contents of docs/'))
       await page.getByLabel('Contents of docs/').click()
       await page.getByLabel('Contents of deep/').click()
       await page.getByRole('link', { name: 'notes.txt' }).click()
@@ -186,12 +199,13 @@ describe('browsing packages', missing(CHROMIUM), () => {
     const shows = async (path: string) => (await fetch(node + path, { headers: { authorization } })).status === 200
     await until(() => shows('/browse/plans/files/secret.txt'))
     await until(() => shows('/browse/packages/package/leaf'))
-    await fleet.stopPrimary()
+    await cutOff(fleet)
     try {
       await visit(browser, async (page) => {
         await page.goto(node)
         await page.getByLabel('Search packages').fill('tree')
         await page.keyboard.press('Enter')
+        await page.waitForURL(({ pathname }) => pathname === '/search')
         await page.getByRole('link', { name: '@acme/tree' }).click()
         await page.waitForURL('**/package/**')
         assert.match(await textOf(page.getByRole('status').first()), /^Node node-1\. Its records are /)
@@ -217,5 +231,8 @@ describe('browsing packages', missing(CHROMIUM), () => {
 })
 
 async function textOf(element: Locator): Promise<string> {
+  // An element of a page that is still arriving may have only a part of its text.
+  await element.waitFor({ state: 'attached' })
+  await element.page().waitForLoadState()
   return (await element.textContent()) ?? ''
 }

@@ -7,7 +7,7 @@ import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import { openMailServer } from '../support/mail-server.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
-import { CHROMIUM, newVisitor, openBrowser } from './chromium.js'
+import { CHROMIUM, newVisitor, openBrowser, whenLive } from './chromium.js'
 import { missing } from './client.js'
 import { saveUntouched } from './untouched-forms.js'
 
@@ -94,6 +94,7 @@ describe('operation in a browser', missing(CHROMIUM), () => {
   it('previews retention rules before they are saved, and keeps wrong ones in the form', async () => {
     await admin.goto('/admin/repositories/own/retention')
     await admin.getByRole('link', { name: 'Keep the newest 10' }).click()
+    await whenLive(admin.getByLabel('Keep the newest', { exact: true }))
     // The preview follows while somebody types.
     await admin.getByLabel('Keep the newest', { exact: true }).fill('0')
     await admin.getByRole('alert').getByText('needs a reason to keep a version').waitFor()
@@ -125,6 +126,7 @@ describe('operation in a browser', missing(CHROMIUM), () => {
   it('blocks a package with a reason, and removes the rule', async () => {
     await admin.goto('/admin/repositories/far/rules')
     await admin.getByRole('link', { name: 'Block a version' }).click()
+    await whenLive(admin.getByLabel('Reason', { exact: true }))
     await admin.getByLabel('Package', { exact: true }).fill('young')
     await admin.getByLabel('Reason', { exact: true }).fill('CVE <b>1</b>')
     await admin.getByText('Nobody will get any version of young').waitFor()

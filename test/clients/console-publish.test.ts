@@ -18,8 +18,9 @@ import { writeLayout } from '../support/oci-layout.js'
 import { freePort } from '../support/ports.js'
 import { wheel } from '../support/python-package.js'
 import { tgz } from '../support/tar-writer.js'
-import { CHROMIUM, newVisitor, openBrowser } from './chromium.js'
+import { CHROMIUM, newVisitor, openBrowser, whenLive } from './chromium.js'
 import { built, type Client, missing, newHome, ofPython, program, succeeds } from './client.js'
+import { caughtUp } from './nodes.js'
 
 const PASSWORD = 'correct horse battery staple'
 const BUILD = join(packageRoot(), '.build')
@@ -75,7 +76,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
   const connect = async (repository: string, client: string) => {
     await page.goto(`/browse/${repository}/connect?client=${client}`)
     await page.getByRole('button', { name: 'Create token' }).click()
-    await page.getByText('It is shown only now').waitFor()
+    await whenLive(page.getByText('It is shown only now'))
     const steps = page.locator('.guide:visible')
     const titles = await steps.locator('h3').allTextContents()
     const lines = await steps.locator('pre').allTextContents()
@@ -118,6 +119,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await page.getByLabel('Address of the other registry').fill(`${fleet.primaryUrl}/repository/${key('npm')}/`)
     await page.getByRole('button', { name: 'Create' }).click()
     await page.getByRole('link', { name: 'Upload packages to web-local' }).click()
+    await whenLive(page.locator('input[type=file]'))
     await page.setInputFiles('input[type=file]', [file('own.tgz', packed({ name: 'own', version: '1.0.0' }))])
     await published('own 1.0.0')
     const line = await connect('web-all', 'npm')
@@ -151,6 +153,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
 
   it('puts the members of a new virtual repository in order', async () => {
     await page.goto('/admin/new/repository?format=npm&type=virtual')
+    await whenLive(page.getByLabel('Name', { exact: true }))
     await page.getByLabel('Name', { exact: true }).fill('ordered')
     for (const name of [/^npm-mine/, /^web-local/]) await page.getByRole('checkbox', { name }).check()
     await page.getByRole('button', { name: 'Move up: web-local' }).press('Enter')
@@ -311,6 +314,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
       await page.dispatchEvent('.drop', 'drop', { dataTransfer: dropped })
       await page.locator('#uploads').getByRole('link', { name: 'com.example:app 1.0' }).nth(1).waitFor()
       const line = await connect(key('maven'), 'Maven')
+      await caughtUp(fleet)
       const at = await place()
       await mkdir(join(at.home, '.m2'))
       cpSync(PLUGINS, join(at.home, '.m2', 'repository'), { recursive: true })

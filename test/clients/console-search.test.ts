@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
-import { CHROMIUM, newVisitor, openBrowser } from './chromium.js'
+import { CHROMIUM, newVisitor, openBrowser, whenLive } from './chromium.js'
 import { missing } from './client.js'
 
 const EVIL = '<img src=x onerror=alert(1)> & "quoted"'
@@ -59,7 +59,7 @@ describe('searching in a browser', missing(CHROMIUM), () => {
       await page.keyboard.press('/')
       await page.keyboard.type('garden')
       await page.keyboard.press('Enter')
-      await page.getByRole('link', { name: 'garden-gate' }).waitFor()
+      await whenLive(page.getByRole('link', { name: 'garden-gate' }))
       assert.deepEqual(await results(page), ['garden-gate', 'garden-wall'])
 
       await page.keyboard.press('/')
@@ -112,6 +112,7 @@ describe('searching in a browser', missing(CHROMIUM), () => {
       assert.ok((await page.locator('.found').textContent())?.includes(EVIL))
       await page.getByLabel('Search packages').fill('web')
       await page.getByRole('button', { name: 'Search', exact: true }).click()
+      await page.waitForURL(({ searchParams }) => searchParams.get('q') === 'web')
       assert.deepEqual(await page.locator('.elsewhere a').allTextContents(), ['Repository web'])
       await page.getByLabel('Search packages').fill('no-such-thing')
       await page.getByRole('button', { name: 'Search', exact: true }).click()

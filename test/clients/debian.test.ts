@@ -14,6 +14,7 @@ import { debOf, uploadOf } from '../support/debian-package.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { type MovingUpstream, movingApt } from '../support/moving-upstream.js'
 import { built, fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const APT = program('apt-get')
 const DPKG = program('dpkg-query')
@@ -159,7 +160,7 @@ describe('apt', { skip: skip ?? false }, () => {
       const here = await machine(at === 'primary' ? at : 0, 'far', { keyOf: 'open' })
       // Packages of an upstream and those that were published here, from one source with one signature.
       const other = await machine(at === 'primary' ? at : 0, 'both', { token })
-      if (at === 'without the primary') await fleet.stopPrimary()
+      if (at === 'without the primary') await cutOff(fleet)
       await apt(here, 'update')
       await apt(here, 'install', 'moss')
       assert.equal(await installed(here), 'moss 1.0+b1\n')

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { type Client, missing, newHome, program, type Ran, run } from './client.js'
+import { cutOff } from './nodes.js'
 
 const CURL = program('curl')
 const WGET = program('wget')
@@ -52,7 +53,7 @@ describe('file clients', () => {
   writes()
   reads()
   describe('with the primary gone', () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
     // Only the primary can check passwords. A node knows tokens.
     reads({ wrongPassword: 503 })
 

@@ -12,6 +12,7 @@ import { promisify } from 'node:util'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { moduleUrl, moduleZip } from '../support/go-module.js'
 import { missing, newHome, program, run, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const GO = program('go')
 const DEADLINE_MS = 600_000
@@ -76,7 +77,7 @@ describe('the go command through a remote repository', { skip }, () => {
   })
 
   describe('cut off from everything, at a node that has not served it yet', () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
     it('downloads modules from a remote repository', () => gets(at(1, 'public')))
     it('downloads modules from a virtual repository', () => gets(at(1, 'all'), [`${OWN}@v1.0.0`]))
   })

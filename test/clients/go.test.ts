@@ -17,6 +17,7 @@ import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { bytesOf, type ModuleDraft, moduleUrl, moduleZip } from '../support/go-module.js'
 import { type TlsFront, tlsFront } from '../support/tls-front.js'
 import { type Client, fails, missing, newHome, program, run, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const GO = program('go')
 const only = missing(GO)
@@ -243,7 +244,7 @@ describe('the go command', () => {
   )
 
   describe('with the primary stopped', () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
 
     it('builds from node 2 with empty caches', only, async () => builds(at(1)))
   })

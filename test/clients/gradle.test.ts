@@ -10,6 +10,7 @@ import { jar, pom } from '../formats/maven/jar.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { missing, type Ran } from './client.js'
 import { GRADLE, GradleDaemon } from './gradle-daemon.js'
+import { cutOff } from './nodes.js'
 
 const GROUP = 'test.cairn.gradle'
 
@@ -58,7 +59,7 @@ describe('gradle', missing(GRADLE), () => {
   })
 
   it('resolves from a node with the primary stopped', async () => {
-    await fleet.stopPrimary()
+    await cutOff(fleet)
     assert.ok((await resolved('1.10', 'app-1.10.jar')).equals(jarOf('newer')))
   })
 

@@ -7,6 +7,7 @@ import { environment } from '../../formats/helm/environment.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { built, type Client, fails, missing, newHome, program, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
+import { caughtUp, cutOff } from './nodes.js'
 
 const GPG = program('gpg')
 const HELMS = [built('helm'), built('helm-4')]
@@ -53,6 +54,7 @@ for (const helm of HELMS)
         await fleet.api('POST', '/api/v1/repositories', { key, format: 'helm', is_public })
       token = ((await fleet.api('POST', '/api/v1/auth/tokens', { name: 'ci', scopes: ['*'] })) as { value: string })
         .value
+      await caughtUp(fleet)
       for (const side of ['primary', 'node'])
         await ask('registry', 'login', new URL(url('', side)).host, '-u', 'admin', '-p', token, '--plain-http')
     })
@@ -180,7 +182,7 @@ for (const helm of HELMS)
     it('goes on at a node after the primary has stopped', async () => {
       await ask('repo', 'add', 'lasting', url('charts', 'node'))
       await ask('pull', 'lasting/moss-node', '-d', home)
-      await fleet.stopPrimary()
+      await cutOff(fleet)
       await ask('repo', 'update', 'lasting')
       assert.match(await ask('show', 'chart', 'lasting/moss-node'), /^name: moss-node$/m)
       assert.match(

@@ -13,6 +13,7 @@ import { promisify } from 'node:util'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { type Client, missing, newHome } from './client.js'
 import { GRADLE, GradleDaemon } from './gradle-daemon.js'
+import { cutOff } from './nodes.js'
 import { MAVENS, ResidentMaven } from './resident-maven.js'
 
 /** One artifact has parents, a BOM and optional dependencies. Another is given as a range, so that the list of versions is read. */
@@ -61,7 +62,7 @@ describe('public artifacts through a remote repository', { skip }, () => {
   it('gradle resolves through a node', missing(GRADLE), () => gradle(at(0, 'all')))
 
   describe('cut off from everything, at a node that has not served it yet', () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
     it(`${first.name} resolves`, missing(first), () => maven(first, at(1, 'all')))
     it('gradle resolves', missing(GRADLE), () => gradle(at(1, 'public')))
   })

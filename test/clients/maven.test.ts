@@ -9,8 +9,9 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
 import { jar, pluginJar, pom } from '../formats/maven/jar.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet } from '../support/fleet.js'
 import { missing, newHome, type Ran } from './client.js'
+import { caughtUp, cutOff } from './nodes.js'
 import { MAVENS, ResidentMaven } from './resident-maven.js'
 
 const PLUGINS = join(packageRoot(), '.build', 'clients', 'maven-plugins')
@@ -34,9 +35,7 @@ for (const [label, client] of MAVENS) {
     const at = (side: 'primary' | 0 | 1, key = 'jars') =>
       `${side === 'primary' ? fleet.primaryUrl : fleet.nodeUrls[side]}/repository/${key}`
     const path = (version: string) => `${group.replaceAll('.', '/')}/app/${version}`
-    const bytes = async (url: string) => Buffer.from(await (await fetch(url)).arrayBuffer())
     const text = async (url: string) => (await fetch(url)).text()
-    const authorised = () => ({ headers: { authorization: fleet.admin } })
     const target = (url: string) => [`-Durl=${url}`, '-DrepositoryId=cairn']
 
     before(async () => {
@@ -61,7 +60,6 @@ for (const [label, client] of MAVENS) {
 
     it('deploys a release with its sources, and resolves it from a node', only, async () => {
       await deploys({ version: '1.0', content: 'first' })
-      await everywhere(`${path('1.0')}/app-1.0-sources.jar`)
       assert.ok((await copied('1.0', at(0))).equals(jarOf('first')))
       assert.match(await text(`${at(0)}/${path('')}maven-metadata.xml`), /<release>1\.0<\/release>/)
       assert.ok((await copied('1.0:jar:sources', at(0), 'app-1.0-sources.jar')).equals(jarOf('sources of first')))
@@ -71,9 +69,8 @@ for (const [label, client] of MAVENS) {
       const home = await mavenHome()
       for (const content of ['early', 'late']) {
         await deploys({ version: '2.0-SNAPSHOT', content })
-        await until(async () =>
-          (await bytes(`${at(1)}/${path('2.0-SNAPSHOT')}/app-2.0-SNAPSHOT.jar`)).equals(jarOf(content)),
-        )
+        const newest = await fetch(`${at(1)}/${path('2.0-SNAPSHOT')}/app-2.0-SNAPSHOT.jar`)
+        assert.deepEqual(Buffer.from(await newest.arrayBuffer()), jarOf(content))
         const got = await copied('2.0-SNAPSHOT', at(1), undefined, home)
         assert.ok(got.equals(jarOf(content)), content)
       }
@@ -95,7 +92,6 @@ for (const [label, client] of MAVENS) {
     it('finds the newest release in the metadata', only, async () => {
       await deploys({ version: '1.10', content: 'tenth' })
       await deploys({ version: '1.9', content: 'ninth' })
-      await everywhere(`${path('1.9')}/app-1.9-sources.jar`)
       assert.ok((await copied('RELEASE', at(0), 'app-1.10.jar')).equals(jarOf('tenth')))
     })
 
@@ -106,7 +102,6 @@ for (const [label, client] of MAVENS) {
 
     it('reads a private repository only with the credentials in its settings', only, async () => {
       await deploys({ version: '1.0', content: 'secret' }, at('primary', 'closed'))
-      await until(async () => (await fetch(`${at(0, 'closed')}/${path('1.0')}/app-1.0.pom`, authorised())).ok)
       const { code, output } = await copy('1.0', at(0, 'closed'), await mavenHome({ token: undefined }))
       assert.notEqual(code, 0)
       assert.match(output, /401|authenti|not authorized|could not find/i)
@@ -115,7 +110,6 @@ for (const [label, client] of MAVENS) {
 
     it('uses a virtual repository like any other', only, async () => {
       await deploys({ version: '4.0', content: 'elsewhere' }, at('primary', 'more'))
-      await until(async () => (await fetch(`${at(1, 'more')}/${path('4.0')}/app-4.0-sources.jar`)).ok)
       assert.ok((await copied('RELEASE', at(1, 'all'), 'app-4.0.jar')).equals(jarOf('elsewhere')))
       assert.ok((await copied('1.9', at(1, 'all'))).equals(jarOf('ninth')))
     })
@@ -128,13 +122,13 @@ for (const [label, client] of MAVENS) {
       })
       const files = ['-Dfile=plugin.jar', '-DpomFile=plugin.xml']
       await succeeds([DEPLOY, ...files, ...target(at('primary'))], folder, deployer)
-      await everywhere(`${group.replaceAll('.', '/')}/${artifact}/1.0/${artifact}-1.0.pom`)
+      await caughtUp(fleet)
       const { output } = await mvn(['hail:nothing'], folder, await mavenHome({ from: at(0) }))
       assert.match(output, new RegExp(`Could not find goal 'nothing' in plugin ${group}:${artifact}:1\\.0`))
     })
 
     it('resolves from a node with the primary stopped', only, async () => {
-      await fleet.stopPrimary()
+      await cutOff(fleet)
       assert.ok((await copied('1.10', at(1))).equals(jarOf('tenth')))
       assert.ok((await copied('2.0-SNAPSHOT', at(1))).equals(jarOf('late')))
       const { code, output } = await deploy({ version: '9.0', content: 'later' }, at(1))
@@ -144,10 +138,6 @@ for (const [label, client] of MAVENS) {
 
     async function repository(draft: { key: string; is_public: boolean; repo_type: string }): Promise<void> {
       await fleet.api('POST', '/api/v1/repositories', { ...draft, name: draft.key, format: 'maven' })
-    }
-
-    async function everywhere(file: string): Promise<void> {
-      for (const side of [0, 1] as const) await until(async () => (await fetch(`${at(side)}/${file}`)).ok)
     }
 
     async function deploy({ version, content }: Draft, url = at('primary')): Promise<Ran> {
@@ -163,6 +153,7 @@ for (const [label, client] of MAVENS) {
     async function deploys(draft: Draft, url?: string): Promise<void> {
       const { code, output } = await deploy(draft, url)
       assert.equal(code, 0, output)
+      await caughtUp(fleet)
     }
 
     async function copy(version: string, from: string, home: string): Promise<Ran & { folder: string }> {

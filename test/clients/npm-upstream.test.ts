@@ -11,6 +11,7 @@ import { promisify } from 'node:util'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { missing, newHome, succeeds } from './client.js'
 import { NPM } from './installers.js'
+import { cutOff } from './nodes.js'
 
 const registry = await configured()
 const skip = missing(NPM.client).skip || (registry === undefined && "npm's registry cannot be reached from here")
@@ -53,7 +54,7 @@ describe('npm through a remote repository', { skip }, () => {
   })
 
   it('installs the same tree through a virtual repository while everything else is cut off', async () => {
-    await fleet.stopPrimary()
+    await cutOff(fleet)
     const folder = await project(at(0, 'all'))
     await succeeds(NPM.client, NPM.install, { cwd: folder, home: await newHome(fleet.dir) })
     await works(folder)

@@ -11,6 +11,7 @@ import { after, before, describe, it } from 'node:test'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { fails, missing, newHome, succeeds } from './client.js'
 import { INSTALLERS, type Installer, NPM } from './installers.js'
+import { cutOff } from './nodes.js'
 
 const REPOSITORY = 'npm-clients'
 
@@ -82,7 +83,7 @@ describe('npm clients', () => {
   }
 
   describe('with the primary stopped', () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
 
     for (const installer of INSTALLERS)
       it(`${installer.client.name} installs from node 2 with empty caches`, missing(installer.client), async () => {

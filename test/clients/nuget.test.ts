@@ -12,6 +12,7 @@ import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { packageOf } from '../support/nuget-package.js'
 import { built, fails, missing, newHome, type RunOptions, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
+import { caughtUp, cutOff } from './nodes.js'
 
 const NUGET = built('nuget-5')
 const only = missing(NUGET)
@@ -55,6 +56,7 @@ describe('nuget', () => {
   })
 
   it('installs a package with its dependencies from a node', only, async () => {
+    await caughtUp(fleet)
     const at = await project(1, 'all')
     assert.deepEqual(await install(at, 'Moss.Stem', '-PreRelease'), ['Moss.Leaf.1.0.0', 'Moss.Stem.0.1.0-beta.1'])
   })
@@ -86,7 +88,7 @@ describe('nuget', () => {
   })
 
   it('installs from a node that never had the packages, without the primary', only, async () => {
-    await fleet.stopPrimary()
+    await cutOff(fleet)
     const at = await project(0, 'all')
     assert.deepEqual(await install(at, 'Moss.Stem', '-PreRelease'), ['Moss.Leaf.1.0.0', 'Moss.Stem.0.1.0-beta.1'])
   })

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { type Engine, engines } from './engines.js'
+import { cutOff } from './nodes.js'
 
 const rootOnly = { skip: process.getuid?.() === 0 ? false : 'only root may keep images' }
 
@@ -59,7 +60,7 @@ describe('image engines', rootOnly, () => {
       for (const { name, only, unable } of present)
         for (const key of only.skip === false && unable === undefined ? ['images', 'closed'] : [])
           await until(() => known(`${host(1)}/${key}`, name))
-      await fleet.stopPrimary()
+      await cutOff(fleet)
     })
 
     for (const engine of present)

@@ -9,6 +9,7 @@ import { type ImageRegistry, startImageRegistry } from '../../bench/rig/image-re
 import { Rig } from '../../bench/rig/rig.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { type Client, missing, newHome, program, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const cairn: Client = { name: 'cairn', command: [process.execPath, PROGRAM] }
 const skopeo = program('skopeo')
@@ -69,7 +70,7 @@ describe('a node as the mirror of container registries', () => {
   })
 
   it('containerd pulls a known image from a node that is cut off', withContainerd, async () => {
-    await fleet.stopPrimary()
+    await cutOff(fleet)
     await (await startContainerd(rig))?.pull('hub.example/library/base:latest', [node])
   })
 })

@@ -14,6 +14,7 @@ import { digestOf, ociRegistry } from '../support/oci-registry.js'
 import { tgz } from '../support/tar-writer.js'
 import { gated } from '../support/upstream.js'
 import { built, type Client, fails, missing, newHome, program, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const SKOPEO = program('skopeo')
 const CRANE = built('crane')
@@ -110,7 +111,7 @@ describe('image clients through a remote repository', missing(SKOPEO), () => {
     describe(`at the ${side}`, () => {
       before(async () => {
         if (side !== 'node with the primary gone') return
-        await fleet.stopPrimary()
+        await cutOff(fleet)
         await upstream.stopPrimary()
       })
 

@@ -11,6 +11,7 @@ import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fle
 import { writeLayout } from '../support/oci-layout.js'
 import { type Entry, tgz } from '../support/tar-writer.js'
 import { built, type Client, fails, missing, newHome, program, run, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const SKOPEO = program('skopeo')
 const CRANE = built('crane')
@@ -266,7 +267,7 @@ describe('image clients', () => {
     before(async () => {
       const url = `${fleet.nodeUrls[0]}/v2/images/node/skopeo/manifests/v1`
       await until(async () => (await fetch(url, { method: 'HEAD' })).status === 200)
-      await fleet.stopPrimary()
+      await cutOff(fleet)
     })
 
     it('skopeo pulls from the node, and private images with a token', async () => {

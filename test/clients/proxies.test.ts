@@ -126,7 +126,9 @@ describe('behind a reverse proxy', () => {
         child = spawn(command, await start({ dir, config, port }), { env: { ...process.env, HOME: join(dir, 'home') } })
         ended = new Promise((resolve) => child.once('close', resolve))
         for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text) => (said += text))
-        await until(async () => (await ask(`${sites[0]}/ready`)).status === 200).catch((error) => {
+        // Caddy issues the certificate of each host in the background.
+        const isReady = async (site: string) => (await ask(`${site}/ready`)).status === 200
+        await until(async () => (await isReady(sites[0])) && isReady(sites[1])).catch((error) => {
           throw new Error(said, { cause: error })
         })
       })

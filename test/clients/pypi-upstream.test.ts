@@ -11,6 +11,7 @@ import { promisify } from 'node:util'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { FORM_TYPE, moduleOf, type Project, uploadForm, wheel } from '../support/python-package.js'
 import { type Client, missing, newHome, ofPython, program, type RunOptions, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const PYTHON = program('python3')
 const PIP = ofPython('pip')
@@ -132,7 +133,7 @@ describe('Python packages through a remote repository', { skip }, () => {
   })
 
   describe('with the primary stopped', () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
 
     for (const client of [PIP, UV])
       for (const key of ['public', 'all'])

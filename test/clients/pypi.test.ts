@@ -10,6 +10,7 @@ import { after, before, describe, it } from 'node:test'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { moduleOf, type Project, sdist, type Upload, wheel } from '../support/python-package.js'
 import { type Client, fails, missing, newHome, ofPython, program, type RunOptions, succeeds } from './client.js'
+import { cutOff } from './nodes.js'
 
 const PUBLIC = 'pypi-clients'
 const PRIVATE = 'pypi-private'
@@ -274,7 +275,7 @@ describe('Python clients', missing(TWINE), () => {
   })
 
   describe('with the primary stopped', () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
 
     it('pip installs from node 2 with empty caches', missing(PIP), async () => {
       const { target, options } = await targeted()

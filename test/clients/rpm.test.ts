@@ -11,6 +11,7 @@ import { gunzipSync } from 'node:zlib'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { scriptedUpstream } from '../support/upstream.js'
 import { fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
+import { caughtUp, cutOff } from './nodes.js'
 
 const DNF = program('dnf')
 const RPMBUILD = program('rpmbuild')
@@ -128,6 +129,7 @@ describe('dnf', { skip: skip ?? false }, () => {
   })
 
   it('mirrors a repository whose dependencies are complete and whose indexes createrepo_c reads', async () => {
+    await caughtUp(fleet)
     const at = await machine(0, 'packages')
     await dnf(['repoclosure'], at)
     await dnf(['reposync', '--download-metadata', '--norepopath', '-p', 'mirror'], at)
@@ -138,6 +140,8 @@ describe('dnf', { skip: skip ?? false }, () => {
 
   it('needs credentials for a private repository, and sees everything in a virtual one', async () => {
     await publish('closed', 'stone-1.0')
+    await until(async () => (await listAt('all')).includes('stone-1.0'))
+    await caughtUp(fleet)
     assert.match(await dnfFails(['repoquery'], await machine(0, 'closed')), /401/)
     const [, password = ''] = fleet.admin.split(' ')
     const own = await machine(0, 'closed', { password })
@@ -194,7 +198,7 @@ describe('dnf', { skip: skip ?? false }, () => {
   it('installs from a node while the primary is stopped', root, async () => {
     await until(async () => (await repomd(0, 'packages')) === (await repomd('primary', 'packages')))
     await dnf(['makecache'], await machine(0, 'packages'))
-    await fleet.stopPrimary()
+    await cutOff(fleet)
     const at = await machine(0, 'packages')
     assert.match(await dnf(['install', 'leaf'], at), /Installed:\s+leaf/)
     const [, password = ''] = fleet.admin.split(' ')

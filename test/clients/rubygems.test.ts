@@ -12,6 +12,7 @@ import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fle
 import { type GemDraft, gemOf } from '../support/gem.js'
 import { built, type Client, fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
+import { cutOff } from './nodes.js'
 
 interface Clients {
   gem: Client
@@ -171,7 +172,7 @@ describe('RubyGems', () => {
   })
 
   describe('with the primary stopped', { concurrency: true }, () => {
-    before(() => fleet.stopPrimary())
+    before(() => cutOff(fleet))
 
     for (const [version, { gem, bundle, leaf }] of Object.entries(VERSIONS))
       it(`${version}: installs from a node that has never been asked for the list of gems`, missing(gem), async () => {

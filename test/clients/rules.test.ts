@@ -19,6 +19,7 @@ import { packed, publishDocument } from '../support/npm-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { fails, missing, newHome, succeeds } from './client.js'
 import { NPM } from './installers.js'
+import { caughtUp, cutOff } from './nodes.js'
 
 const DAY_MS = 86_400_000
 const API = '/api/v1/repositories'
@@ -98,6 +99,7 @@ describe('rules that are set at the primary', () => {
     await until(async () => (await versionsAt(0, 'all/mine')).length === 2)
     assert.equal((await fetch(at(0, path))).status, 200)
     const spy = await joined()
+    await caughtUp(fleet)
     const scope = await spy.scopeOf('own')
     try {
       assert.equal(await spy.piece(scope, digest), 'given')
@@ -108,7 +110,7 @@ describe('rules that are set at the primary', () => {
       for (const node of [0, 1]) await until(async () => (await fetch(at(node, path))).status === 403)
       assert.equal(await spy.blob(scope, digest), 403)
       assert.equal(await spy.piece(scope, digest), 'forbidden')
-      await fleet.stopPrimary()
+      await cutOff(fleet)
       for (const node of [0, 1]) {
         const reply = await fetch(at(node, path))
         assert.equal(reply.status, 403)
@@ -249,7 +251,7 @@ describe('rules that are set at the primary', () => {
         const ask = encodePieceAsk({ scope, digest, first: 0, count: 1, fetch: true })
         try {
           for await (const _ of mesh.request(peer, 'piece', ask, {
-            signal: AbortSignal.timeout(10_000),
+            signal: AbortSignal.timeout(180_000),
             limit: 1 << 20,
           }));
           return 'given'

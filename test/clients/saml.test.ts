@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
-import { type TestFleet, testFleet } from '../support/fleet.js'
+import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { type TestSamlProvider, testSamlProvider } from '../support/saml-provider.js'
 import { CHROMIUM, openBrowser, visit } from './chromium.js'
 import { missing } from './client.js'
@@ -60,6 +60,7 @@ describe('signing on with SAML in a browser', missing(CHROMIUM), () => {
         .first()
         .click()
       await atProvider
+      await until(async () => !corp.isLoggedIn('s-bob'))
       await page.waitForURL(`${fleet.primaryUrl}/admin/login`)
     })
     assert.equal(corp.isLoggedIn('s-bob'), false)

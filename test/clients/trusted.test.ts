@@ -9,6 +9,7 @@ import { wheel } from '../support/python-package.js'
 import { type TlsFront, tlsFront } from '../support/tls-front.js'
 import { fails, missing, newHome, ofPython, succeeds } from './client.js'
 import { NPM } from './installers.js'
+import { caughtUp } from './nodes.js'
 
 const UV = ofPython('uv')
 const JOB = { sub: 'repo:acme/tool:ref:refs/heads/main', repository: 'acme/tool', repository_owner_id: '4711' }
@@ -36,6 +37,7 @@ describe('trusted publishing', () => {
       account: 'ci',
       scopes: ['read', 'write'],
     })
+    await caughtUp(fleet)
   })
   after(async () => {
     await fleet.close()
