@@ -37,6 +37,14 @@ const BUILT = join(packageRoot(), '.build', 'clients', 'bin')
 /** Tells only a hang, on the slowest machine too. */
 const DEADLINE_MS = 600_000
 const LARGEST_OUTPUT = 8 * 1024 * 1024
+/** A virtual machine with so short a life gains nothing from the optimising compiler, and spends much of it on verifying classes. */
+export const JAVA_OPTIONS = [
+  '-XX:TieredStopAtLevel=1',
+  '-XX:+UseSerialGC',
+  '-XX:+UnlockDiagnosticVMOptions',
+  '-XX:-BytecodeVerificationRemote',
+  '-XX:MetaspaceSize=128m',
+]
 
 /** A program on PATH. */
 export function program(name: string): Client {
@@ -142,13 +150,15 @@ function environment(home: string): NodeJS.ProcessEnv {
     RUSTUP_HOME: process.env.RUSTUP_HOME ?? join(homedir(), '.rustup'),
     // Compiled packages are found by their content, so that the standard library is compiled once for all tests.
     GOCACHE: process.env.GOCACHE ?? join(homedir(), '.cache', 'go-build'),
-    // A virtual machine with so short a life gains nothing from the optimising compiler.
-    MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
+    MAVEN_OPTS: JAVA_OPTIONS.join(' '),
     LANG: 'C.UTF-8',
     NO_COLOR: '1',
     // npm also reads settings next to its own installation.
     npm_config_globalconfig: join(home, 'no-settings'),
     npm_config_update_notifier: 'false',
+    PIP_DISABLE_PIP_VERSION_CHECK: '1',
+    PDM_CHECK_UPDATE: 'false',
+    POETRY_KEYRING_ENABLED: 'false',
     // When run as root, Yarn 1 uses a system folder as its home.
     YARN_CACHE_FOLDER: join(home, 'yarn-cache'),
   }

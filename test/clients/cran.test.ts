@@ -17,7 +17,7 @@ import { freePort } from '../support/ports.js'
 import { newDatabase } from '../support/shared-postgres.js'
 import { tgz } from '../support/tar-writer.js'
 import { missing } from './client.js'
-import { buildR, installR, R, runR } from './r.js'
+import { buildR, downloadR, installR, R, runR } from './r.js'
 
 const API = '/api/v1/repositories'
 const LACKS_MODULE = /lab has the format cran, which this machine does not know; .* CAIRN_FORMATS/
@@ -85,10 +85,11 @@ describe('R packages through a format module', missing(R), () => {
     const { items } = JSON.parse(await get(at, `/api/v1/search/packages?q=${words}`))
     return (items as { package: string }[]).map((item) => item.package).sort()
   }
-  const installs = async (at: Machine, name: string, version: string) => {
-    const { output } = await installR(dir, `${at.url}/repository/lab`, name)
+  const gets = (how: typeof installR) => async (at: Machine, name: string, version: string) => {
+    const { output } = await how(dir, `${at.url}/repository/lab`, name)
     assert.ok(output.includes(`this is ${name} ${version}`), output)
   }
+  const [installs, downloads] = [gets(installR), gets(downloadR)]
 
   async function machine(part: string, name: string, modules: string, variables: Record<string, string>) {
     const made = new Machine(part, join(dir, name), await freePort(), variables)
@@ -173,12 +174,7 @@ describe('R packages through a format module', missing(R), () => {
 
   it('R installs the newest version from the primary', () => installs(primary, 'pebble', '1.10'))
 
-  it('R installs a package with its dependency from a node, also while the primary is away', async () => {
-    await installs(node, 'beach', '0.1-2')
-    await primary.stop()
-    await installs(node, 'beach', '0.1-2')
-    await primary.start(module)
-  })
+  it('R installs a package with its dependency from a node', () => installs(node, 'beach', '0.1-2'))
 
   it('R installs from a private repository with the lines of its guide', async () => {
     const guide = await get(primary, `${API}/secret/guide`)
@@ -215,7 +211,7 @@ describe('R packages through a format module', missing(R), () => {
       assert.match(await reply.text(), /it counts twice/)
       assert.equal(reply.status, 403)
     }
-    await installs(node, 'pebble', '1.9')
+    await downloads(node, 'pebble', '1.9')
   })
 
   async function servesAllButTheFormat(at: Machine): Promise<void> {
@@ -248,7 +244,7 @@ describe('R packages through a format module', missing(R), () => {
 
   it('a node that lacked the module serves and finds the packages once it has it', async () => {
     await bare.start(module)
-    await installs(bare, 'beach', '0.1-2')
+    await downloads(bare, 'beach', '0.1-2')
     await until(async () => (await found(bare, 'beaches')).includes('beach'))
   })
 
@@ -269,10 +265,17 @@ describe('R packages through a format module', missing(R), () => {
     const removal = await send(primary, 'DELETE', `${API}/lab/artifacts/pebble/pebble_1.9.tar.gz`)
     assert.match(await removal.text(), LACKS_MODULE)
     await api('PATCH', `${API}/lab`, { description: 'Settings that need no format can be changed' })
-    await installs(node, 'pebble', '1.10')
+    await downloads(node, 'pebble', '1.10')
     await api('PUT', `${API}/lab/retention`, { rules: [] })
     await primary.start(module)
     assert.equal(await index(primary), listed)
-    await installs(primary, 'beach', '0.1-2')
+    await downloads(primary, 'beach', '0.1-2')
+  })
+
+  it('R installs from a node while the primary is away', async () => {
+    await until(async () => (await index(node)) === (await index(primary)))
+    await downloads(node, 'beach', '0.1-2')
+    await primary.stop()
+    await installs(node, 'beach', '0.1-2')
   })
 })

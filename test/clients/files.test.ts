@@ -265,7 +265,5 @@ type Side = 'primary' | 'node'
 
 /** The same bytes in every run, with no two equal parts. */
 function pseudoRandom(size: number): Buffer<ArrayBuffer> {
-  const blocks: Buffer[] = []
-  for (let i = 0; i * 64 < size; i++) blocks.push(createHash('sha512').update(`${i}`).digest())
-  return Buffer.concat(blocks).subarray(0, size) as Buffer<ArrayBuffer>
+  return createHash('shake128', { outputLength: size }).digest() as Buffer<ArrayBuffer>
 }

@@ -3,11 +3,10 @@
  * its own home, and so its own caches: Gradle fetches everything again.
  */
 import { join } from 'node:path'
-import { newHome, program, type Ran, run } from './client.js'
+import { JAVA_OPTIONS, newHome, program, type Ran, run } from './client.js'
 
 export const GRADLE = program('gradle')
-/** Virtual machines with so short a life gain nothing from the optimising compiler. */
-const OPTIONS = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+const OPTIONS = JAVA_OPTIONS.join(' ')
 /** The daemon ends by itself after this time without a run. */
 const IDLE_MS = 600_000
 /** Only ends a run that hangs: the slowest machine needs less. */

@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { promisify } from 'node:util'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
-import { type Client, missing, newHome } from './client.js'
+import { type Client, JAVA_OPTIONS, missing, newHome } from './client.js'
 import { GRADLE, GradleDaemon } from './gradle-daemon.js'
 import { cutOff } from './nodes.js'
 import { MAVENS, ResidentMaven } from './resident-maven.js'
@@ -122,6 +122,7 @@ async function configured(): Promise<string | undefined> {
     const expression = '-Dexpression=project.remoteArtifactRepositories[0].url'
     const { stdout } = await promisify(execFile)('mvn', ['-B', '-q', 'help:evaluate', expression, '-DforceStdout'], {
       cwd,
+      env: { ...process.env, MAVEN_OPTS: [process.env.MAVEN_OPTS ?? '', ...JAVA_OPTIONS].join(' ') },
       timeout: 600_000,
     })
     const url = /https?:\/\/[\w.:/-]+/.exec(stdout)?.[0]

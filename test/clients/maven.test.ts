@@ -3,8 +3,8 @@
  * local repository. One version does everything else, too. Maven's own plugins come from a folder that `.ci/run` fills.
  */
 import assert from 'node:assert/strict'
-import { cpSync, existsSync } from 'node:fs'
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
@@ -31,6 +31,7 @@ for (const [label, client] of MAVENS) {
     let maven: ResidentMaven
     let token: string
     let deployer: string
+    let reader: string
     const group = `${GROUP}.${label.replaceAll(/\W/g, '')}`
     const at = (side: 'primary' | 0 | 1, key = 'jars') =>
       `${side === 'primary' ? fleet.primaryUrl : fleet.nodeUrls[side]}/repository/${key}`
@@ -42,7 +43,10 @@ for (const [label, client] of MAVENS) {
       fleet = await testFleet({ nodes: 2 })
       maven = new ResidentMaven(client, fleet.dir)
       token = fleet.admin.replace('Bearer ', '')
-      deployer = await mavenHome()
+      deployer = await newHome(fleet.dir)
+      reader = await newHome(fleet.dir)
+      for (const home of [deployer, reader]) await cp(PLUGINS, join(home, 'repository'), { recursive: true })
+      await writeSettings(deployer, { from: at('primary'), token })
       for (const [key, is_public] of [
         ['jars', true],
         ['closed', false],
@@ -66,7 +70,7 @@ for (const [label, client] of MAVENS) {
     })
 
     it('deploys snapshots, and updates to the newest build', only, async () => {
-      const home = await mavenHome()
+      const home = await emptyHome(at(1))
       for (const content of ['early', 'late']) {
         await deploys({ version: '2.0-SNAPSHOT', content })
         const newest = await fetch(`${at(1)}/${path('2.0-SNAPSHOT')}/app-2.0-SNAPSHOT.jar`)
@@ -102,7 +106,7 @@ for (const [label, client] of MAVENS) {
 
     it('reads a private repository only with the credentials in its settings', only, async () => {
       await deploys({ version: '1.0', content: 'secret' }, at('primary', 'closed'))
-      const { code, output } = await copy('1.0', at(0, 'closed'), await mavenHome({ token: undefined }))
+      const { code, output } = await copy('1.0', await emptyHome(at(0, 'closed'), { hasToken: false }))
       assert.notEqual(code, 0)
       assert.match(output, /401|authenti|not authorized|could not find/i)
       assert.ok((await copied('1.0', at(0, 'closed'))).equals(jarOf('secret')))
@@ -123,7 +127,7 @@ for (const [label, client] of MAVENS) {
       const files = ['-Dfile=plugin.jar', '-DpomFile=plugin.xml']
       await succeeds([DEPLOY, ...files, ...target(at('primary'))], folder, deployer)
       await caughtUp(fleet)
-      const { output } = await mvn(['hail:nothing'], folder, await mavenHome({ from: at(0) }))
+      const { output } = await mvn(['hail:nothing'], folder, await emptyHome(at(0)))
       assert.match(output, new RegExp(`Could not find goal 'nothing' in plugin ${group}:${artifact}:1\\.0`))
     })
 
@@ -156,15 +160,14 @@ for (const [label, client] of MAVENS) {
       await caughtUp(fleet)
     }
 
-    async function copy(version: string, from: string, home: string): Promise<Ran & { folder: string }> {
+    async function copy(version: string, home: string): Promise<Ran & { folder: string }> {
       const folder = await project({})
-      await writeSettings(home, { from, token: existsSync(join(home, 'no-token')) ? undefined : token })
       const args = [COPY, `-Dartifact=${group}:app:${version}`, '-DoutputDirectory=out', '-Dmdep.useBaseVersion=true']
       return { ...(await mvn(args, folder, home)), folder }
     }
 
     async function copied(version: string, from: string, name = `app-${version}.jar`, home?: string): Promise<Buffer> {
-      const { code, output, folder } = await copy(version, from, home ?? (await mavenHome()))
+      const { code, output, folder } = await copy(version, home ?? (await emptyHome(from)))
       assert.equal(code, 0, output)
       return readFile(join(folder, 'out', name))
     }
@@ -179,14 +182,11 @@ for (const [label, client] of MAVENS) {
       return maven.run([...own, IMPATIENT, ...args], cwd)
     }
 
-    /** A home whose local repository only contains the parts of Maven itself. */
-    async function mavenHome(options: { from?: string; token?: string | undefined } = {}): Promise<string> {
-      const home = await newHome(fleet.dir)
-      cpSync(PLUGINS, join(home, 'repository'), { recursive: true })
-      const hasToken = !('token' in options)
-      if (!hasToken) await writeFile(join(home, 'no-token'), '')
-      await writeSettings(home, { from: options.from ?? at('primary'), token: hasToken ? token : undefined })
-      return home
+    /** The home of the reader, after everything but the parts of Maven itself has been removed from its local repository. */
+    async function emptyHome(from: string, { hasToken } = { hasToken: true }): Promise<string> {
+      await rm(join(reader, 'repository', ...GROUP.split('.')), { recursive: true, force: true })
+      await writeSettings(reader, { from, token: hasToken ? token : undefined })
+      return reader
     }
 
     /** Everything comes from `from`, including Maven's own plugins. */

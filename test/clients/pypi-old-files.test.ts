@@ -86,7 +86,6 @@ describe('an old release as .tar.bz2', missing(PYTHON), () => {
       'priority = "primary"',
     ]
     await writeFile(join(options.cwd, 'pyproject.toml'), `${lines.join('\n')}\n`)
-    await succeeds(POETRY, ['config', 'keyring.enabled', 'false'], options)
     await succeeds(POETRY, ['lock'], options)
     const text = await readFile(join(options.cwd, 'poetry.lock'), 'utf8')
     assert.ok(text.includes(createHash('sha256').update(archive).digest('hex')), text)

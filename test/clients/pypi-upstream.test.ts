@@ -93,11 +93,7 @@ describe('Python packages through a remote repository', { skip }, () => {
       'priority = "primary"',
     ]
     await writeFile(join(options.cwd, 'pyproject.toml'), `${project.join('\n')}\n`)
-    for (const setting of [
-      ['keyring.enabled', 'false'],
-      ['virtualenvs.in-project', 'true'],
-    ])
-      await succeeds(POETRY, ['config', ...setting], options)
+    await succeeds(POETRY, ['config', 'virtualenvs.in-project', 'true'], options)
     await succeeds(POETRY, ['lock'], options)
     await succeeds(POETRY, ['install', '--no-interaction'], options)
     assert.match(await readFile(join(options.cwd, 'poetry.lock'), 'utf8'), /name = "mdurl"/)

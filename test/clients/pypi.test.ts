@@ -111,8 +111,7 @@ describe('Python clients', missing(TWINE), () => {
 
     it('poetry publishes a package', missing(POETRY), async () => {
       const { options, url } = await publishing('cairn-poetry')
-      await poetry(options, url)
-      await succeeds(POETRY, ['publish', '--repository', 'cairn'], options)
+      await succeeds(POETRY, ['publish', '--repository', 'cairn'], withRepository(options, url))
       await isPublished('cairn-poetry')
     })
 
@@ -267,8 +266,7 @@ describe('Python clients', missing(TWINE), () => {
         'priority = "primary"',
       ]
       await writeFile(join(options.cwd, 'pyproject.toml'), `${project.join('\n')}\n`)
-      await poetry(options, url)
-      await succeeds(POETRY, ['lock'], options)
+      await succeeds(POETRY, ['lock'], withRepository(options, url))
       const lock = await readFile(join(options.cwd, 'poetry.lock'), 'utf8')
       assert.ok(lock.includes(sha256(wheel(leaf).bytes)))
     })
@@ -307,13 +305,13 @@ describe('Python clients', missing(TWINE), () => {
     return { options, files, url: `${base(fleet.primaryUrl)}/legacy/` }
   }
 
-  async function poetry(options: RunOptions, url: string): Promise<void> {
-    for (const setting of [
-      ['keyring.enabled', 'false'],
-      ['repositories.cairn', url],
-      ['http-basic.cairn', '__token__', token],
-    ])
-      await succeeds(POETRY, ['config', ...setting], options)
+  function withRepository(options: RunOptions, url: string): RunOptions {
+    const variables = {
+      POETRY_REPOSITORIES_CAIRN_URL: url,
+      POETRY_HTTP_BASIC_CAIRN_USERNAME: '__token__',
+      POETRY_HTTP_BASIC_CAIRN_PASSWORD: token,
+    }
+    return { ...options, variables }
   }
 
   async function isPublished(name: string): Promise<void> {

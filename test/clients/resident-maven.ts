@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { packageRoot } from '../../deploy/root.js'
-import { type Client, program, type Ran } from './client.js'
+import { type Client, JAVA_OPTIONS, program, type Ran } from './client.js'
 
 const CLIENTS = join(packageRoot(), '.build', 'clients')
 const SOURCE = join(packageRoot(), 'test', 'clients', 'ResidentMaven.java')
@@ -15,8 +15,6 @@ const SOURCE = join(packageRoot(), 'test', 'clients', 'ResidentMaven.java')
 const END_OF_RUN = '\n\u0004'
 /** Only ends a run that hangs: the slowest machine needs less. */
 const DEADLINE_MS = 900_000
-/** A virtual machine with so short a life gains nothing from the optimising compiler. */
-const OPTIONS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
 export const MAVENS = [
   ['mvn', maven('mvn', program('mvn').command?.[0])],
@@ -91,5 +89,5 @@ function maven(name: string, script: string | undefined): Client {
     'library.jline.path': join(home, 'lib', 'jline-native'),
   }
   const named = Object.entries(properties).map(([key, value]) => `-D${key}=${value}`)
-  return { name, command: [...java, ...OPTIONS, '-cp', join(home, 'boot', launcher ?? ''), ...named, SOURCE] }
+  return { name, command: [...java, ...JAVA_OPTIONS, '-cp', join(home, 'boot', launcher ?? ''), ...named, SOURCE] }
 }

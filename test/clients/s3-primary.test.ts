@@ -1,18 +1,21 @@
 /**
  * A primary whose files are in a bucket of a real S3 service: killed at the steps of a publish, and while the files move there and back.
+ * Only a primary that is to be killed runs in a process of its own.
  */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { readdir, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import type { Failpoint } from '../../protocol/runtime/failpoint.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
-import { until } from '../support/fleet.js'
-import { type ProcessFleet, processFleet } from '../support/processes.js'
+import { primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { Part } from '../support/processes.js'
 import { S3Service, s3Missing } from '../support/s3-service.js'
+import { caughtUp } from './nodes.js'
 
 const STEPS: Failpoint[] = ['blob-renamed', 'names-synced', 'committed']
 /** Uploaded in parts. */
@@ -26,23 +29,32 @@ interface Job {
 
 describe('a primary with its files in a bucket', { ...s3Missing }, () => {
   let service: S3Service
-  let fleet: ProcessFleet
+  let dir: string
+  let settings: PrimarySettings
+  let fleet: TestFleet
+  /** The same primary as that of the fleet, while that one is stopped. */
+  let spawned: Part
   let book: Book
   let round = 0
 
   before(async () => {
     service = await S3Service.start()
     const storage = { place: service.url('first'), allow: ['127.0.0.1'], cacheBytes: 1024 ** 3, redirects: false }
-    fleet = await processFleet({ nodes: 1, primary: { storage } })
+    dir = await mkdtemp(join(tmpdir(), 'cairn-in-bucket-'))
+    settings = await primaryAt(dir, { storage })
+    spawned = new Part('primary', settings)
+    fleet = await testFleet({ nodes: 1, primary: settings })
     book = await Book.open(fleet.api, fleet.admin)
   })
   after(async () => {
+    await spawned.kill()
     await fleet.close()
     await service.close()
+    await rm(dir, { recursive: true, force: true })
   })
 
   const load = async (): Promise<void> => {
-    const { url } = fleet.primary
+    const url = fleet.primaryUrl
     const name = `round-${++round}`
     await Promise.all([
       book.publish(url, 'grown', `1.${round}.0`),
@@ -52,10 +64,10 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
     ])
   }
   /** Afterwards, every byte has to come from the bucket. */
-  const restart = async (): Promise<void> => {
-    await fleet.primary.kill()
-    await rm(join(fleet.primary.settings.data, 'cache'), { recursive: true, force: true })
-    await fleet.primary.start()
+  const restart = async (changed: Partial<PrimarySettings['storage']> = {}): Promise<void> => {
+    await fleet.stopPrimary()
+    await rm(join(settings.data, 'cache'), { recursive: true, force: true })
+    await fleet.startPrimary({ storage: { ...settings.storage, ...changed } })
   }
   const move = async (to: string): Promise<string> =>
     ((await fleet.api('POST', '/api/v1/jobs', { kind: 'storage-move', input: { to } })) as Job).id
@@ -67,45 +79,51 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
     return ended
   }
 
+  it('loses no publish that it has acknowledged just before it is killed', async () => {
+    await fleet.stopPrimary()
+    await spawned.start()
+    await load()
+    await spawned.kill()
+    assert.deepEqual(book.acknowledged(), book.attempts)
+    await restart()
+    await book.check(fleet.primaryUrl)
+  })
+
   for (const step of STEPS)
     it(`loses no acknowledged publish when it is killed at the step "${step}"`, async () => {
+      await fleet.stopPrimary()
+      await spawned.start(step)
       await load()
-      await fleet.primary.kill()
-      await fleet.primary.start(step)
-      await load()
-      await fleet.primary.ended()
-      assert.equal(fleet.primary.exit, 'SIGKILL')
+      await spawned.ended()
+      assert.equal(spawned.exit, 'SIGKILL')
       await restart()
-      await book.check(fleet.primary.url)
+      await book.check(fleet.primaryUrl)
     })
 
   it('serves through a node what was published', async () => {
     await load()
-    const [node] = fleet.nodes
-    assert.ok(node)
-    const numberOf = async (url: string) => ((await (await fetch(`${url}/health`)).json()) as { number: number }).number
-    await until(async () => (await numberOf(node.url)) === (await numberOf(fleet.primary.url)))
-    await book.check(node.url)
+    await caughtUp(fleet)
+    await book.check(fleet.nodeUrls[0] ?? '')
   })
 
   it('starts without the bucket, serves what it has read recently, and accepts nothing', async () => {
     const bytes = randomBytes(1000)
-    await book.put(fleet.primary.url, 'recent', bytes)
-    await fleet.primary.kill()
+    await book.put(fleet.primaryUrl, 'recent', bytes)
+    await fleet.stopPrimary()
     service.fault = () => 'slow-down'
-    await fleet.primary.start()
-    const reply = await fetch(`${fleet.primary.url}/repository/${BOOK_REPOSITORIES.generic}/recent`)
+    await fleet.startPrimary()
+    const reply = await fetch(`${fleet.primaryUrl}/repository/${BOOK_REPOSITORIES.generic}/recent`)
     assert.equal(sha256(new Uint8Array(await reply.arrayBuffer())), sha256(bytes))
-    assert.equal((await book.put(fleet.primary.url, 'refused', randomBytes(1000))).outcome, 503)
-    const ready = await fetch(`${fleet.primary.url}/ready`)
+    assert.equal((await book.put(fleet.primaryUrl, 'refused', randomBytes(1000))).outcome, 503)
+    const ready = await fetch(`${fleet.primaryUrl}/ready`)
     assert.equal(ready.status, 200)
     assert.match(await ready.text(), /bucket .*Publishing fails/)
     service.fault = () => undefined
-    assert.equal((await book.put(fleet.primary.url, 'accepted', randomBytes(1000))).outcome, 'acknowledged')
+    assert.equal((await book.put(fleet.primaryUrl, 'accepted', randomBytes(1000))).outcome, 'acknowledged')
   })
 
   it('keeps no files on its disk but the cache', async () => {
-    const stored = await readdir(join(fleet.primary.settings.data, 'store'), { recursive: true, withFileTypes: true })
+    const stored = await readdir(join(settings.data, 'store'), { recursive: true, withFileTypes: true })
     assert.deepEqual(
       stored.filter((entry) => entry.isFile()),
       [],
@@ -113,12 +131,10 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
   })
 
   it('sends clients to the bucket for large files that are not cached, if that is allowed', async () => {
-    const settings = fleet.primary.settings as PrimarySettings
-    settings.storage.redirects = true
-    await restart()
+    await restart({ redirects: true })
     const large = book.acknowledged().find(({ name }) => name.startsWith('large-'))
     assert.ok(large)
-    const url = `${fleet.primary.url}/repository/${BOOK_REPOSITORIES.generic}/${large.name}`
+    const url = `${fleet.primaryUrl}/repository/${BOOK_REPOSITORIES.generic}/${large.name}`
     const sent = await fetch(url, { redirect: 'manual' })
     assert.equal(sent.status, 307)
     const got = await fetch(sent.headers.get('location') ?? '')
@@ -127,8 +143,7 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
     assert.equal(asked.status, 304)
     for (const name of ['content-type', 'content-disposition', 'cache-control'])
       assert.equal(got.headers.get(name), (await fetch(url, { method: 'HEAD' })).headers.get(name))
-    await book.check(fleet.primary.url)
-    settings.storage.redirects = false
+    await book.check(fleet.primaryUrl)
     await restart()
   })
 
@@ -147,27 +162,23 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
     service.fault = () => 'slow-down'
     await load()
     // The setting that allowed the address of the bucket is not needed either.
-    const { storage } = fleet.primary.settings as PrimarySettings
-    storage.allow = []
-    await restart()
-    await book.check(fleet.primary.url)
-    storage.allow = ['127.0.0.1']
+    await restart({ allow: [] })
+    await book.check(fleet.primaryUrl)
     await restart()
     service.fault = () => undefined
   })
 
   it('moves its files to another bucket while it is used', async () => {
     const to = service.url('second')
-    const environment = { CAIRN_URL: fleet.primary.url, CAIRN_TOKEN: fleet.admin.replace('Bearer ', '') }
+    const environment = { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.replace('Bearer ', '') }
     const moving = cairn(['storage', 'move', '--to', to], { folder: fleet.dir, environment })
     await load()
     const { code, out, err } = await moving
     assert.equal(code, 0, err)
     assert.match(out, /^The files are at s3:\/\/cairn\/second.* \([1-9]\d* copied, [\d.]+ MiB\)$/m)
     await load()
-    for (const folder of ['blobs', 'packs'])
-      await rm(join(fleet.primary.settings.data, 'store', folder), { recursive: true })
+    for (const folder of ['blobs', 'packs']) await rm(join(settings.data, 'store', folder), { recursive: true })
     await restart()
-    await book.check(fleet.primary.url)
+    await book.check(fleet.primaryUrl)
   })
 })
