@@ -42,8 +42,22 @@ const ABSENT = [
 const MANUAL = ['/docs', '/docs?q=backup', '/docs/clients/maven', '/docs/people/rights', '/docs/reference/settings']
 
 /** These run in the browser. Colours are all that differs between the schemes. */
-const LIGHT = `axe.run({ runOnly: ${JSON.stringify(RULES)}, resultTypes: ['violations'] }).then(found)`
-const DARK = `axe.run({ runOnly: { type: 'rule', values: ['color-contrast', 'link-in-text-block'] }, resultTypes: ['violations'] }).then(found)`
+const STRUCTURE = `axe.run({ runOnly: ${JSON.stringify(RULES)}, rules: { 'color-contrast': { enabled: false } }, resultTypes: ['violations'] }).then(found)`
+const COLOURS = `axe.run({ runOnly: { type: 'rule', values: ['color-contrast', 'link-in-text-block'] }, resultTypes: ['violations'] }).then(found)`
+/** The distinct styles of the visible texts and fields of a page, each with the backgrounds behind it. */
+const TEXT_STYLES = `(() => {
+  const styles = new Set()
+  const visit = (element, outer) => {
+    const { color, backgroundColor, opacity, fontSize, fontWeight, textDecorationLine } = getComputedStyle(element)
+    const behind = backgroundColor === 'rgba(0, 0, 0, 0)' && opacity === '1' ? outer : [outer, backgroundColor, opacity].join()
+    const hasText = element.value || [...element.childNodes].some((node) => node.nodeValue?.trim())
+    if (hasText && element.checkVisibility({ visibilityProperty: true, opacityProperty: true }))
+      styles.add([element.matches('a'), color, fontSize, fontWeight, textDecorationLine, behind].join())
+    for (const child of element.children) visit(child, behind)
+  }
+  visit(document.documentElement, '')
+  return [...styles]
+})()`
 const FOUND = `globalThis.found = ({ violations }) => violations.flatMap(({ id, nodes }) => nodes.map(({ target, failureSummary }) => id + ' ' + target + ' ' + failureSummary.replace(/\\s+/g, ' ')))`
 const WEIGHT = `[...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')].reduce((sum, { decodedBodySize }) => sum + decodedBodySize, 0)`
 /** Links as the server sent them, since scripts may replace some. Runs in the browser, too. */
@@ -121,6 +135,7 @@ describe('every page of the console', missing(CHROMIUM), () => {
       const found = matcher.match('GET', decodeURI(url.split('?')[0] ?? ''))
       return found?.kind === 'found' ? found.route.endpoint.pattern : undefined
     }
+    const styles = new Set<string>()
     const known = new Set<string | undefined>([undefined])
     const file = '/browse/web/files/gate/-/gate-1.1.0.tgz'
     const waiting = [
@@ -142,7 +157,7 @@ describe('every page of the console', missing(CHROMIUM), () => {
     for (let url = waiting.shift(); url !== undefined; url = waiting.shift()) {
       const reply = await context.request.get(url)
       if (!reply.headers()['content-type']?.startsWith('text/html')) continue
-      faults.push(...(await inspect(page, url)))
+      faults.push(...(await inspect(page, url, styles)))
       for (const link of (await page.evaluate(linksIn(await reply.text()))) as string[]) add(link)
       if (url === '/admin/login') await logIn(page)
     }
@@ -153,13 +168,19 @@ describe('every page of the console', missing(CHROMIUM), () => {
   })
 })
 
-async function inspect(page: Page, url: string): Promise<string[]> {
+/** Contrast is expensive to measure, so that is done on pages with a style of text that is not among the `styles` of earlier pages. */
+async function inspect(page: Page, url: string, styles: Set<string>): Promise<string[]> {
   await page.setViewportSize({ width: 1280, height: 800 })
   await page.emulateMedia({ colorScheme: 'light', reducedMotion: 'reduce' })
   const status = (await page.goto(url))?.status()
-  const faults = (await page.evaluate(LIGHT)) as string[]
-  await page.emulateMedia({ colorScheme: 'dark' })
-  faults.push(...((await page.evaluate(DARK)) as string[]).map((fault) => `dark: ${fault}`))
+  const faults = (await page.evaluate(STRUCTURE)) as string[]
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.emulateMedia({ colorScheme })
+    const seen = styles.size
+    for (const style of (await page.evaluate(TEXT_STYLES)) as string[]) styles.add(`${colorScheme} ${style}`)
+    if (styles.size === seen) continue
+    faults.push(...((await page.evaluate(COLOURS)) as string[]).map((fault) => `${colorScheme}: ${fault}`))
+  }
   const bytes = Number(await page.evaluate(WEIGHT))
   if (bytes > MOST_BYTES) faults.push(`weighs ${bytes} bytes`)
   await page.setViewportSize({ width: 360, height: 700 })

@@ -119,7 +119,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await page.getByLabel('Address of the other registry').fill(`${fleet.primaryUrl}/repository/${key('npm')}/`)
     await page.getByRole('button', { name: 'Create' }).click()
     await page.getByRole('link', { name: 'Upload packages to web-local' }).click()
-    await whenLive(page.locator('input[type=file]'))
+    await whenLive(page.locator('input[type=file]').first())
     await page.setInputFiles('input[type=file]', [file('own.tgz', packed({ name: 'own', version: '1.0.0' }))])
     await published('own 1.0.0')
     const line = await connect('web-all', 'npm')

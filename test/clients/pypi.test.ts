@@ -17,6 +17,8 @@ const PRIVATE = 'pypi-private'
 
 const PYTHON = program('python3')
 const PIP = ofPython('pip')
+/** The pip that comes with Python. In Debian it is an old version. */
+const OLD_PIP: Client = { ...program('pip3'), name: "Python's own pip" }
 const UV = ofPython('uv')
 const TWINE = ofPython('twine')
 const FLIT = ofPython('flit')
@@ -33,8 +35,6 @@ const branch: Project = { name: 'cairn-branch', version: '2.0', requires: ['cair
 describe('Python clients', missing(TWINE), () => {
   let fleet: TestFleet
   let token: string
-  /** The pip that comes with Python, in a new environment. In Debian it is an old version. */
-  const bundled: Client = { name: "Python's own pip", command: undefined }
   const base = (url: string | undefined, key = PUBLIC) => `${url}/repository/${key}`
   const simple = (index: number, key = PUBLIC) => `${base(fleet.nodeUrls[index], key)}/simple/`
 
@@ -45,10 +45,6 @@ describe('Python clients', missing(TWINE), () => {
       await fleet.api('POST', '/api/v1/repositories', draft)
     }
     token = fleet.admin.replace('Bearer ', '')
-    if (!PYTHON.command) return
-    const environment = join(fleet.dir, 'environment')
-    await succeeds(PYTHON, ['-m', 'venv', environment], await place())
-    bundled.command = [join(environment, 'bin', 'python'), '-m', 'pip']
   })
   after(() => fleet.close())
 
@@ -124,14 +120,11 @@ describe('Python clients', missing(TWINE), () => {
     })
   })
 
-  for (const [client, only] of [
-    [bundled, PYTHON],
-    [PIP, PIP],
-  ] as const) {
+  for (const client of [OLD_PIP, PIP]) {
     describe(client.name, () => {
       it(
         'installs a package with a dependency, without yanked versions or those for newer Python',
-        missing(only),
+        missing(client),
         async () => {
           const { target, options } = await targeted()
           const said = await succeeds(
@@ -145,13 +138,13 @@ describe('Python clients', missing(TWINE), () => {
         },
       )
 
-      it('installs a yanked version that is pinned exactly', missing(only), async () => {
+      it('installs a yanked version that is pinned exactly', missing(client), async () => {
         const { target, options } = await targeted()
         await succeeds(client, ['install', '--index-url', simple(0), '--target', target, 'cairn-leaf==1.2'], options)
         await holds(target, { [moduleOf(leaf)]: '1.2' })
       })
 
-      it('installs only files with the required hashes', missing(only), async () => {
+      it('installs only files with the required hashes', missing(client), async () => {
         const { target, options } = await targeted()
         const requirements = join(options.cwd, 'requirements.txt')
         const args = ['install', '--index-url', simple(0), '--target', target, '--require-hashes', '-r', requirements]
@@ -163,9 +156,9 @@ describe('Python clients', missing(TWINE), () => {
       })
 
       // The rest depends on the files and the credentials, and not on how a pip reads the index.
-      if (client === bundled) return
+      if (client === OLD_PIP) return
 
-      it('downloads the exact bytes, also of a source archive', missing(only), async () => {
+      it('downloads the exact bytes, also of a source archive', missing(client), async () => {
         for (const [upload, more] of [
           [wheel(leaf), []],
           [sdist(leaf), ['--no-binary', ':all:']],
@@ -178,7 +171,7 @@ describe('Python clients', missing(TWINE), () => {
         }
       })
 
-      it('builds and installs a source archive', missing(only), async () => {
+      it('builds and installs a source archive', missing(client), async () => {
         const { target, options } = await targeted()
         const args = [
           'install',
@@ -194,7 +187,7 @@ describe('Python clients', missing(TWINE), () => {
         await holds(target, { [moduleOf(leaf)]: '1.0' })
       })
 
-      it('lists versions', missing(only), async () => {
+      it('lists versions', missing(client), async () => {
         const said = await succeeds(
           client,
           ['index', 'versions', '--index-url', simple(0), 'Cairn_Leaf'],
@@ -203,7 +196,7 @@ describe('Python clients', missing(TWINE), () => {
         assert.match(said, /Available versions: 1\.1, 1\.0/)
       })
 
-      it('needs credentials for a private repository', missing(only), async () => {
+      it('needs credentials for a private repository', missing(client), async () => {
         const { target, options } = await targeted()
         const args = (url: string) => ['install', '--no-input', '--index-url', url, '--target', target, 'cairn-leaf']
         await fails(client, args(simple(0, PRIVATE)), options)
