@@ -27,7 +27,8 @@ withEachEngine('apt keeps a connection only where its divided requests are under
   client.end()
 })
 
-withEachEngine('200 clients that do not read cost next to nothing, and each gets its bytes when it does', async (t) => {
+// The kernel buffers up to 4 MiB for each client. Hundreds of clients would take much of the TCP memory that all processes share.
+withEachEngine('50 clients that do not read cost next to nothing, and each gets its bytes when it does', async (t) => {
   const bytes = pattern(64 * MIB, 256 * 1024)
   const { port } = await serving(
     t,
@@ -36,7 +37,7 @@ withEachEngine('200 clients that do not read cost next to nothing, and each gets
     { patience: { idleMs: 600_000 } },
   )
   const before = process.memoryUsage().rss
-  const clients = await Promise.all(Array.from({ length: 200 }, () => RawClient.open(port)))
+  const clients = await Promise.all(Array.from({ length: 50 }, () => RawClient.open(port)))
   for (const client of clients) {
     client.socket.pause()
     await client.send(GET)
@@ -47,23 +48,23 @@ withEachEngine('200 clients that do not read cost next to nothing, and each gets
     await barrier(port)
   }
   const grown = process.memoryUsage().rss - before
-  assert.ok(grown < 192 * MIB, `grew by ${grown} bytes`)
-  assert.ok(bytes.asked < (200 * 64 * MIB) / (256 * 1024) / 2, `${bytes.asked} chunks were asked for`)
+  assert.ok(grown < 128 * MIB, `grew by ${grown} bytes`)
+  assert.ok(bytes.asked < (50 * 64 * MIB) / (256 * 1024) / 2, `${bytes.asked} chunks were asked for`)
   const [first, ...others] = clients
   for (const client of others) client.end()
   assert.ok(first)
   assert.equal(await digestOfBody(first, 64 * MIB), sha256(patternBytes(0, 64 * MIB)))
   first.end()
-  while (bytes.ended < 200) await barrier(port)
+  while (bytes.ended < 50) await barrier(port)
 })
 
-withEachEngine('100 clients that do not read share one large body in memory', async (t) => {
+withEachEngine('25 clients that do not read share one large body in memory', async (t) => {
   const body = patternBytes(0, 32 * MIB)
   const { port } = await serving(t, (request) =>
     request.path === '/barrier' ? text('') : { status: 200, headers: {}, body },
   )
   const before = process.memoryUsage().rss
-  const clients = await Promise.all(Array.from({ length: 100 }, () => RawClient.open(port)))
+  const clients = await Promise.all(Array.from({ length: 25 }, () => RawClient.open(port)))
   for (const client of clients) {
     client.socket.pause()
     await client.send(GET)
