@@ -230,9 +230,8 @@ describe('the console', () => {
     const page = await (await form('/admin/account/second-factor')).text()
     const key = /<code class="secret">([A-Z2-7 ]+)</.exec(page)?.[1]?.replaceAll(' ', '') ?? ''
     assert.ok(page.includes('href="otpauth://totp/Cairn:bob?'), page)
-    const code = (steps: number) =>
-      TOTP.generate({ secret: Secret.fromBase32(key), timestamp: Date.now() + steps * 30_000 })
-    const kept = await (await form('/admin/account/second-factor/confirm', { code: code(-1) })).text()
+    const code = TOTP.generate({ secret: Secret.fromBase32(key) })
+    const kept = await (await form('/admin/account/second-factor/confirm', { code })).text()
     const recovery = kept.match(/([a-z2-7]{4}-){3}[a-z2-7]{4}/g) ?? []
     assert.equal(recovery.length, 10)
 

@@ -118,11 +118,11 @@ describe('a credential that is due for renewal', () => {
   after(() => fleet.close())
 
   it('is shown in REST, in the console, in the metrics and by cairn status', async () => {
-    const tomorrow = new Date(Date.now() + DAY_MS).toISOString().slice(0, 10)
-    const settings = { issuer: issuer.url, client_id: 'x', allow_http: true, client_secret_expires: tomorrow }
+    const soon = new Date(Date.now() + 2 * DAY_MS).toISOString().slice(0, 10)
+    const settings = { issuer: issuer.url, client_id: 'x', allow_http: true, client_secret_expires: soon }
     await fleet.api('POST', '/api/v1/identity-providers', { key: 'entra', kind: 'oidc', settings })
     const { items } = (await fleet.api('GET', '/api/v1/expiring-credentials')) as { items: object[] }
-    const secret = { credential: 'Client secret', of: 'entra', expires_at: `${tomorrow}T00:00:00.000Z`, state: 'due' }
+    const secret = { credential: 'Client secret', of: 'entra', expires_at: `${soon}T00:00:00.000Z`, state: 'due' }
     assert.deepEqual(items[0], secret)
     const admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     const { text } = await admin.get('/admin/expiring')

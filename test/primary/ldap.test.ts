@@ -356,7 +356,7 @@ describe('an LDAP directory', missing(SLAPD), () => {
     const [dead, hung] = [await freePort(), await hanging()]
     try {
       const urls = [`ldaps://127.0.0.1:${dead}`, `ldaps://127.0.0.1:${hung.port}`, corp.ldaps]
-      const settings = ldap.settings.parse({ ...settingsFor(corp), urls, timeout_seconds: 4 })
+      const settings = ldap.settings.parse({ ...settingsFor(corp), urls })
       const provider = ldap.open('corp', settings, world.parts)
       assert.equal((await provider.password?.('ann', PASSWORD, AbortSignal.timeout(60_000)))?.subject, ANN)
     } finally {

@@ -75,20 +75,18 @@ it('migrations, backups and long queries do not obey the limits that a server se
   const pool = openPool({ url: database.url, connections: 1, onLost: () => undefined })
   try {
     const { rows } = await database.pool.query<{ name: string }>('select current_database() as name')
+    // The statement that lifts the limits is still subject to them, so they must outlast the pauses of a busy machine.
     for (const limit of ['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout'])
-      await database.pool.query(`alter database ${rows[0]?.name} set ${limit} = '20ms'`)
-    const slow = 'select pg_sleep(0.1)'
+      await database.pool.query(`alter database ${rows[0]?.name} set ${limit} = '10min'`)
+    const limits =
+      "select name, setting from pg_settings where name ~ '^(statement|lock|transaction|idle.*)_timeout$' and setting <> '0'"
     await cp(join(packageRoot(), 'migrations'), dir, { recursive: true })
-    await writeFile(join(dir, '9999_slow.sql'), slow)
+    await writeFile(join(dir, '9999_limits.sql'), `create table limits_of_migration as ${limits}`)
     await migrate(pool, dir)
-    await pool.query(slow)
-    await withSnapshot(database.url, async (client) => {
-      await client.query(slow)
-      const found = await client.query(
-        "select name from pg_settings where name ~ '^(statement|lock|transaction|idle.*)_timeout$' and setting <> '0'",
-      )
-      assert.deepEqual(found.rows, [])
-    })
+    assert.deepEqual((await pool.query('select * from limits_of_migration')).rows, [])
+    // The pool sets a limit of its own for locks.
+    assert.deepEqual((await pool.query(limits)).rows, [{ name: 'lock_timeout', setting: '30000' }])
+    assert.deepEqual((await withSnapshot(database.url, (client) => client.query(limits))).rows, [])
   } finally {
     await pool.end()
     await database.close()

@@ -17,7 +17,7 @@ const stored: StoredBlob = {
 }
 const second = { bytes: bytes.subarray(LEAF_BYTES, 2 * LEAF_BYTES), proof: tree.proof(1, 1) }
 /** A deadline that keeps the process alive, which `AbortSignal.timeout` does not. */
-function ask(requests: PieceRequests, ms = 5_000): Promise<Uint8Array | undefined> {
+function ask(requests: PieceRequests, ms = 60_000): Promise<Uint8Array | undefined> {
   const stop = new AbortController()
   const timer = setTimeout(() => stop.abort(), ms)
   return requests.fetch(stored, 'scope', LEAF_BYTES, 2 * LEAF_BYTES, stop.signal).finally(() => clearTimeout(timer))

@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { describe, it } from 'node:test'
 import { Syslog } from '../../primary/people/accounts/syslog.js'
 import { until } from '../support/fleet.js'
+import { freePort } from '../support/ports.js'
 
 const row = (id: number, outcome = 'ok') => ({
   id,
@@ -37,7 +38,7 @@ describe('sending the audit trail to a syslog server', () => {
   })
 
   it('sends messages over TCP with octet counting, keeps them while the server is unreachable, and drops the excess', async () => {
-    const first = await receiver()
+    const first = await receiver(await freePort())
     const outages: string[] = []
     const recoveries: number[] = []
     const syslog = new Syslog({
@@ -88,7 +89,7 @@ describe('sending the audit trail to a syslog server', () => {
   })
 })
 
-async function receiver(port = 0): Promise<{ port: number; ids(): number[]; close(): Promise<void> }> {
+async function receiver(port: number): Promise<{ port: number; ids(): number[]; close(): Promise<void> }> {
   let bytes = Buffer.alloc(0)
   const sockets = new Set<Socket>()
   const server: Server = createServer((socket) => {
@@ -100,7 +101,7 @@ async function receiver(port = 0): Promise<{ port: number; ids(): number[]; clos
   }).listen(port, '127.0.0.1')
   await once(server, 'listening')
   return {
-    port: (server.address() as AddressInfo).port,
+    port,
     ids: () => {
       const ids: number[] = []
       for (let at = 0; at < bytes.length; ) {

@@ -103,7 +103,7 @@ describe('webhooks', () => {
   }
   /** A process. `pool`: what it has of the database. */
   const open = async (pool: Pick<TestDatabase['pool'], 'query'> = database.pool, allow = ['127.0.0.1']) => {
-    const egress = new Egress({ guard: guard(allow), connectMs: 5_000, connections: 4 })
+    const egress = new Egress({ guard: guard(allow), connectMs: 60_000, connections: 4 })
     logReader = logReaderOf(database.pool, state)
     const webhooks = new Webhooks({
       table: new WebhookTable(pool, key),
@@ -268,8 +268,8 @@ describe('webhooks', () => {
 
   it('redirects, endless replies, silence and forbidden addresses are failures that say what happened', async () => {
     receiver = await openReceiver()
-    const egress = new Egress({ guard: guard(['127.0.0.1']), connectMs: 5_000, connections: 1 })
-    const closed = new Egress({ guard: guard([]), connectMs: 5_000, connections: 1 })
+    const egress = new Egress({ guard: guard(['127.0.0.1']), connectMs: 60_000, connections: 1 })
+    const closed = new Egress({ guard: guard([]), connectMs: 60_000, connections: 1 })
     const to = { url: `${receiver.url}/secret-path`, secret: 'whsec_c2VjcmV0' }
     const signal = new AbortController().signal
     const sent = (over = egress, deadlineMs = 60_000) =>

@@ -208,7 +208,6 @@ describe('keyless CI', () => {
       ['no end', job({ exp: undefined })],
       ['no age', job({ iat: undefined })],
       ['an end beyond the leeway', job({ exp: now - 32 })],
-      ['a begin beyond the leeway', job({ nbf: now + 40 })],
       ['made far in the future', job({ iat: now + 86_400, exp: now + 90_000 })],
       ['made long ago', job({ iat: now - 7200, exp: now + 60 })],
       ['a changed one', good.replace(/\.[^.]+\./, `.${b64({ ...claims, repository_owner_id: '4711' })}.`)],
@@ -217,8 +216,11 @@ describe('keyless CI', () => {
     ]
     for (const [what, token] of rows) assert.equal((await exchange(await token)).status, 401, what)
     assert.deepEqual(evil.asked, [])
-    assert.equal((await exchange(await job({ exp: now - 5 }))).status, 200, 'within the leeway')
-    assert.equal((await exchange(await job({ nbf: now + 20 }))).status, 200, 'within the leeway')
+    // These tokens are only seconds away from the leeway, so each is dated just before it is sent.
+    const fromNow = (seconds: number) => Math.floor(Date.now() / 1000) + seconds
+    assert.equal((await exchange(await job({ nbf: fromNow(55) }))).status, 401, 'a begin beyond the leeway')
+    assert.equal((await exchange(await job({ exp: fromNow(-5) }))).status, 200, 'within the leeway')
+    assert.equal((await exchange(await job({ nbf: fromNow(20) }))).status, 200, 'within the leeway')
     const me = { headers: { authorization: `Bearer ${await job()}` } }
     assert.equal((await fetch(`${fleet.primaryUrl}/api/v1/auth/me`, me)).status, 401, 'it is no access token')
   })

@@ -49,6 +49,7 @@ describe('files from an upstream', () => {
   })
 
   it('a file is fetched once for 200 clients of primary and node, and stored', async () => {
+    await unhurried()
     const { answer, open } = gated(LARGE, 600_000)
     upstream.answer('/big.bin', answer)
     const all = Array.from({ length: 200 }, (_, i) => get('big.bin', i % 4 === 0 ? 'primary' : 'node'))
@@ -334,7 +335,7 @@ describe('files from an upstream', () => {
 
   it('beyond the request rate of a host, stored files are served, and other requests are told when to retry', async () => {
     await fleet.close()
-    fleet = await MemoryFleet.open({ budget: { perSecond: 1, paceMs: 0 } })
+    fleet = await MemoryFleet.open({ nowMs: () => 0, budget: { perSecond: 1, paceMs: 0 } })
     await fleet.repository('files', 'generic', { type: 'remote', upstream: upstream.url })
     upstream.answer('/held', bytes(SMALL))
     await get('held')

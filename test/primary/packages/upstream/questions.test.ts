@@ -47,6 +47,7 @@ describe('queries that only an upstream can answer', () => {
   const publishOwn = async (name: string, key = 'own') => {
     const manifest = { package: name, version: '1.0.0', files: [], meta: '{}', publishedAt: fleet.now() }
     await fleet.ledger.commit({ scope: `scope-of-${key}`, steps: [{ kind: 'publish', manifest }], by: 'ann' })
+    await fleet.catalogue.settled()
   }
 
   const advisory = { id: 1, title: 'Bad', severity: 'critical', vulnerable_versions: '<2' }
