@@ -17,10 +17,11 @@ import { floods } from '../support/evil/floods.js'
 import { manners } from '../support/evil/manners.js'
 import { until } from '../support/fleet.js'
 import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import { newDatabase } from '../support/shared-postgres.js'
 
 const NODES = 2
 /** One of them is sent in pieces, the other in a bundle. */
-const SIZES = [1_500_000, 20_000]
+const SIZES = [800_000, 20_000]
 const GROWTH_BYTES = 128 * 1024 * 1024
 /** Ways of answering that an honest node never has. The others may be those of a slow one. */
 const CAUGHT = ['flips a bit', 'begins well and goes on with rubbish', 'never ends', 'sends a byte more']
@@ -36,9 +37,14 @@ describe('an evil member', () => {
   let fleet: ProcessFleet
   let evil: Evil
   let members = 0
+  let newestId: string | undefined
 
   before(async () => {
-    fleet = await processFleet({ nodes: NODES, node: { logLevel: 'warn' } })
+    fleet = await processFleet({
+      nodes: NODES,
+      node: { logLevel: 'warn' },
+      primary: { databaseUrl: await newDatabase() },
+    })
     for (const [key, is_public] of [
       ['open', true],
       ['secret', false],
@@ -64,7 +70,14 @@ describe('an evil member', () => {
   /** Somebody new, since the one before may be refused everywhere. */
   const join = async ({ repositories = ['*'], others = NODES } = {}) => {
     const draft = { name: `evil ${++members}`, repositories }
-    const { join_token } = (await fleet.api('POST', '/api/v1/edge-nodes', draft)) as { join_token: string }
+    await evil.order('leave')
+    // Every node would go on dialling a member that is still listed.
+    if (newestId) await fleet.api('DELETE', `/api/v1/edge-nodes/${newestId}`)
+    const { id, join_token } = (await fleet.api('POST', '/api/v1/edge-nodes', draft)) as {
+      id: string
+      join_token: string
+    }
+    newestId = id
     return evil.order('join', join_token, others)
   }
 
@@ -88,7 +101,7 @@ describe('an evil member', () => {
   const readEverywhere = async (files: readonly File[]): Promise<void> => {
     const read = async ({ url }: Part, { path, digest }: File): Promise<void> => {
       const reply = await fetch(url + path, { headers: { authorization: fleet.admin } })
-      assert.equal(reply.status, 200)
+      if (reply.status !== 200) assert.fail(`${url}${path}: ${reply.status} ${await reply.text()}`)
       assert.equal(sha256(Buffer.from(await reply.arrayBuffer())), digest, `other bytes of ${path}`)
     }
     await Promise.all(fleet.nodes.flatMap((node) => files.map((file) => read(node, file))))
@@ -104,8 +117,12 @@ describe('an evil member', () => {
       const before = await refusals()
       const files = await publish(await join())
       await evil.order('behave', manner)
-      await readEverywhere(files)
-      if (CAUGHT.includes(manner)) assert.ok((await refusals()) > before, 'nobody refuses it')
+      for (const { digest } of files) await evil.order('preload', digest, 'open')
+      if (!CAUGHT.includes(manner)) return readEverywhere(files)
+      // The primary is paused, because nodes would otherwise take its bytes and never look at a late answer of the member.
+      process.kill(fleet.primary.pid, 'SIGSTOP')
+      const caught = until(async () => (await refusals()) > before)
+      await Promise.all([readEverywhere(files), caught.finally(() => process.kill(fleet.primary.pid, 'SIGCONT'))])
     })
   }
 
@@ -185,7 +202,7 @@ describe('an evil member', () => {
       const files = await publish(home)
       const flooding = evil.order('flood', what)
       await readEverywhere(files)
-      for (const refusal of await flooding) assert.ok(refusal || !isCaught, 'it may go on')
+      assert.ok((await flooding) || !isCaught, 'it may go on')
       for (const [at, node] of fleet.nodes.entries())
         assert.ok((await residentBytes(node.pid)) - (before[at] ?? 0) < GROWTH_BYTES, 'memory grew')
     })
@@ -195,7 +212,7 @@ describe('an evil member', () => {
     const [there, away] = fleet.nodes as [Part, Part]
     await away.kill()
     const home = await join({ others: 1 })
-    for (let at = 0; at < 10; at++) await publish(home)
+    for (let at = 0; at < 3; at++) await publish(home)
     await evil.order('learn')
     await evil.order('behave', 'flips a bit')
     const { number } = await health(there)

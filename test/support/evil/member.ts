@@ -119,12 +119,17 @@ export class EvilMember {
     this.mesh.introduce(peers)
     await reached(this.mesh, others)
     // Before that gossip goes nowhere.
-    while (this.mesh.listeners() < others) await new Promise((resolve) => setImmediate(resolve))
+    while (this.mesh.listeners() < others) await new Promise((resolve) => setTimeout(resolve, 20))
     return this.mesh.members().map(({ peer }) => peer)
   }
 
   scopeOf(repository: string): string {
     return this.#replica.state.repository(repository)?.scope ?? ''
+  }
+
+  /** Fetches a blob from the primary before any peer asks for it. */
+  async preload(digest: string, repository: string): Promise<void> {
+    await this.#blob(digest, this.scopeOf(repository))
   }
 
   /** A checkpoint that is newer than all, by a key of its own. */

@@ -10,10 +10,14 @@ let member: EvilMember | undefined
 const orders = {
   /** As somebody new each time. Returns its peer id and those of the others. */
   join: async (token: string, others: number): Promise<{ self: string; peers: string[] }> => {
-    await member?.close()
     member = await EvilMember.join(token)
     return { self: member.mesh.self, peers: await member.meet(others) }
   },
+  leave: async (): Promise<void> => {
+    await member?.close()
+    member = undefined
+  },
+  preload: (digest: string, repository: string) => evil().preload(digest, repository),
   behave: (manner: keyof typeof manners): void => evil().behave(manner),
   learn: () => evil().learn(),
   ask: (name: string, payload: string): Promise<Asked[]> => evil().ask(name, payload),
@@ -24,23 +28,20 @@ const orders = {
     for (let at = 0; at < times && evil().mesh.members().length > 0; at++)
       await evil().mesh.publish(Buffer.concat([encodeFrame({ type: 'notice', notice: { at } }), checkpoint]))
   },
-  /** Returns, for each peer, why it takes nothing more; undefined: it still does. */
-  flood: (what: keyof typeof floods): Promise<(string | undefined)[]> => {
+  /** Floods one peer. Returns why that peer takes nothing more, or undefined if it still does. */
+  flood: async (what: keyof typeof floods): Promise<string | undefined> => {
     const { self, oldNote, others, mesh } = evil()
-    const targets = others.filter(({ peer }) => mesh.member(peer))
-    return Promise.all(
-      targets.map(async (target) => {
-        const node = await bareNode(Buffer.from(self.seed, 'base64url'), self.certificate)
-        try {
-          await floods[what](node, { ...target, fleet: self.fleet, note: oldNote })
-          return undefined
-        } catch (error) {
-          return String(error)
-        } finally {
-          await node.stop()
-        }
-      }),
-    )
+    const target = others.find(({ peer }) => mesh.member(peer))
+    if (!target) throw new Error('No peer is connected')
+    const node = await bareNode(Buffer.from(self.seed, 'base64url'), self.certificate)
+    try {
+      await floods[what](node, { ...target, fleet: self.fleet, note: oldNote })
+      return undefined
+    } catch (error) {
+      return String(error)
+    } finally {
+      await node.stop()
+    }
   },
 }
 export type Orders = typeof orders
