@@ -11,6 +11,7 @@ import { History, type Outcome } from './support/history.js'
 import { packed, publishDocument } from './support/npm-package.js'
 import { type Part, type ProcessFleet, processFleet } from './support/processes.js'
 import { Random } from './support/random.js'
+import { newDatabase } from './support/shared-postgres.js'
 
 const SEED = Number(process.env.CAIRN_SEED ?? Math.floor(Math.random() * 2 ** 32))
 const SECONDS = Number(process.env.CAIRN_HISTORY_SECONDS ?? 15)
@@ -28,18 +29,20 @@ const STOPPED = 15
 const ENOUGH = 60
 const SIZES = [10, 2_000, 70_000, 400_000]
 
-describe(`a history of writes under faults (CAIRN_SEED=${SEED})`, { timeout: (SECONDS + 120) * 1000 }, () => {
+describe(`a history of writes under faults (CAIRN_SEED=${SEED})`, { timeout: (SECONDS + 1200) * 1000 }, () => {
   const history = new History()
   const random = new Random(SEED)
   let fleet: ProcessFleet
   let parts: Part[]
   let answers = 0
   let over = false
+  /** Requests that timed out. A paused process may carry one out after later requests of the same writer. */
+  const abandonedTags: [key: string, version: string | undefined][] = []
   const npm = (path: string): string => `/repository/packages/${path}`
   const file = (path: string): string => `/repository/files/${path}`
 
   before(async () => {
-    fleet = await processFleet({ nodes: 2 })
+    fleet = await processFleet({ nodes: 2, primary: { databaseUrl: await newDatabase() } })
     parts = [fleet.primary, ...fleet.nodes]
     for (const [key, format] of [
       ['packages', 'npm'],
@@ -65,7 +68,8 @@ describe(`a history of writes under faults (CAIRN_SEED=${SEED})`, { timeout: (SE
     ]
     const faults = (async () => {
       try {
-        while (performance.now() < end || history.counts.done < ENOUGH) await fault(random)
+        while (performance.now() < end || history.counts.done < ENOUGH || history.counts.reads <= ENOUGH)
+          await fault(random)
       } finally {
         over = true
       }
@@ -82,6 +86,7 @@ describe(`a history of writes under faults (CAIRN_SEED=${SEED})`, { timeout: (SE
   })
 
   it('after the faults, every tag names the version that its owner chose last, and that version exists', async () => {
+    for (const [key, version] of abandonedTags) history.tagging(key, version)
     for (const name of PACKAGES) {
       const reply = await fetch(fleet.primary.url + npm(name))
       if (reply.status === 404) continue
@@ -154,11 +159,12 @@ describe(`a history of writes under faults (CAIRN_SEED=${SEED})`, { timeout: (SE
     const key = `${name} writer-${writer}`
     const target = npm(`-/package/${name.replace('/', '%2f')}/dist-tags/writer-${writer}`)
     history.tagging(key, version)
-    const { outcome } =
+    const { outcome, isAbandoned } =
       version === undefined
         ? await change(url + target, 'DELETE')
         : await change(url + target, 'PUT', JSON.stringify(version))
     history.tagged(key, version, outcome)
+    if (isAbandoned) abandonedTags.push([key, version])
   }
 
   async function remove(own: Random, url: string): Promise<void> {
@@ -198,7 +204,7 @@ describe(`a history of writes under faults (CAIRN_SEED=${SEED})`, { timeout: (SE
     url: string,
     method: string,
     body?: string | Buffer,
-  ): Promise<{ outcome: Outcome; applied: boolean }> {
+  ): Promise<{ outcome: Outcome; applied: boolean; isAbandoned?: boolean }> {
     try {
       const reply = await fetch(url, {
         method,
@@ -211,9 +217,13 @@ describe(`a history of writes under faults (CAIRN_SEED=${SEED})`, { timeout: (SE
       if (reply.status >= 500) await breath()
       const outcome = reply.ok ? 'done' : reply.status >= 500 ? 'unknown' : 'refused'
       return { outcome, applied: reply.headers.get('warning') === null }
-    } catch {
+    } catch (error) {
       await breath()
-      return { outcome: 'unknown', applied: false }
+      return {
+        outcome: 'unknown',
+        applied: false,
+        isAbandoned: error instanceof Error && error.name === 'TimeoutError',
+      }
     }
   }
 

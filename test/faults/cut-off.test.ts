@@ -6,18 +6,23 @@ import { FOR_EVER } from '../../primary/people/accounts/tokens.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 
 const BOUND_SECONDS = 60
-/** Of so many each node is the home of some. */
+/** Only the first node has the bytes of these files. */
 const PATHS = Array.from({ length: 16 }, (_, i) => `many/${i}.txt`)
 
 /** The machine's clocks, moved. */
 class Moved {
   wallBy = 0
   steadyBy = 0
+  #frozen: { wallMs: number; steadyMs: number } | undefined
+  /** While the clocks are frozen, only the test moves them. */
+  set isFrozen(isFrozen: boolean) {
+    this.#frozen = isFrozen ? { wallMs: Date.now(), steadyMs: performance.now() } : undefined
+  }
   wallMs(): number {
-    return Date.now() + this.wallBy
+    return (this.#frozen?.wallMs ?? Date.now()) + this.wallBy
   }
   steadyMs(): number {
-    return performance.now() + this.steadyBy
+    return (this.#frozen?.steadyMs ?? performance.now()) + this.steadyBy
   }
   pass(seconds: number): void {
     this.wallBy += seconds * 1000
@@ -49,6 +54,12 @@ describe('a fleet that is cut off', () => {
     reader = await token()
     short = await token({ expires_in_days: 1 })
     await settled()
+    // A running node would keep the files whose home it is.
+    await fleet.stopNode(1)
+    for (const path of PATHS) assert.equal(await answer(0, `/repository/inner/${path}`), 200)
+    await fleet.startNode(1)
+    await settled()
+    await until(async () => ((await (await get(1, '/health')).json()) as { peers: number }).peers === 1)
   })
   after(() => fleet.close())
 
@@ -124,12 +135,13 @@ describe('a fleet that is cut off', () => {
       assert.equal(await answer(0, path), 200, path)
     // The other node must serve this file right after a restart, when it may not have found its peer yet.
     assert.equal(await answer(1, '/repository/open/open.txt'), 200)
+    for (const clock of clocks) clock.isFrozen = true
     await fleet.stopPrimary()
     await until(async () => (await get(0, '/health')).headers.has('x-cairn-cut-off'))
     first.pass(BOUND_SECONDS - 40)
     for (const path of ways) assert.equal(await answer(0, path), 200, path)
     assert.deepEqual(await found(0), ['open', 'unbounded'])
-    first.pass(40)
+    first.pass(41)
     for (const path of ways) assert.equal(await answer(0, path), '503 stale', path)
     const refused = await get(0, '/repository/inner/inner.txt')
     assert.ok(Number(refused.headers.get('retry-after')) > 0)
@@ -147,8 +159,7 @@ describe('a fleet that is cut off', () => {
 
   it('gives peers no bytes either', async () => {
     const all = () => Promise.all(PATHS.map((path) => answer(1, `/repository/inner/${path}`)))
-    const refused = (await all()).filter((status) => status !== 200)
-    assert.deepEqual([...new Set(refused)], ['503 blob_unavailable'])
+    assert.deepEqual([...new Set(await all())], ['503 blob_unavailable'])
     first.pass(-BOUND_SECONDS)
     await until(async () => (await all()).every((status) => status === 200))
     first.pass(BOUND_SECONDS)
@@ -178,6 +189,7 @@ describe('a fleet that is cut off', () => {
   })
 
   it('is right again with the first news, whatever the clocks say', async () => {
+    for (const clock of clocks) clock.isFrozen = false
     first.wallBy = 30 * 86_400_000
     await fleet.startPrimary()
     for (const node of [0, 1]) await until(async () => (await answer(node, '/repository/inner/many/0.txt')) === 200)

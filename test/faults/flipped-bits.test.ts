@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { after, before, describe, it } from 'node:test'
+import { after, afterEach, before, describe, it } from 'node:test'
 import { BlobLayout } from '../../protocol/blobs/layout.js'
 import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
@@ -11,6 +11,8 @@ import { damageBlob, isStored, storedBytes } from '../support/stored-blobs.js'
 
 const SIZES = { small: 10_000, middling: 300_000, large: 3_000_000 }
 const PLACES = ['first', 'middle', 'last'] as const
+/** Paths that were served with wrong bytes. They are collected because `until` would swallow a failed assertion. */
+const wronglyServed: string[] = []
 
 describe('no response body is completed whose digest was not verified against a committed record', () => {
   let fleet: TestFleet
@@ -26,17 +28,17 @@ describe('no response body is completed whose digest was not verified against a 
     assert.equal(book.acknowledged().length, files.size + 30)
   })
   after(() => fleet.close())
+  afterEach(() => assert.deepEqual(wronglyServed.splice(0), []))
 
-  /** Fails if a complete reply with status 200 has wrong bytes. */
+  /** The test fails if a complete reply with status 200 has wrong bytes. */
   const read = async (url: string | undefined, path: string): Promise<'right' | 'refused'> => {
     try {
       const reply = await fetch(`${url}/repository/${BOOK_REPOSITORIES.generic}/${path}`)
       const body = Buffer.from(await reply.arrayBuffer())
       if (reply.status !== 200) return 'refused'
-      assert.equal(sha256(body), sha256(files.get(path) ?? Buffer.alloc(0)), `${path} was served with wrong bytes`)
+      if (!files.get(path)?.equals(body)) wronglyServed.push(path)
       return 'right'
-    } catch (error) {
-      if (error instanceof assert.AssertionError) throw error
+    } catch {
       return 'refused'
     }
   }
@@ -45,6 +47,9 @@ describe('no response body is completed whose digest was not verified against a 
   const isAt = (part: string, path: string) => isStored(storeOf(part), sha256(bytesOf(path)))
   const isIntact = async (part: string, path: string) =>
     (await storedBytes(storeOf(part), sha256(bytesOf(path)))).equals(bytesOf(path))
+  /** Resolves when the first node serves the file and has also written the right bytes to its disk. */
+  const repaired = (path: string) =>
+    until(async () => (await read(fleet.nodeUrls[0], path)) === 'right' && isIntact('node-1', path))
   const flip = (part: string, path: string, place: (typeof PLACES)[number]) => {
     const { length } = bytesOf(path)
     return damageBlob(storeOf(part), sha256(bytesOf(path)), { first: 0, middle: length >> 1, last: length - 1 }[place])
@@ -81,10 +86,12 @@ describe('no response body is completed whose digest was not verified against a 
   })
 
   it('the primary repairs a damaged file with the bytes of a node', async () => {
+    for (const path of files.keys()) await repaired(path)
     for (const path of files.keys())
       for (const place of PLACES) {
         await flip('primary', path, place)
-        assert.equal(await read(fleet.primaryUrl, path), 'right', path)
+        // The primary refuses the read if no node answers within two seconds.
+        await until(async () => (await read(fleet.primaryUrl, path)) === 'right')
         await until(() => isIntact('primary', path))
       }
     await book.check(fleet.primaryUrl)
@@ -115,7 +122,7 @@ describe('no response body is completed whose digest was not verified against a 
     await fleet.stopPrimary()
     for (const path of files.keys()) {
       await flip('node-1', path, 'middle')
-      await until(async () => (await read(fleet.nodeUrls[0], path)) === 'right')
+      await repaired(path)
     }
   })
 
@@ -165,7 +172,7 @@ describe('no response body is completed whose digest was not verified against a 
   })
 })
 
-/** Whether the node serves every acknowledged file. Fails if it serves wrong bytes for one. */
+/** Whether the node serves every acknowledged file. The test fails if it serves wrong bytes for one. */
 async function whole(book: Book, url: string): Promise<boolean> {
   let missing = 0
   for (const { kind, name, version, digest } of book.acknowledged()) {
@@ -175,8 +182,8 @@ async function whole(book: Book, url: string): Promise<boolean> {
         : `${BOOK_REPOSITORIES.generic}/${name}`
     const reply = await fetch(`${url}/repository/${path}`)
     const body = Buffer.from(await reply.arrayBuffer())
-    if (reply.status === 200) assert.equal(sha256(body), digest, `${path} was served with wrong bytes`)
-    else missing++
+    if (reply.status !== 200) missing++
+    else if (sha256(body) !== digest) wronglyServed.push(path)
   }
   return missing === 0
 }

@@ -21,6 +21,7 @@ describe('a node with a lease, and the fleet', () => {
     const draft = { repository: 'npm-ship', node: 'node-1', names: ['@ship/*'] }
     id = ((await fleet.api('POST', '/api/v1/leases', draft)) as { id: string }).id
     await settled()
+    for (const index of [0, 1]) await until(async () => (await health(index)).peers === 1)
   })
   after(() => fleet.close())
 

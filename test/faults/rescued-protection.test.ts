@@ -225,12 +225,11 @@ describe('a registry with advisories, held versions, snapshots and retention rul
       }))
       await api('PATCH', `edge-nodes/${id}`, { sync_policies: policies })
       const wanted = [...indexes, ...(await digestsOf(`kind = 'listing' and name = 'far'`))]
-      for (const digest of wanted) await until(() => isStored(join(fleet.dir, 'node-1', 'cache'), digest), 30_000)
+      for (const digest of wanted) await until(() => isStored(join(fleet.dir, 'node-1', 'cache'), digest))
       // Parcels are sealed every few seconds. When this new one is, the earlier changes are, too.
       await api('PATCH', 'job-schedules/storage-move', { is_paused: true, input: { to: 'disk' } })
       await until(
         async () => (await database.query(`select from escrow where id = 'schedule/storage-move'`)).rowCount === 1,
-        30_000,
       )
       await staged.caughtUp()
       await fleet.stopPrimary()

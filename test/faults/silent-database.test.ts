@@ -10,9 +10,6 @@ import { freePort } from '../support/ports.js'
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 import { Relay } from '../support/relay.js'
 
-/** For those who wait without end, where the product's own deadlines are some seconds. */
-const ENDLESS_MS = 60_000
-
 describe('a database that falls silent', () => {
   let dir: string
   let database: EmbeddedPostgres
@@ -50,15 +47,16 @@ describe('a database that falls silent', () => {
     assert.equal(await ready(), 503)
     relay.target = port
     assert.ok([201, 503].includes((await waiting).status))
-    await until(async () => (await put('afterwards')).ok, ENDLESS_MS)
-    assert.equal(await ready(), 200)
+    await until(async () => (await put('afterwards')).ok)
+    // The check behind /ready may still be waiting on a silent connection of its own.
+    await until(async () => (await ready()) === 200)
   })
 
   it('does not keep the primary from ending', async () => {
     relay.target = await freePort()
     relay.fallSilent()
     const waiting = put('last').catch(() => undefined)
-    await until(async () => (await ready()) === 503, ENDLESS_MS)
+    await until(async () => (await ready()) === 503)
     await fleet.primary.kill('SIGTERM')
     assert.equal(fleet.primary.exit, '0', fleet.primary.output)
     await waiting

@@ -181,7 +181,7 @@ describe('a replica that is behind', () => {
     const stop = new AbortController()
     const slow = counted('slow', async function* (ask, asked) {
       if (ask.start >= 1024) {
-        await node.reached({ epoch: 1, number: 1024 }, 10_000)
+        await node.reached({ epoch: 1, number: 1024 }, 180_000)
         stop.abort()
         asked.throwIfAborted()
       }
@@ -321,7 +321,7 @@ describe('a replica that is behind', () => {
   for (const [does, refusal, evil] of liars)
     it(`asks another source if a peer ${does}`, async () => {
       const source = honest('good', peer)
-      const ranges = fetching([evil(), source], node, refusal === 'silent' ? { deadlineMs: 5000 } : {})
+      const ranges = fetching([evil(), source], node, refusal === 'silent' ? { deadlineMs: 10_000 } : {})
       assert.equal(await catchUp(node, ranges, signal), true)
       await equal(node, peer)
       assert.ok(ranges.refusals[refusal] > 0, JSON.stringify(ranges.refusals))

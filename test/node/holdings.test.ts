@@ -70,7 +70,16 @@ describe('nodes that are asked what they have', () => {
 
 describe('a report of where the bytes are', () => {
   let fleet: TestFleet
-  const report = async () => (await fleet.api('GET', '/api/v1/mesh')) as Whereabouts
+  /** Returns a reply to which every node has contributed. The primary waits only three to five seconds for them. */
+  const survey = async (path: string): Promise<unknown> => {
+    let reply: unknown
+    await until(async () => {
+      reply = await fleet.api('GET', path)
+      return (reply as { silent: number }).silent === 0
+    })
+    return reply
+  }
+  const report = async () => (await survey('/api/v1/mesh')) as Whereabouts
 
   before(async () => {
     fleet = await testFleet({ nodes: 2, node: { site: 'harbour' } })
@@ -113,7 +122,7 @@ describe('a report of where the bytes are', () => {
   })
 
   it('tells which machines have one file', async () => {
-    const copies = (name: string) => fleet.api('GET', `/api/v1/repositories/raw/copies/${name}`)
+    const copies = (name: string) => survey(`/api/v1/repositories/raw/copies/${name}`)
     const nodes = [1, 2].map((i) => ({ name: `node-${i}`, site: 'harbour' }))
     assert.deepEqual(await copies('moss'), { primary: true, nodes, silent: 0 })
     assert.deepEqual(await copies('lichen'), { primary: true, nodes: [], silent: 0 })

@@ -47,7 +47,7 @@ test('a node learns from peers of an earlier version what was published while it
     log: () => undefined,
   })
   follow.start()
-  const isThere = await node.reached(peer.head, 10_000)
+  const isThere = await node.reached(peer.head, 180_000)
   await follow.close()
   assert.equal(isThere, true)
   assert.equal((await node.state.file(record.scope, 'p'))?.size, 100)

@@ -40,8 +40,7 @@ test("bulk bytes use a TLS connection that the client opened, or the peer's unti
       })
     }
     assert.ok((await body(a, b)).equals(bytes))
-    assert.equal(a.channels, 1)
-    while (b.channels === 0) await new Promise((resolve) => setImmediate(resolve))
+    await until(async () => a.channels === 1 && b.channels === 1)
     assert.ok((await body(b, a)).equals(bytes))
     await until(async () => a.channels === 2 && b.channels === 2)
     assert.ok((await body(b, a)).equals(bytes))
@@ -58,6 +57,9 @@ test('the parts of a response after its header are contiguous in memory, however
       yield Buffer.from('header')
       for (let at = 0; at < bytes.length; at += 99_999) yield bytes.subarray(at, at + 99_999)
     })
+    // A request goes over libp2p if the channel takes more than 300 ms to open.
+    await body(a, b)
+    await until(async () => a.channels === 1)
     const options = { signal: never, limit: 1e6, bulk: true, memory: () => Buffer.alloc(bytes.length) }
     const parts: Uint8Array[] = []
     for await (const part of a.request(b.self, 'body', Buffer.of(), options)) parts.push(part)

@@ -282,7 +282,7 @@ async function untilDone(done: Promise<unknown>, send: () => Promise<void>): Pro
 
 /** Resolves when gossipsub knows this number of subscribed peers. */
 async function subscribed(mesh: Mesh, peers: number): Promise<void> {
-  while (mesh.listeners() < peers) await new Promise((resolve) => setImmediate(resolve))
+  await until(async () => mesh.listeners() >= peers)
 }
 
 test('a silent peer on an open connection is disconnected, and its round trip was measured before', () =>
