@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { until } from '../support/fleet.js'
-import { type ProcessFleet, processFleet } from '../support/processes.js'
+import type { ProcessFleet } from '../support/processes.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 describe('a node that was away', () => {
   let fleet: ProcessFleet
 
   before(async () => {
-    fleet = await processFleet({ nodes: 2 })
+    fleet = await mixedFleet({ nodes: 2 })
     await fleet.api('POST', '/api/v1/repositories', { key: 'open', format: 'generic', is_public: true })
   })
   after(() => fleet.close())
@@ -16,7 +17,7 @@ describe('a node that was away', () => {
   const numberAt = async (url: string | undefined): Promise<number> =>
     ((await (await fetch(`${url}/health`)).json()) as { number: number }).number
 
-  it('catches up from a peer while the primary is dead', async () => {
+  it('catches up from a peer while the primary is gone', async () => {
     const [there, away] = fleet.nodes
     assert.ok(there && away)
     await until(async () => (await fetch(`${away.url}/ready`)).status === 200)

@@ -14,6 +14,7 @@ import type { Digest } from '../../protocol/records/files.js'
 import { peerIdOf } from '../../protocol/trust/peer-id.js'
 import { nodeAt, until } from '../support/fleet.js'
 import { Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import { newDatabase } from '../support/shared-postgres.js'
 
 const run = promisify(execFile)
 const skip = process.getuid?.() === 0 ? false : 'only root can make networks'
@@ -28,7 +29,7 @@ describe('nodes that nobody can dial', { skip }, () => {
     const hosts = await network({ onClose: (close) => void closers.push(close) }, { hosts: 3, mbit: 1000 })
     assert.ok(Array.isArray(hosts), 'missing' in hosts ? hosts.missing : '')
     const host = (hosts[0]?.side ?? '').replace(/\d+$/, '254')
-    fleet = await processFleet({ primary: { host, fleetHost: host } })
+    fleet = await processFleet({ primary: { host, fleetHost: host, databaseUrl: await newDatabase() } })
     for (const [key, is_public] of [
       ['open', true],
       ['offices', true],
@@ -94,7 +95,7 @@ describe('nodes that nobody can dial', { skip }, () => {
     until(async () => {
       const counts = await Promise.all([open, one, other].map(async (node) => (await health(node)).peers))
       return counts.every((count) => count === 2)
-    }, 60_000))
+    }))
 
   it('serve who cannot dial them, and each other what the third may not have, while the primary is gone', async () => {
     const [shared, own] = [await publish('open', [one, open]), await publish('offices', [one])]

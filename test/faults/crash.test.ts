@@ -16,10 +16,12 @@ import {
   PACK_UPKEEP_STEPS,
   RESTORE_STEPS,
 } from '../../protocol/runtime/failpoint.js'
+import type { PrimarySettings } from '../../protocol/settings.js'
 import { Book, sha256 } from '../support/book.js'
 import { until } from '../support/fleet.js'
-import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import type { Part, ProcessFleet } from '../support/processes.js'
 import { storedBytes } from '../support/stored-blobs.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 /** Steps of a node that applies a publish which it forwarded. */
 const AT_NODE: Failpoint[] = ['before-apply', 'applied']
@@ -44,7 +46,7 @@ describe('every acknowledged publish is readable, byte for byte, after any singl
     return first
   }
   before(async () => {
-    fleet = await processFleet({ nodes: 1 })
+    fleet = await mixedFleet({ nodes: 1 })
     book = await Book.open(fleet.api, fleet.admin)
     await book.publish(fleet.primary.url, 'grown', '1.0.0')
     await book.put(fleet.primary.url, 'first', randomBytes(1000))
@@ -109,6 +111,7 @@ describe('every acknowledged publish is readable, byte for byte, after any singl
     const before = book.acknowledged().length
     for (const { url } of [fleet.primary, node()]) await load(url)
     assert.equal(book.acknowledged().length, before + 8)
+    await book.check(fleet.primary.url)
     await settled(fleet, book)
     await until(async () => (await Promise.all([fleet.primary, node()].map(temporary))).flat().length === 0)
     const outcomes = new Set(book.attempts.map(({ outcome }) => outcome))
@@ -120,8 +123,8 @@ describe('every acknowledged publish is readable, byte for byte, after any singl
   })
 
   it('a current record refers only to blobs that exist with the recorded size and digest', async () => {
-    const { data } = fleet.primary.settings
-    const recorded = await withDatabase({ data, databaseUrl: undefined }, currentFiles)
+    const { data, databaseUrl } = fleet.primary.settings as PrimarySettings
+    const recorded = await withDatabase({ data, databaseUrl }, currentFiles)
     assert.ok(recorded.length >= book.acknowledged().length)
     for (const { path, digest, size } of recorded) {
       const bytes = await storedBytes(join(data, 'store'), digest)
@@ -149,10 +152,10 @@ async function currentFiles(url: string): Promise<CurrentFile[]> {
   }
 }
 
-/** The node has applied what the primary has, and both show what the book says. */
+/** The node has applied what the primary has, and shows what the book says. */
 async function settled(fleet: ProcessFleet, book: Book, read = true): Promise<void> {
   await until(async () => (await number(fleet.nodes[0]?.url)) === (await number(fleet.primary.url)))
-  if (read) for (const part of [fleet.primary, ...fleet.nodes]) await book.check(part.url)
+  if (read) for (const part of fleet.nodes) await book.check(part.url)
 }
 
 async function number(url: string | undefined): Promise<number> {

@@ -8,10 +8,11 @@ import { after, before, describe, it } from 'node:test'
 import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
 import { until } from '../support/fleet.js'
-import { type ProcessFleet, processFleet } from '../support/processes.js'
+import type { ProcessFleet } from '../support/processes.js'
 import { Relay } from '../support/relay.js'
 import { runRescue } from '../support/rescuing.js'
 import { ReplicatedDatabase } from '../support/standby.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 const PUBLISHED = 10
 
@@ -39,7 +40,7 @@ describe('a failover that loses commits', () => {
     database = await ReplicatedDatabase.start(dir)
     relay = await Relay.before(database.ports[0])
     const databaseUrl = database.url.replace(`:${database.ports[0]}/`, `:${relay.port}/`)
-    fleet = await processFleet({ nodes: 1, primary: { databaseUrl } })
+    fleet = await mixedFleet({ nodes: 1, primary: { databaseUrl }, spawned: ['primary'] })
     book = await Book.open(fleet.api, fleet.admin)
   })
   after(async () => {
@@ -89,7 +90,7 @@ describe('a database that lacks more than the primary keeps of its log', () => {
   let keyFile: string
 
   before(async () => {
-    fleet = await processFleet({ nodes: 1 })
+    fleet = await mixedFleet({ nodes: 1, primary: { databaseUrl: undefined } })
     keyFile = join(fleet.dir, 'recovery.key')
     const environment = { CAIRN_URL: fleet.primary.url, CAIRN_TOKEN: fleet.admin.slice('Bearer '.length) }
     const made = await cairn(['recovery', 'create', '--out', keyFile], { folder: fleet.dir, environment })
@@ -138,7 +139,7 @@ describe('a database that lacks more than the primary keeps of its log', () => {
     const { code, err } = await runRescue(fleet.primary, keyFile, fleet.nodes, '--restored')
     assert.equal(code, 0, err)
     await fleet.primary.start()
-    assert.equal((await fetch(`${fleet.primary.url}/ready`)).status, 200)
+    await until(async () => (await fetch(`${fleet.primary.url}/ready`)).status === 200)
     assert.equal((await book.put(fleet.primary.url, 'after', randomBytes(100))).outcome, 'acknowledged')
     await followed(fleet)
     await book.check(fleet.primary.url)

@@ -10,7 +10,8 @@ import { missing } from '../clients/client.js'
 import { until } from '../support/fleet.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { install, NPM, publish, tryToPublish } from '../support/npm-project.js'
-import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import type { Part, ProcessFleet } from '../support/processes.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 interface Packument {
   versions: Record<string, { _npmUser: { name: string }; dist: { tarball: string; integrity: string } }>
@@ -45,7 +46,7 @@ describe('a lease that demands copies on two peers', () => {
   }
 
   before(async () => {
-    fleet = await processFleet({ nodes: 3, node: { site: 'ship' } })
+    fleet = await mixedFleet({ nodes: 3, node: { site: 'ship' }, spawned: ['node-3'] })
     await fleet.api('POST', '/api/v1/repositories', { key: 'npm-ship', format: 'npm', is_public: true })
     const draft = { repository: 'npm-ship', node: 'node-1', names: ['@ship/*'], copies: 2 }
     id = ((await fleet.api('POST', '/api/v1/leases', draft)) as { id: string }).id
@@ -147,10 +148,7 @@ describe('a lease that demands copies on two peers', () => {
     await fleet.primary.start()
     const { node: holder } = (await fleet.api('GET', `/api/v1/leases/${id}`)) as { node: string }
     await fleet.api('DELETE', `/api/v1/edge-nodes/${holder}`)
-    await until(
-      async () => /The node was removed: .*cairn lease recover/.test(String((await health(node(1))).refused)),
-      40_000,
-    )
+    await until(async () => /The node was removed: .*cairn lease recover/.test(String((await health(node(1))).refused)))
     assert.ok(!(await packument(fleet.primary)).names.includes('4.0.0'))
     await fleet.api('POST', `/api/v1/leases/${id}/recover`)
     await until(async () => (await packument(fleet.primary)).names.includes('4.0.0'))

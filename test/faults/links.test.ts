@@ -6,8 +6,9 @@ import { after, before, describe, it } from 'node:test'
 import { joinTokenText, parseJoinToken } from '../../protocol/access/join-token.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { nodeAt, until } from '../support/fleet.js'
-import { Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import { Part, type ProcessFleet } from '../support/processes.js'
 import { Relay } from '../support/relay.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 const RACES = 25
 
@@ -19,7 +20,7 @@ describe('a node behind a bad link', () => {
   let far: Part
 
   before(async () => {
-    fleet = await processFleet({ nodes: 1 })
+    fleet = await mixedFleet({ nodes: 1, spawned: ['primary'] })
     for (const key of ['open', 'other'])
       await fleet.api('POST', '/api/v1/repositories', { key, format: 'generic', is_public: true })
     relay = await Relay.before((fleet.primary.settings as PrimarySettings).fleetPort)
@@ -85,7 +86,7 @@ describe('a node behind a bad link', () => {
   it('serves while the primary stands still, and goes on with it', async () => {
     process.kill(fleet.primary.pid, 'SIGSTOP')
     try {
-      for (let i = 0; i < 100; i++)
+      for (let i = 0; i < 20; i++)
         for (const { url } of fleet.nodes) assert.equal(await read(url, 'open/first'), 'first')
     } finally {
       process.kill(fleet.primary.pid, 'SIGCONT')

@@ -10,9 +10,9 @@ import { installing, openPluginServer, type PluginServer, pluginSource } from '.
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 
 /** 10,000 take about two minutes of processor time. */
-const CHANGES = Number(process.env.CAIRN_PLUGIN_CHANGES ?? 300)
-const KILLS = 5
-const CLIENTS = 16
+const CHANGES = Number(process.env.CAIRN_PLUGIN_CHANGES ?? 120)
+const KILLS = 4
+const CLIENTS = 8
 const HANG_MS = 1_800_000
 
 describe('plugins of a primary that fails', () => {

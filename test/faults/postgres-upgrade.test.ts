@@ -10,7 +10,8 @@ import { stopEmbedded } from '../../primary/database/postgres/stop.js'
 import { Book } from '../support/book.js'
 import { contentsOf } from '../support/database-contents.js'
 import { until } from '../support/fleet.js'
-import { Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import { Part, type ProcessFleet } from '../support/processes.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 const older = [17, 16, 15, 14].flatMap((major) => {
   const binaries = binariesOf(major)
@@ -31,7 +32,7 @@ describe('data of an older Postgres', { skip: older ? false : 'no older Postgres
     const data = join(dir, 'primary')
     home = join(data, 'postgres')
     const server = await openEmbedded(home, older)
-    fleet = await processFleet({ primary: { data, databaseUrl: server.url } })
+    fleet = await mixedFleet({ primary: { data, databaseUrl: server.url } })
     book = await Book.open(fleet.api, fleet.admin)
     for (const version of ['1.0.0', '1.1.0']) await book.publish(fleet.primary.url, 'old', version)
     await fleet.primary.kill('SIGTERM')

@@ -9,7 +9,8 @@ import { type EmbeddedPostgres, openEmbedded } from '../../primary/database/post
 import { isAlive } from '../../primary/database/postgres/process.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
 import { until } from '../support/fleet.js'
-import { type ProcessFleet, processFleet } from '../support/processes.js'
+import type { ProcessFleet } from '../support/processes.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 const WRITERS = 4
 /** A fast shutdown, an immediate one, and none. */
@@ -25,7 +26,7 @@ describe('Postgres ended in every way under load', () => {
   before(async () => {
     dir = await mkdtemp(join(tmpdir(), 'cairn-killed-pg-'))
     database = await openEmbedded(dir)
-    fleet = await processFleet({ nodes: 1, primary: { databaseUrl: database.url } })
+    fleet = await mixedFleet({ nodes: 1, primary: { databaseUrl: database.url }, spawned: ['primary'] })
     book = await Book.open(fleet.api, fleet.admin)
   })
   after(async () => {

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { until } from '../support/fleet.js'
 import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import { newDatabase } from '../support/shared-postgres.js'
 
 const REGIONS = ['north', 'south']
 const EACH = 3
@@ -14,7 +15,7 @@ describe('regions with hubs', () => {
 
   before(async () => {
     const node = (index: number) => ({ region: REGIONS[Math.floor(index / EACH)], hub: index % EACH === 0 })
-    fleet = await processFleet({ nodes: REGIONS.length * EACH, node })
+    fleet = await processFleet({ nodes: REGIONS.length * EACH, node, primary: { databaseUrl: await newDatabase() } })
     const draft = { format: 'generic' }
     await fleet.api('POST', '/api/v1/repositories', { ...draft, key: 'inner', max_staleness_seconds: 60 })
     await fleet.api('POST', '/api/v1/repositories', { ...draft, key: 'open', is_public: true })

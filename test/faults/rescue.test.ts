@@ -15,8 +15,10 @@ import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
 import { debOf } from '../support/debian-package.js'
 import { until } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
-import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import type { Part, ProcessFleet } from '../support/processes.js'
 import { runRescue } from '../support/rescuing.js'
+import { isStored } from '../support/stored-blobs.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 const PASSWORD = 'the long password of alice, 2026'
 const npm = program('npm')
@@ -53,10 +55,12 @@ describe('a primary that burned down', () => {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ username: 'alice', password: PASSWORD }),
     })
+  /** A node answers its client before the blob is on its disk. */
+  const cached = ({ settings }: Part, digest: string) => until(() => isStored(join(settings.data, 'cache'), digest))
   const rescue = (keyFile: string, nodes: Part[]) => runRescue(fleet.primary, keyFile, nodes)
 
   before(async () => {
-    fleet = await processFleet({ nodes: 3 })
+    fleet = await mixedFleet({ nodes: 3, primary: { databaseUrl: undefined } })
     safe = await mkdtemp(join(tmpdir(), 'cairn-safe-'))
     book = await Book.open(fleet.api, fleet.admin)
     const { api } = fleet
@@ -89,7 +93,7 @@ describe('a primary that burned down', () => {
       const schedules = (await api('GET', '/api/v1/job-schedules')) as { items: object[] }
       // Keys, two users, three nodes, and the key that signs the Debian repository.
       return sealed === 7 + schedules.items.length
-    }, 60_000)
+    })
     signingKey = await (await file(fleet.primary.url, 'key.asc', 'signed')).text()
     await Promise.all(fleet.nodes.map(there))
   })
@@ -105,9 +109,10 @@ describe('a primary that burned down', () => {
     for (const version of ['1.0.0', '1.1.0']) {
       const reply = await file(node(0).url, `left/-/left-${version}.tgz`, BOOK_REPOSITORIES.npm)
       assert.equal(reply.status, 200)
-      await reply.arrayBuffer()
+      await cached(node(0), sha256(Buffer.from(await reply.arrayBuffer())))
     }
     await (await file(node(1).url, 'read')).arrayBuffer()
+    await cached(node(1), sha256(kept))
     await Promise.all(fleet.nodes.map(there))
     length = (await health(fleet.primary)).number
     root = (await checkpoint(node(0)))[2]
@@ -115,6 +120,7 @@ describe('a primary that burned down', () => {
     await node(0).kill()
     await node(1).kill()
     await (await file(node(2).url, 'secret', 'own')).arrayBuffer()
+    await cached(node(2), sha256(secret))
     await book.publish(fleet.primary.url, 'late', '1.0.0')
     await there(node(2))
     await node(2).kill()

@@ -4,7 +4,8 @@ import { randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import type { Failpoint } from '../../protocol/runtime/failpoint.js'
 import { until } from '../support/fleet.js'
-import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import type { Part, ProcessFleet } from '../support/processes.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 const AT_PRIMARY: Failpoint[] = ['before-commit', 'committed', 'before-sign', 'before-feed']
 
@@ -24,7 +25,7 @@ describe('a process killed while the key of the log is replaced', () => {
   }
 
   before(async () => {
-    fleet = await processFleet({ nodes: 1 })
+    fleet = await mixedFleet({ nodes: 1 })
     await fleet.api('POST', '/api/v1/repositories', { key: 'files', format: 'generic', is_public: true })
     await goesOn()
   })

@@ -27,7 +27,7 @@ import { S3Service, s3Missing } from '../support/s3-service.js'
 
 const SECRET = 'the secret that all primaries of the tests are given'
 const WRITERS = 8
-const ACKNOWLEDGED = 24
+const ACKNOWLEDGED = 2 * WRITERS
 const haproxy = program('haproxy')
 
 interface Published {
@@ -96,7 +96,7 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
   it('one of two primaries is active, and both serve the same registry', async () => {
     const [active, standby] = await roles()
     assert.equal((await health(active)).fleet, (await health(standby)).fleet)
-    for (const primary of primaries) assert.equal((await fetch(`${primary.url}/ready`)).status, 200)
+    for (const primary of primaries) await until(async () => (await fetch(`${primary.url}/ready`)).status === 200)
   })
 
   it('a token that is revoked through one primary is refused by the other at once', async () => {

@@ -1,6 +1,6 @@
 /**
  * An office and the primary that do not hear of each other, and both publish the same versions, with a lease and without: whoever
- * reads, wherever and whenever, gets one digest of each. Processes of their own, a real database, and a cable between them.
+ * reads, wherever and whenever, gets one digest of each. The database is real, and a cable connects the sides.
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
@@ -8,7 +8,8 @@ import { after, before, describe, it } from 'node:test'
 import { Cable } from '../support/cable.js'
 import { until } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
-import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import type { Part, ProcessFleet } from '../support/processes.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 const PATHS = ['leased/before', 'leased/during', 'free/before', 'free/during']
 
@@ -46,7 +47,7 @@ describe('two sides that publish the same version', () => {
     cable = await Cable.to(fleetPort)
     const fleetUrl = `https://127.0.0.1:${cable.port}`
     // Without a name, the site follows from the round trip, which is long on a busy machine.
-    fleet = await processFleet({ nodes: 2, node: { site: 'office' }, primary: { fleetPort, fleetUrl } })
+    fleet = await mixedFleet({ nodes: 2, node: { site: 'office' }, primary: { fleetPort, fleetUrl } })
     await fleet.api('POST', '/api/v1/repositories', { key: 'files', format: 'generic', is_public: true })
     await fleet.api('POST', '/api/v1/leases', { repository: 'files', node: 'node-1', names: ['leased/*'], copies: 1 })
     const { number } = await health(fleet.primary)

@@ -1,5 +1,5 @@
 /**
- * Backups at `CAIRN_BACKUP`, with a primary and a node as processes: incremental ones follow the changes, a restore goes back to a moment,
+ * Backups at `CAIRN_BACKUP`, with a primary and a node: incremental ones follow the changes, a restore goes back to a moment,
  * and the node follows it. A single repository comes back while the primary runs.
  */
 
@@ -29,8 +29,9 @@ import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
 import { contentsOf } from '../support/database-contents.js'
 import { until } from '../support/fleet.js'
-import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import type { Part, ProcessFleet } from '../support/processes.js'
 import { isStored, loseBlob } from '../support/stored-blobs.js'
+import { mixedFleet } from './mixed-fleet.js'
 
 const ARMED = new URL('../support/armed.js', import.meta.url).href
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
@@ -92,10 +93,10 @@ describe('backups at a place', () => {
   before(async () => {
     dir = await mkdtemp(join(tmpdir(), 'cairn-vault-'))
     const backups = { place: join(dir, 'place'), keep: { days: 9, weeks: 0, months: 0 }, alarmHours: 36 }
-    fleet = await processFleet({ nodes: 1, primary: { backups } })
+    fleet = await mixedFleet({ nodes: 1, primary: { backups, databaseUrl: undefined } })
     // Only the test starts backups.
     await fleet.api('PATCH', '/api/v1/job-schedules/backup', { is_paused: true })
-    // The program writes this when it claims the folder; the fleet's processes do not.
+    // The program writes this when it claims the folder; the fleet of the test does not.
     await writeFile(join(fleet.primary.settings.data, 'version'), 'cairn primary 1\n')
     book = await Book.open(fleet.api, fleet.admin)
     for (let i = 0; i < 20; i++) await book.put(fleet.primary.url, `early-${i}`, randomBytes(5000))
