@@ -112,7 +112,7 @@ describe('importing from Gitea', { skip }, () => {
     await crane('auth', 'login', host, '-u', BOSS.username, '-p', gitea.token)
     await crane('push', 'image', `${host}/acme/team/app:1.0`)
     job = new TestImport(fleet, 'gitea')
-    await job.run({ address: gitea.url, auth: { username: BOSS.username, password: gitea.token } })
+    await job.run({ address: gitea.url, auth: BOSS })
   })
   after(() => Promise.allSettled([gitea.close(), fleet.close()]))
 

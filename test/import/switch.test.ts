@@ -64,7 +64,7 @@ it('npm keeps its .npmrc and its lock file when Cairn replaces Verdaccio', missi
   await mkdir(folder, { recursive: true })
   const settings = {
     storage: './storage',
-    auth: { htpasswd: { file: './htpasswd' } },
+    auth: { htpasswd: { file: './htpasswd', rounds: 4 } },
     packages: { '**': { access: '$authenticated', publish: '$authenticated' } },
     middlewares: { audit: { enabled: false } },
     log: { type: 'stdout', level: 'fatal' },

@@ -66,7 +66,6 @@ describe('verifying an import from Gitea', { skip }, () => {
     ;[fleet, gitea] = [await importingFleet(), await startGitea()]
     const home = await newHome(fleet.dir)
     where = { cwd: home, home }
-    // Gitea checks a password anew for each request, so a token is much faster.
     const { stdout } = await gitea.addUser('ann', 'pbkdf2', '--access-token')
     await writeFile(join(fleet.dir, 'users.txt'), `ann token:${/[0-9a-f]{40}/.exec(stdout)?.[0]}\n`)
     await send('POST', 'v1/orgs', { username: 'Acme', visibility: 'private' })
@@ -78,14 +77,16 @@ describe('verifying an import from Gitea', { skip }, () => {
     await upload('generic/docs/0.9/old.txt', 'old')
     await send('PUT', 'packages/boss/generic/open/1/empty.txt', Buffer.alloc(0), 'text/plain')
     job = new TestImport(fleet, 'old')
-    await job.run({ address: gitea.url, auth: { username: BOSS.username, password: gitea.token } })
+    await job.run({ address: gitea.url, auth: BOSS })
   })
   after(() => Promise.allSettled([gitea.close(), fleet.close()]))
 
   it('a token that Gitea accepts and Cairn has not been given is a difference', async () => {
     assertFindings(await verify('--repository', 'boss-generic'), 8, [/^login .*Cairn refuses the credentials of ann/])
-    const query = ['-csv', '-header', '-cmd', '.timeout 60000', gitea.database, SECRET_QUERIES.Gitea[1]]
-    await fleet.api('POST', `${job.path}/secrets`, { file: await succeeds(SQLITE, query, where) })
+    for (const sql of SECRET_QUERIES.Gitea) {
+      const query = ['-csv', '-header', '-cmd', '.timeout 60000', gitea.database, sql]
+      await fleet.api('POST', `${job.path}/secrets`, { file: await succeeds(SQLITE, query, where) })
+    }
   })
 
   it('nothing differs from Gitea in any format, and verifying leaves no package there', async () => {

@@ -12,6 +12,11 @@ import { freePort } from '../../support/ports.js'
 export const GITEA = installed('gitea', '../gitea/bin/gitea')
 export const BOSS = { username: 'boss', password: 'the old password' }
 const NOBODY = 65_534
+/**
+ * Gitea hashes the secret of every request, which takes 20 ms for a token. The administrator's password has this cheap hash instead, and the
+ * server has the same setting, so that it does not replace the hash at the first log-in.
+ */
+const CHEAP_HASHES = 'pbkdf2$100$50'
 
 export type RunningGitea = Awaited<ReturnType<typeof startGitea>>
 
@@ -49,8 +54,8 @@ export async function startGitea() {
       ...more,
     )
   await run('pbkdf2', 'migrate')
-  const { stdout } = await addUser(BOSS.username, 'pbkdf2', '--admin', '--access-token')
-  const child = spawn(program, [...(await configure('web.ini', 'pbkdf2')), 'web'], { ...options, stdio: 'ignore' })
+  const { stdout } = await addUser(BOSS.username, CHEAP_HASHES, '--admin', '--access-token')
+  const child = spawn(program, [...(await configure('web.ini', CHEAP_HASHES)), 'web'], { ...options, stdio: 'ignore' })
   const ended = once(child, 'close')
   await until(() =>
     fetch(`${url}api/v1/version`).then(
@@ -83,6 +88,7 @@ OFFLINE_MODE = true
 DISABLE_SSH = true
 [database]
 DB_TYPE = sqlite3
+SQLITE_TIMEOUT = 60000
 [security]
 INSTALL_LOCK = true
 PASSWORD_HASH_ALGO = ${hashes}
