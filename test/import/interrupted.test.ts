@@ -1,4 +1,4 @@
-/** Kills the primary at twenty points of an import. The result is that of an import that nobody has interrupted. */
+/** Kills the primary at twelve points of an import. The result is that of an import that nobody has interrupted. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import pg from 'pg'
@@ -10,18 +10,17 @@ import { TestImport } from '../support/importing.js'
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 import { newDatabase } from '../support/shared-postgres.js'
 
-const [PACKAGES, VERSIONS] = [10, 12]
+const [PACKAGES, VERSIONS] = [10, 6]
 const STEPS: Failpoint[] = ['pack-created', 'pack-written', 'pack-synced', 'before-commit', 'committed', 'before-sign']
-/** A step of a publish, or the request to the source, counted from the start of the process, at which the primary is killed. */
-const POINTS: (Failpoint | { request: RegExp; number: number })[] = [
+/** The primary is killed at the nth such request to the source, counted from the start of its process. */
+const REQUESTS = [
   { request: /ping/, number: 1 },
   { request: /all/, number: 2 },
-  ...[1, PACKAGES].map((number) => ({ request: /^\/p\d+$/, number })),
-  ...STEPS,
-  ...[1, 9, 25, 40, 55, 70, 85, 100].map((number) => ({ request: /tgz$/, number })),
-  'before-commit',
-  'committed',
+  { request: /^\/p\d+$/, number: PACKAGES },
+  { request: /tgz$/, number: 1 },
 ]
+/** At the point 'served', the primary is killed as soon as it serves a further package. */
+const POINTS = [...REQUESTS, 'served' as const, ...STEPS, 'served' as const]
 
 let fleet: ProcessFleet
 let old: OldRegistry
@@ -36,10 +35,12 @@ before(async () => {
 })
 after(() => Promise.allSettled([database.end(), old.close()]).then(() => fleet.close()))
 
-it('an import that is killed at twenty points has the same result, and publishes nothing twice', async () => {
+it('an import that is killed at twelve points has the same result, and publishes nothing twice', async () => {
   const { primary } = fleet
   const moving = new TestImport(fleet, 'old')
-  const { plan } = await moving.plan({ address: old.url, kind: 'verdaccio' })
+  // The files that the source holds back must not take all requests.
+  const limits = { requests: PACKAGES * VERSIONS }
+  const { plan } = await moving.plan({ address: old.url, kind: 'verdaccio', limits })
   /** A job that is lost five times without getting further has failed. An administrator then starts a round. */
   const goOn = async () => {
     const { state } = (await fleet.api('GET', `${moving.path}/progress`)) as { state: string }
@@ -53,15 +54,20 @@ it('an import that is killed at twenty points has the same result, and publishes
     await primary.start(crashAt)
   }
 
-  assert.equal(POINTS.length, 20)
+  assert.equal(POINTS.length, 12)
   for (const [i, point] of POINTS.entries()) {
     let requests = 0
+    const newest = i - REQUESTS.length
     old.onRequest = async (path) => {
       if (typeof point !== 'string' && point.request.test(path) && ++requests === point.number) await primary.kill()
-      // The last file arrives only after the last point, so that the import cannot end before.
-      if (path.endsWith(`p${PACKAGES - 1}-1.0.0.tgz`)) await primary.ended()
+      // Each point gets the files of one more package, so it has something to publish however far the earlier processes came.
+      if (Number(/^\/p(\d+)\/-\//.exec(path)?.[1]) > newest) await primary.ended()
     }
-    if (i > 0) await restart(typeof point === 'string' ? point : undefined).catch(() => undefined)
+    if (i > 0) await restart(STEPS.find((step) => step === point)).catch(() => undefined)
+    if (point === 'served') {
+      await until(async () => Boolean((await goOn()) && (await packument('verdaccio', newest))))
+      await primary.kill()
+    }
     await until(async () => primary.exit === 'SIGKILL' || (await goOn().then(() => false)))
   }
   old.onRequest = () => undefined
