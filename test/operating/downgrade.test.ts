@@ -16,8 +16,8 @@ import { startPrimary } from '../../primary/main.js'
 import { parseRecoveryKey, type RecoveryKey } from '../../protocol/recovery/key.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { cairn } from '../deploy/scripted.js'
-import { until } from '../support/fleet.js'
-import { type ProcessFleet, processFleet } from '../support/processes.js'
+import { primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { freePort } from '../support/ports.js'
 
 const EXPAND = `create table next_thing (id bigint generated always as identity);
   create index audit_next on audit (action);
@@ -25,14 +25,16 @@ const EXPAND = `create table next_thing (id bigint generated always as identity)
   delete from password`
 
 describe('a downgrade', () => {
-  let fleet: ProcessFleet
+  let fleet: TestFleet
+  /** The local administrator's token, which lasts over restarts and downgrades. */
+  let token: string
   let settings: PrimarySettings
   let next: string
 
   const command = (...words: string[]) =>
     cairn(words, {
       folder: fleet.dir,
-      environment: { CAIRN_URL: fleet.primary.url, CAIRN_TOKEN: fleet.admin.slice('Bearer '.length) },
+      environment: { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: token },
     })
   const inDatabase = <T>(use: Parameters<typeof withPool<T>>[1]) => withDatabase(settings, (url) => withPool(url, use))
   const rowsOf = (text: string) => inDatabase(async (pool) => (await pool.query(text)).rows)
@@ -48,17 +50,19 @@ describe('a downgrade', () => {
       now: () => new Date().toISOString(),
     })
   const put = async (name: string) => {
-    const headers = { authorization: fleet.admin }
-    const reply = await fetch(`${fleet.primary.url}/repository/files/${name}`, { method: 'PUT', headers, body: name })
+    const headers = { authorization: `Bearer ${token}` }
+    const reply = await fetch(`${fleet.primaryUrl}/repository/files/${name}`, { method: 'PUT', headers, body: name })
     assert.equal(reply.status, 201)
   }
   const status = async (url: string | undefined, name: string) =>
     (await fetch(`${url}/repository/files/${name}`, { method: 'HEAD' })).status
 
   before(async () => {
-    fleet = await processFleet({ nodes: 1 })
-    settings = fleet.primary.settings as PrimarySettings
-    // The command marks a data folder as its own; the test's processes do not.
+    const primary = { databaseUrl: undefined, port: await freePort(), fleetPort: await freePort() }
+    fleet = await testFleet({ nodes: 1, primary })
+    settings = await primaryAt(fleet.dir, primary)
+    token = (await readFile(join(settings.data, 'local-admin-token'), 'utf8')).trim()
+    // The command marks a data folder as its own; the test's fleet does not.
     await (await claim(join(fleet.dir, 'empty'), 'primary')).release()
     await cp(join(fleet.dir, 'empty', 'version'), join(settings.data, 'version'))
     next = join(fleet.dir, 'next')
@@ -67,8 +71,8 @@ describe('a downgrade', () => {
     await fleet.api('POST', '/api/v1/repositories', { key: 'files', format: 'generic', is_public: true })
     await put('old')
     // The node must not see the changes that are taken back without a recovery key.
-    await fleet.nodes[0]?.kill('SIGTERM')
-    await fleet.primary.kill('SIGTERM')
+    await fleet.stopNode(0)
+    await fleet.stopPrimary()
   })
   after(() => fleet?.close())
 
@@ -93,19 +97,19 @@ describe('a downgrade', () => {
       await client.query('commit')
       client.release()
     })
-    await fleet.primary.start()
+    await fleet.startPrimary()
     await put('lost')
-    await fleet.primary.kill('SIGTERM')
+    await fleet.stopPrimary()
     const tried = await command('downgrade', '--data', settings.data, '--dry-run')
     assert.match(tried.out, /^files +lost\b[\s\S]*would be taken back[\s\S]*nodes must be joined again/m, tried.err)
     const done = await command('downgrade', '--data', settings.data)
     assert.match(done.out, /Start the earlier version now/, done.err)
-    await fleet.primary.start()
-    assert.deepEqual([await status(fleet.primary.url, 'old'), await status(fleet.primary.url, 'lost')], [200, 404])
+    await fleet.startPrimary()
+    assert.deepEqual([await status(fleet.primaryUrl, 'old'), await status(fleet.primaryUrl, 'lost')], [200, 404])
   })
 
   it('gives every small file a file of its own for a release that does not know packs', async () => {
-    await fleet.primary.kill('SIGTERM')
+    await fleet.stopPrimary()
     // The copy is made as if the upgrade had brought the migration of packs.
     await inDatabase(async (pool) => {
       const client = await pool.connect()
@@ -119,40 +123,40 @@ describe('a downgrade', () => {
     const [store, digest] = [join(settings.data, 'store'), createHash('sha256').update('old').digest('hex')]
     assert.equal(await readFile(join(store, 'blobs', digest.slice(0, 2), digest), 'utf8'), 'old')
     assert.deepEqual(await readdir(join(store, 'packs')), [])
-    await fleet.primary.start()
-    assert.equal(await (await fetch(`${fleet.primary.url}/repository/files/old`)).text(), 'old')
+    await fleet.startPrimary()
+    assert.equal(await (await fetch(`${fleet.primaryUrl}/repository/files/old`)).text(), 'old')
   })
 
   it('lets the earlier release go on, with nodes that take back what was published since', async () => {
-    const [node = assert.fail()] = fleet.nodes
-    await node.start()
+    const [node] = fleet.nodeUrls
+    await fleet.startNode(0)
     const keyFile = join(fleet.dir, 'recovery.key')
     const made = await command('recovery', 'create', '--out', keyFile)
     assert.equal(made.code, 0, made.err)
-    await fleet.primary.kill('SIGTERM')
+    await fleet.stopPrimary()
     await writeFile(join(next, 'migrations', '9999_last.sql'), 'select 1')
     const upgraded = await startNext()
     try {
       await put('new')
-      await until(async () => (await status(node.url, 'new')) === 200)
+      await until(async () => (await status(node, 'new')) === 200)
     } finally {
       await upgraded.close()
     }
-    await assert.rejects(fleet.primary.start(), /cairn downgrade/)
+    await assert.rejects(fleet.startPrimary(), /cairn downgrade/)
     await assert.rejects(back(), /--recovery-key-file/)
 
     const { published } = await back(parseRecoveryKey(await readFile(keyFile, 'utf8')))
     assert.deepEqual(published, [{ repository: 'files', package: 'new', version: '' }])
-    await fleet.primary.start()
+    await fleet.startPrimary()
     await put('later')
-    await until(async () => (await status(node.url, 'later')) === 200)
-    for (const { url } of [fleet.primary, node])
+    await until(async () => (await status(node, 'later')) === 200)
+    for (const url of [fleet.primaryUrl, node])
       assert.deepEqual([await status(url, 'old'), await status(url, 'new')], [200, 404])
     assert.equal((await command('audit', 'verify')).code, 0)
   })
 
   it('a downgrade can be followed by the same upgrade, whose copy is removed after 30 days', async () => {
-    await fleet.primary.kill('SIGTERM')
+    await fleet.stopPrimary()
     await (await startNext()).close()
     await inDatabase(async (pool) => {
       await dropOldCopy(pool, Date.now() + 29 * 86_400_000)
