@@ -12,6 +12,7 @@ import { ADMIN_PASSWORD, until } from '../support/fleet.js'
 import { rpmPackage } from '../support/rpm-package.js'
 import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
+import { currentAnswer } from './current.js'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from './osv.js'
 
 const layerWith = (name: string, version: string) =>
@@ -36,7 +37,7 @@ describe('the assessment of a version', () => {
     const path = `/api/v1/repositories/${key}/version/assessment?package=${name}&version=${version}${more}`
     return assessmentShape.parse(await staged.fleet.api('GET', path))
   }
-  const uses = async (q: string) => whoUsesShape.parse(await admin.json(`who-uses ${q}`))
+  const uses = async (q: string) => whoUsesShape.parse(await currentAnswer(() => admin.json(`who-uses ${q}`)))
   const allRead = () =>
     until(async () => !(await uses('debug')).gaps.some(({ reason }) => /not been read yet|being read/.test(reason)))
 
@@ -294,7 +295,8 @@ describe('the assessment of a version', () => {
     })
 
     it('an image counts as a gap from the moment of its push', async () => {
-      const api = (path: string) => staged.fleet.api('GET', `/api/v1/${path}`)
+      const isBehind = (answer: unknown) => /"has_more":true|still being read/.test(JSON.stringify(answer))
+      const api = (path: string) => currentAnswer(() => staged.fleet.api('GET', `/api/v1/${path}`), isBehind)
       const counted = async () => containerList.parse(await api('advisories/MAL-0000-1/containers')).unread
       const before = await counted()
       // The damaged jar keeps the image a gap after it was read, so the answers do not depend on who is faster.

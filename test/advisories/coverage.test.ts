@@ -18,6 +18,7 @@ import { cairn } from '../deploy/scripted.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { moduleZip } from '../support/go-module.js'
+import { currentAnswer } from './current.js'
 import { affected, imported, type OsvDocument, osv, publishNpm, rated, upload, wholeEcosystems } from './osv.js'
 
 const ECOSYSTEMS = ecosystemsOf(formats)
@@ -166,20 +167,21 @@ describe('what a registry says about its advisories', () => {
       folder: fleet.dir,
       environment: { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.replace('Bearer ', '') },
     })
-  const list = async (query = '') => heldAdvisoryList.parse(await fleet.api('GET', `/api/v1/advisories?${query}`))
+  const list = async (query = '') =>
+    heldAdvisoryList.parse(await currentAnswer(() => fleet.api('GET', `/api/v1/advisories?${query}`)))
 
   it('lets an administrator declare and deny what a source covers', async () => {
     assert.deepEqual(
       (await imported(fleet, 'few', osv('TEST-far', affected('npm', 'far', 'introduced:0')))).coverage,
       [],
     )
-    const unknown = await command('list --exit-code')
+    const unknown = await currentAnswer(() => command('list --exit-code'))
     assert.deepEqual([unknown.code, unknown.err], [9, 'Gap: No source of advisories covers npm.\n'])
     assert.match(
       (await command('cover few NPM=all almalinux=malware')).out,
       /covers AlmaLinux \(only malware, declared\), npm \(declared\)/,
     )
-    const clean = await command('list --exit-code')
+    const clean = await currentAnswer(() => command('list --exit-code'))
     assert.match(`${clean.code} ${clean.err}`, /^0 Clean.*Compared with the advisories about npm/)
     assert.match((await command('cover few hex=all')).err, /no ecosystem named hex; choose from .*npm/)
     assert.equal((await command('cover few npm=most')).code, 2)
@@ -204,7 +206,7 @@ describe('what a registry says about its advisories', () => {
       '--severity malware --exit-code',
       '--severity high',
       '--exit-code',
-    ].map((options) => command(`list ${options}`))
+    ].map((options) => currentAnswer(() => command(`list ${options}`)))
     assert.deepEqual(
       (await Promise.all(codes)).map(({ code }) => code),
       [9, 0, 0, 8],

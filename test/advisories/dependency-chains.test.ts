@@ -16,6 +16,7 @@ import { packed, publishDocument } from '../support/npm-package.js'
 import { PUSH_TYPE, packageOf, pushForm } from '../support/nuget-package.js'
 import { FORM_TYPE, sdist, uploadForm, wheel } from '../support/python-package.js'
 import { rpmPackage } from '../support/rpm-package.js'
+import { currentAnswer, untilCurrent } from './current.js'
 
 type Request = [method: string, path: string, body: string | Uint8Array, type?: string]
 
@@ -108,7 +109,7 @@ describe('chains of dependencies', () => {
     }
   }
   const ask = async (q: string, format: string, who = admin) =>
-    whoUsesShape.parse(await who.json(`who-uses ${q} --format ${format}`))
+    whoUsesShape.parse(await currentAnswer(() => who.json(`who-uses ${q} --format ${format}`)))
   const reasons = async (...asked: Parameters<typeof ask>) =>
     (await ask(...asked)).gaps.map(({ reason }) => reason).join('\n')
 
@@ -126,7 +127,7 @@ describe('chains of dependencies', () => {
 
   it('a dependency that is not stored ends a chain, and the exit code tells found, unknown and clean', async () => {
     await send('cargo-own', ...(PUBLISH.cargo?.('top', 'absent') ?? []))
-    await until(async () => !/still being read/.test(await reasons('other', 'cargo')))
+    await untilCurrent(staged.fleet)
     const unknown = await admin.refused('who-uses other --exit-code')
     assert.match(unknown, /^9 No use was found.*top@1.0.0 in cargo-own needs absent \^1, which is not stored here/s)
     assert.match(await admin.refused('who-uses absent --exit-code'), /^8 /)
@@ -207,6 +208,7 @@ describe('chains of dependencies', () => {
     await create('maven-hidden', 'maven', { is_public: false })
     await send('maven-hidden', pom('groupless', ''))
     await staged.npm('npm-own', 'misspelt', '1.0.0')
+    await untilCurrent(staged.fleet)
     for (const [question, answer] of [
       ['groupless@1.0.0', /^9 .*g:groupless was not searched for/s],
       ['groupless --format maven', /^9 .*g:groupless was not searched for/s],
@@ -249,10 +251,13 @@ describe('chains of dependencies', () => {
     await create('maven-all', 'maven', { repo_type: 'virtual' })
     await staged.fleet.api('POST', '/api/v1/repositories/maven-all/members', { member_key: 'maven-cache' })
     await staged.get('maven-all/g/middle/1.0.0/middle-1.0.0.pom')
-    const counted = (await ask('g:middle', 'maven')).held.find(({ repository }) => repository === 'maven-cache')
+    const counted = async () =>
+      (await ask('g:middle', 'maven')).held.find(({ repository }) => repository === 'maven-cache')?.downloads ?? 0
+    // A download is counted when its reply has ended, which the client may notice first.
+    await until(async () => (await counted()) >= 2)
     const path = '/api/v1/repositories/maven-cache/package/versions?package=g:middle&details=true'
     const { details } = versionList.parse(await staged.fleet.api('GET', path)).items[0] ?? {}
-    assert.deepEqual([details?.published_by, details?.downloads, counted?.downloads], ['upstream', 2, 2])
+    assert.deepEqual([details?.published_by, details?.downloads, await counted()], ['upstream', 2, 2])
   })
 
   it('an unknown id is an error in every spelling and case, and names of packages are not taken for ids', async () => {

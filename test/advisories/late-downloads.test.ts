@@ -6,6 +6,7 @@ import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { testFleet, until } from '../support/fleet.js'
 import { openMailServer } from '../support/mail-server.js'
 import { testDatabase } from '../support/postgres.js'
+import { currentAnswer } from './current.js'
 import { affected, downloadNpm, imported, osv, publishNpm } from './osv.js'
 
 const PASSWORD = 'a password of the developer, 2026'
@@ -90,7 +91,8 @@ it('who-uses gives no all-clear for a removed version that somebody downloaded o
   const fleet = await testFleet({ nodes: 0 })
   t.after(() => fleet.close())
   const api = (method: string, path: string, body?: object) => fleet.api(method, `/api/v1/${path}`, body)
-  const ask = async (version: string) => whoUsesShape.parse(await api('GET', `who-uses?q=worm@${version}`))
+  const ask = async (version: string) =>
+    whoUsesShape.parse(await currentAnswer(() => api('GET', `who-uses?q=worm@${version}`)))
   await api('PATCH', 'safeguards', { downloader_days: 30 })
   await api('POST', 'repositories', { key: 'own', format: 'npm', is_public: true })
   const [kept, downloaded, unused] = ['1.0.0', '2.0.0', '3.0.0'] as const

@@ -6,10 +6,12 @@ import { after, afterEach, before, describe, it } from 'node:test'
 import { refusalList, ruleList, ruleReportShape, ruleShape } from '../../protocol/api/shapes/rules.js'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { cairn } from '../deploy/scripted.js'
+import { caughtUp } from '../releases/snapshot-fleet.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { installing, pluginSource } from '../support/plugin.js'
+import { currentAnswer, untilCurrent } from './current.js'
 import { affected, downloadNpm, imported, osv, publishNpm, rated } from './osv.js'
 
 const PASSWORD = 'a password of the auditor, 2026'
@@ -58,7 +60,7 @@ describe('rules of the registry, of projects and of repositories', () => {
   it('a block everywhere is one rule, which later repositories and snapshots inherit, at nodes too', async () => {
     await api('POST', 'repositories/own/snapshots', { name: 'earlier' })
     await create('wheels', { format: 'pypi' })
-    const { block_reach: reach } = whoUsesShape.parse(await api('GET', 'who-uses?q=worm@1.0.0'))
+    const { block_reach: reach } = whoUsesShape.parse(await currentAnswer(() => api('GET', 'who-uses?q=worm@1.0.0')))
     assert.deepEqual(reach?.repositories, ['cache', 'earlier', 'outside', 'own'])
     assert.match(await command('who-uses', 'worm@1.0.0', '--format', 'npm', '--block', 'Steals'), /made later/)
     await create('later')
@@ -131,6 +133,7 @@ describe('rules of the registry, of projects and of repositories', () => {
   })
 
   it('the console says the reach of a block, and asks before it blocks every version of a name', async () => {
+    await untilCurrent(fleet)
     const page = '/admin/who-uses?q=worm&format=npm'
     assert.match(
       await words(page),
@@ -231,7 +234,9 @@ describe('rules of the registry, of projects and of repositories', () => {
     await publishNpm(fleet, 'outside', 'stopped', '1.0.0')
     assert.equal(await get('cache', 'stopped'), '200')
     await api('PATCH', 'safeguards', { nothing_newer_than: '2020-01-01' })
-    await until(async () => (await downloadNpm(node, 'cache', 'stopped', '1.0.0')).startsWith('403'))
+    // A node that lags behind would leave the refusal to the primary.
+    await caughtUp(fleet)
+    assert.match(await downloadNpm(node, 'cache', 'stopped', '1.0.0'), /^403/)
     const counted = async () =>
       refusalList.parse(await api('GET', 'refusals')).items.filter((one) => one.package === 'stopped')
     await until(async () => (await counted()).length > 0)

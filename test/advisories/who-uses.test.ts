@@ -13,6 +13,7 @@ import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
 import { openReceiver } from '../support/receiver.js'
 import { type Entry, tgz } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
+import { currentAnswer, untilCurrent } from './current.js'
 import { affected, downloadNpm, imported, osv, publishNpm, rated } from './osv.js'
 
 const PASSWORD = 'a password of the developer, 2026'
@@ -61,7 +62,8 @@ describe('who uses a version', () => {
   }
   const ask = (q: string, authorization = fleet.admin, more = '') =>
     fetch(`${fleet.primaryUrl}/api/v1/who-uses?q=${encodeURIComponent(q)}${more}`, { headers: { authorization } })
-  const uses = async (...asked: Parameters<typeof ask>) => whoUsesShape.parse(await (await ask(...asked)).json())
+  const uses = (...asked: Parameters<typeof ask>) =>
+    currentAnswer(async () => whoUsesShape.parse(await (await ask(...asked)).json()))
   const labels = (found: { repository: string; package: string; version: string; is_certain: boolean }[]) =>
     found.map((one) => `${one.repository} ${one.package}@${one.version}${one.is_certain ? '' : '?'}`).sort()
   const imagesWith = async (q: string) => (await uses(q)).images.flatMap(({ tags }) => tags).sort()
@@ -258,6 +260,7 @@ describe('who uses a version', () => {
     const platform = await tagIndexOf('bad')
     await api('POST', 'who-uses/block', { ...question, reason: 'Bad' })
     await tagIndexOf('replaced')
+    await untilCurrent(fleet)
     assert.deepEqual([(await pull(platform)).status, (await pull('both')).status], [403, 200])
     assert.match(await command('who-uses', 'shop:both'), /The tag has moved\. Its block still refuses sha256:/)
     await api('POST', 'who-uses/unblock', question)
@@ -297,6 +300,7 @@ describe('who uses a version', () => {
       await put('v1', INDEX, { manifests: [shared, await image('first')] })
       const v2 = await put('v2', INDEX, { manifests: [shared, await image('second')] })
       await put('nested', INDEX, { manifests: [v2] })
+      await untilCurrent(fleet)
     })
     afterEach(async () => {
       for (const q of [

@@ -18,6 +18,7 @@ import {
   buildOutputList,
   versionBuildsShape,
 } from '../../protocol/api/shapes/builds.js'
+import { untilCurrent } from '../advisories/current.js'
 import { publishNpm } from '../advisories/osv.js'
 import { cairn } from '../deploy/scripted.js'
 import { consoleSession } from '../support/console-session.js'
@@ -163,6 +164,7 @@ describe('build records', () => {
   })
 
   it('lists the builds that took a version in with what they gave out, for those who may see them', async () => {
+    await untilCurrent(fleet)
     const { out } = await command(tokens.admin, ['who-uses', 'left@1.0.0'])
     assert.match(out, /^1 +shop\/web +7 .* left@1\.0\.0 +web@1\.0\.0$/m)
     assert.doesNotMatch((await command(tokens.admin, ['who-uses', 'left@2.0.0'])).out, /BUILD/)
