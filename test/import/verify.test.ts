@@ -192,7 +192,14 @@ describe('verifying an import', () => {
     const command = new AbortController()
     const headers = { authorization: fleet.admin, 'content-type': 'application/json' }
     const body = JSON.stringify({ reads: [path] })
-    await fetch(`${fleet.primaryUrl}${job.path}/verify`, { method: 'POST', headers, body, signal: command.signal })
+    const reply = await fetch(`${fleet.primaryUrl}${job.path}/verify`, {
+      method: 'POST',
+      headers,
+      body,
+      signal: command.signal,
+    })
+    // The garbage collector would cancel a reply that nobody reads, and so end the verification.
+    void reply.text().catch(() => undefined)
     await source.askedFor(path, 1)
     const { job: id } = (await fleet.api('POST', `${job.path}/rounds`, {})) as { job: string }
     await until(async () => ((await fleet.api('GET', `/api/v1/jobs/${id}`)) as { state: string }).state !== 'waiting')

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { jobShape } from '../../protocol/api/shapes/jobs.js'
+import { jobList, jobShape } from '../../protocol/api/shapes/jobs.js'
 import { backupSettingsResource } from '../../protocol/resources/backup-settings.js'
 import { cairn } from '../deploy/scripted.js'
 import { consoleSession } from '../support/console-session.js'
@@ -12,6 +12,7 @@ import { S3Service, s3Missing } from '../support/s3-service.js'
 import { newDatabase } from '../support/shared-postgres.js'
 
 const API = '/api/v1/backup-settings'
+const SCHEDULE = '/api/v1/job-schedules/backup'
 const PAGE = '/admin/backups'
 const STORAGE = { place: undefined, allow: ['127.0.0.1'], cacheBytes: 1024 ** 3, redirects: false }
 
@@ -35,6 +36,13 @@ describe('backups that are set up while the primary runs', () => {
     const job = async () => jobShape.parse(await fleet.api('GET', `/api/v1/jobs/${id}`))
     await until(async () => ['done', 'failed'].includes((await job()).state))
     assert.equal((await job()).error, null)
+  }
+
+  /** The primary makes a backup by itself a minute after it has got a place, which would be in the middle of a later test. */
+  async function pauseSchedule(): Promise<void> {
+    await fleet.api('PATCH', SCHEDULE, { is_paused: true })
+    const { items } = jobList.parse(await fleet.api('GET', '/api/v1/jobs?kind=backup&state=waiting'))
+    for (const { id } of items) await fleet.api('POST', `/api/v1/jobs/${id}/cancel`)
   }
 
   async function command(line: string, variables = {}): Promise<string> {
@@ -75,11 +83,12 @@ describe('backups that are set up while the primary runs', () => {
     assert.equal((await session.post(PAGE, { do: 'use-key', recovery_key: key })).status, 303)
     await writeFile(at('recovery.key'), key)
     assert.equal((await session.post(PAGE, { do: 'save', place: at('place') })).status, 303)
+    await until(async () => /Schedule: .*01:30/.test((await session.get(PAGE)).text))
+    await pauseSchedule()
     assert.match(await metrics(), /^cairn_backup_missing\S* 1$/m)
     assert.doesNotMatch(await metrics(), /^cairn_backup_age_seconds/m)
     await backUp()
     assert.match(await metrics(), /^cairn_backup_missing\S* 0$[\s\S]*^cairn_backup_age_seconds/m)
-    assert.match((await session.get(PAGE)).text, /Schedule: .*01:30/)
     assert.match(await command('backup verify --recovery-key-file recovery.key'), /is whole/)
   })
 
@@ -127,6 +136,7 @@ describe('backups that are set up while the primary runs', () => {
     await assert.rejects(command('backup prune', copy), /Name a folder/)
     await fleet.api('PUT', API, { place: at('place') })
     assert.equal((await shown()).is_suspended, false)
+    await pauseSchedule()
   })
 
   it('refuses the backups of another registry', async () => {
@@ -186,6 +196,7 @@ describe('backups that are set up while the primary runs', () => {
 
   it('stops backups without removing any, and resumes their schedule with the next place', async () => {
     const kept = await readdir(at('place/backups'))
+    await fleet.api('PATCH', SCHEDULE, { is_paused: false })
     await fleet.api('DELETE', API)
     await assert.rejects(backUp(), /no place for backups/)
     assert.doesNotMatch(await metrics(), /^cairn_backup_late/m)

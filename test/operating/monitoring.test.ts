@@ -119,7 +119,8 @@ describe('a fleet that Prometheus scrapes', missing(program('prometheus')), () =
 
   it('a running fleet exports every label that rules and dashboards group or join by', async () => {
     for (const { expr } of [...rules, ...targets]) {
-      const series = await evaluate(`{__name__=~"${expr.match(METRIC)?.join('|')}"}`)
+      // A scrape that takes more than a second fails, and hides all series of its target from a query of the present.
+      const series = await evaluate(`last_over_time({__name__=~"${expr.match(METRIC)?.join('|')}"}[1h])`)
       const lists = [...expr.matchAll(/\b(?:by|on|ignoring|group_left) \(([^)]*)\)/g)]
       for (const label of lists.flatMap(([, list = '']) => list.split(', ')))
         assert.ok(
@@ -132,10 +133,13 @@ describe('a fleet that Prometheus scrapes', missing(program('prometheus')), () =
   it('gives every panel data, with the labels of its legend', async () => {
     for (const { expr, legendFormat = '' } of targets) {
       // A scrape may fail on a busy machine.
-      await until(async () => (await evaluate(expr)).length > 0, 60_000).catch(() => assert.fail(expr))
-      const [first] = await evaluate(expr)
+      let series: Record<string, string>[] = []
+      await until(async () => {
+        series = await evaluate(expr)
+        return series.length > 0
+      }).catch(() => assert.fail(expr))
       for (const [, label = ''] of legendFormat.matchAll(/\{\{(\w+)\}\}/g))
-        assert.ok(first?.[label], `${label} of ${expr}`)
+        assert.ok(series[0]?.[label], `${label} of ${expr}`)
     }
   })
 

@@ -6,6 +6,7 @@ import { missing } from '../clients/client.js'
 import { until } from '../support/fleet.js'
 import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
 import { S3Service, s3Missing } from '../support/s3-service.js'
+import { newDatabase } from '../support/shared-postgres.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
 import { jsonCollector, OTELCOL, type ReceivedSpan, realCollector, spansOf, type TestCollector } from './collectors.js'
 
@@ -33,7 +34,10 @@ describe('traces', () => {
     })
     // Without a cache, every read asks the bucket.
     const storage = { place: s3?.url('traces'), allow: ['127.0.0.1'], cacheBytes: 1, redirects: false }
-    fleet = await processFleet({ nodes: 2, primary: { upstreamAllow: ['127.0.0.1'], storage } })
+    fleet = await processFleet({
+      nodes: 2,
+      primary: { databaseUrl: await newDatabase(), upstreamAllow: ['127.0.0.1'], storage },
+    })
     ;[first, second] = fleet.nodes
     const common = { format: 'generic', is_public: true }
     await fleet.api('POST', '/api/v1/repositories', { ...common, key: 'files', repo_type: 'local' })
@@ -47,6 +51,8 @@ describe('traces', () => {
     await meshed()
   })
   after(async () => {
+    // The processes of later test files would inherit the variables.
+    for (const name of Object.keys(process.env)) if (name.startsWith('OTEL_')) delete process.env[name]
     for (const running of [fleet, s3, upstream, collector]) await running?.close().catch(() => undefined)
   })
 

@@ -40,6 +40,8 @@ describe('repositories that were deleted and restored', () => {
     place = await mkdtemp(join(tmpdir(), 'cairn-backups-'))
     const backups = { place, keep: { days: 7, weeks: 0, months: 0 }, alarmHours: 48 }
     staged = await StagedFleet.open({ nodes: 1, primary: { backups } })
+    // The schedule would make a newer backup after a minute, which may lack a deleted repository.
+    await api('PATCH', 'job-schedules/backup', { is_paused: true })
     await run('recovery create --out key')
     await staged.stages('s', ['npm', 'oci'])
     for (const n of [1, 2, 3, 4]) {
@@ -121,7 +123,7 @@ describe('repositories that were deleted and restored', () => {
     await run('advisory policy --block-from high')
     assert.equal(await statuses(), '200,200')
     await run('advisory policy --release debs=Debian:12')
-    await until(async () => (await statuses()) === '403,403', 30_000)
+    await until(async () => (await statuses()) === '403,403')
     await except('TEST-leaf', 'debs')
     assert.equal(await statuses(), '200,200')
   })

@@ -279,7 +279,9 @@ describe('snapshots in a fleet', () => {
     const listings = upstream.count('/far/reed')
     assert.deepEqual(await indexOf('far-then/reed'), ['1.0.0 1.1.0 1.2.0', '1.2.0'])
     assert.equal(await ask('far-then/reed/-/reed-1.0.0.tgz'), '200 1.0.0')
-    assert.equal(upstream.asked.at(-1)?.headers.authorization, 'Bearer for-upstream')
+    // The repositories of earlier tests keep asking the same server in the background.
+    const download = upstream.asked.findLast(({ path }) => path === '/files/reed/1.0.0')
+    assert.equal(download?.headers.authorization, 'Bearer for-upstream')
     upstream.answer('/files/reed/1.0.0', status(404))
     upstream.answer('/files/reed/1.1.0', bytes(Buffer.from('other')))
     assert.match(await ask('far-then/reed/-/reed-1.1.0.tgz', {}, fleet.primaryUrl), /^502/)
