@@ -138,7 +138,7 @@ ${problemAlert(failed?.problem)}${csrfField(this.#visitor)}<input type="hidden" 
    * A search form for the page's `listing`. With scripts, results update while the user types, and only the list is replaced.
    */
   filterForm(button: string, query: URLSearchParams, fields: (fields: FieldBuilder) => Content): Html {
-    return html`<form method="get" action="${this.#path}" class="fields" hx-get="${this.#path}" hx-trigger="submit, input delay:300ms" hx-target="#list" hx-select="#list" hx-swap="outerHTML" hx-push-url="true">${fields(this.#fieldsOf(query))}<button>${button}</button></form>`
+    return html`<form method="get" action="${this.#path}" class="fields" hx-get="${this.#path}" hx-trigger="submit, input delay:300ms" hx-sync="this:replace" hx-target="#list" hx-select="#list" hx-swap="outerHTML" hx-push-url="true">${fields(this.#fieldsOf(query))}<button>${button}</button></form>`
   }
 
   #fieldsOf(submitted: URLSearchParams | undefined): FieldBuilder {

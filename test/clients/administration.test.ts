@@ -164,7 +164,12 @@ describe('administration in a browser', missing(CHROMIUM), () => {
     const { page, wrong } = await opened('admin', ADMIN_PASSWORD, {})
     await page.goto('/admin/users')
     await whenLive(page.getByRole('rowheader', { name: 'ann' }))
-    await page.getByLabel('User name begins with').pressSequentially('zor')
+    // The reply for the first letter never arrives, and must not hold up the later ones.
+    const isFirst = (url: URL) => url.searchParams.get('prefix') === 'z'
+    const field = page.getByLabel('User name begins with')
+    await page.route(isFirst, () => undefined)
+    await Promise.all([page.waitForRequest((request) => isFirst(new URL(request.url()))), field.press('z')])
+    await field.pressSequentially('or')
     await page.getByRole('rowheader', { name: 'ann' }).waitFor({ state: 'detached' })
     await page.getByRole('rowheader', { name: 'zoe' }).waitFor({ state: 'detached' })
     await page.getByRole('rowheader', { name: 'zora' }).waitFor()
