@@ -33,16 +33,16 @@ const MOST_NAMED = 5
 /** In repositories of which the caller sees only a part, this many unread versions are checked. */
 const MOST_CHECKED = 5000
 
-/** `formats`: those whose chains of dependencies matter. */
+/** `formats`: those whose chains of dependencies matter. `contents`: what was unread before the search began. */
 export async function useGapsOf(
   parts: UseGapParts,
   question: UseQuestion,
   formats: readonly Format[],
   visibility: UseVisibility,
+  contents: Pick<UseGaps, 'gaps' | 'unread'>,
 ): Promise<UseGaps> {
   const asked = new Set(question.packages.map(({ key }) => key))
-  const [contents, unknown, missing, uncovered] = await Promise.all([
-    unreadContents(parts, visibility),
+  const [unknown, missing, uncovered] = await Promise.all([
     unknownDependencies(parts.pool, formats, visibility),
     missingDependencies(parts.pool, formats, visibility, asked),
     uncoveredEcosystems(parts, question, visibility),

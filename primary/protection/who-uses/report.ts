@@ -28,7 +28,7 @@ import { blockStateIn, concernedBy } from './blocks.js'
 import type { DependencyIndex } from './dependencies.js'
 import { type CountedScopes, downloadersOf, downloadStatsOf, nodesWith } from './download-stats.js'
 import { removedVersions, snapshotGaps } from './former-versions.js'
-import { BEHIND, type UseGapParts, useGapsOf } from './gaps.js'
+import { BEHIND, type UseGapParts, unreadContents, useGapsOf } from './gaps.js'
 import { type ImageNameParts, imageNamesOf, isImage } from './image-names.js'
 import { findIndirect } from './indirect.js'
 import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
@@ -84,6 +84,8 @@ export async function reportUses(
     parts.downloads.flush(),
   ])
   const visibility = visibleTo(parts, principal)
+  // Unread versions are listed first, so that one whose reading ends meanwhile is in one of the two answers.
+  const contents = await unreadContents(parts, visibility)
   const found = await findUses(parts, question, visibility, limit)
   const scopesOf = await countedScopes(parts, principal)
   const stats = await downloadStatsOf(pool, found.stored, scopesOf)
@@ -99,7 +101,7 @@ export async function reportUses(
     containersJson(parts, found.containing),
     findIndirect(pool, found.dependents, visibility, limit),
     parts.findUsingBuilds(principal, question.packages, found.stored, limit + 1),
-    useGapsOf(parts, question, meant, visibility),
+    useGapsOf(parts, question, meant, visibility, contents),
     found.stored.length === 0 ? snapshotGaps(parts, principal, question) : [],
   ])
   const consumers = [...found.containing, ...found.dependents, ...indirect.found]

@@ -92,8 +92,9 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
         const advisories = await visibleAdvisories(advisoryParts(), principal, params.id)
         const question = { packages: packagesAffectedBy(advisories, whoUses.formats), advisories }
         const visibility = visibleTo(whoUses, principal)
-        const { containing, hasMore } = await findContaining(whoUses.pool, question, visibility, query.limit)
+        // Unread versions are listed first, so that one whose reading ends meanwhile is in one of the two answers.
         const { unread } = await unreadContents(whoUses, visibility)
+        const { containing, hasMore } = await findContaining(whoUses.pool, question, visibility, query.limit)
         return {
           ...(await containersJson(whoUses, containing)),
           has_more: hasMore || !isCurrent,
