@@ -77,6 +77,8 @@ const UNKNOWN_PATIENCE_MS = 1500
 const LEAST_PATIENCE_MS = 400
 const MOST_PATIENCE_MS = 5000
 const PATIENCE_FACTOR = 6
+/** A busy primary, or its bucket, may need this long for the first byte. */
+const LAST_RESORT_MS = 15_000
 /**
  * Number of patience intervals without progress after which another peer is asked, the primary is asked, and the request is given up. If one
  * node in five is hostile, a transfer without second requests takes more than twice as long.
@@ -111,6 +113,8 @@ export class RequestPlan {
   hasFarWindow = false
   /** True if the primary may be asked when peers are late. */
   backup = false
+  /** True if the primary has been late and no peer could replace it, so that it gets more time. */
+  isPrimaryLastResort = false
   readonly #options: Required<RequestPlanOptions>
   readonly #demands = new Set<Demand>()
   readonly #sources = new Map<string, PieceSource>()
@@ -293,7 +297,8 @@ export class RequestPlan {
   overdue(nowMs: number): PieceRequest[] {
     const late: PieceRequest[] = []
     for (const [source, known] of this.#sources) {
-      const limitMs = this.#lateMs(known, giveUpAfter(known))
+      const leastMs = source === PRIMARY && this.isPrimaryLastResort ? LAST_RESORT_MS : 0
+      const limitMs = Math.max(leastMs, this.#lateMs(known, giveUpAfter(known)))
       for (const [first, { sinceMs }] of known.asked)
         if (nowMs - Math.max(sinceMs, known.lastMs) > limitMs) late.push({ source, first, count: 1 })
     }

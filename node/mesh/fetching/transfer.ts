@@ -92,6 +92,7 @@ export class Transfer {
   #readers = 0
   #cancelTimer: () => void = () => undefined
   #cancelLinger: (() => void) | undefined
+  #wasPrimaryLate = false
   #pumping = false
   #awaitingRoom = false
   #closed = false
@@ -346,8 +347,17 @@ export class Transfer {
       this.#plan.usesPrimary = true
       this.#pump()
     } else if (this.#idle && !this.#peers.askEveryPeer() && !this.#seekStandIn() && !this.#standstill.wait()) {
-      this.#end('failed', this.#nobodyHas())
+      if (!this.#retryLatePrimary()) this.#end('failed', this.#nobodyHas())
     }
+  }
+
+  /** A late primary is given up early in favour of peers. If they cannot help, it is asked once more. */
+  #retryLatePrimary(): boolean {
+    if (!this.#wasPrimaryLate || this.#plan.isPrimaryLastResort || !this.#primary.reachable) return false
+    this.#plan.isPrimaryLastResort = true
+    this.#plan.usesPrimary = true
+    this.#pump()
+    return true
   }
 
   #nobodyHas(): RegistryError {
@@ -381,6 +391,7 @@ export class Transfer {
         const late = asked.source === source && first >= asked.first && first < asked.first + asked.count
         if (late) asked.stop.abort(new RegistryError('unavailable', 'It took too long'))
       }
+      this.#wasPrimaryLate ||= source === PRIMARY
       if (source === PRIMARY) continue
       this.#parts.swarm.reportSilent(source)
       this.#drop(source)

@@ -44,6 +44,8 @@ export interface SwarmRig {
   nodes: TestNode[]
   /** A clock for nodes among which no peer may be late, not even when the disk is slow. */
   patient: TimerClock
+  /** A clock that runs five times as fast as usual. */
+  fast: TimerClock
   blob(size: number, scope?: string): Promise<Blob>
   node(name: string, options?: NodeOptions): Promise<TestNode>
   connect(nodes?: TestNode[]): Promise<void>
@@ -73,6 +75,8 @@ class FakePrimary implements PrimaryBytes {
   readonly lost = new Set<string>()
   /** Called and awaited before each chunk, to slow the primary down. */
   pace: () => Promise<void> = () => Promise.resolve()
+  /** Called and awaited before the first chunk of each range. */
+  hesitate: (signal: AbortSignal) => Promise<void> = () => Promise.resolve()
 
   async *read(
     stored: StoredBlob,
@@ -82,6 +86,7 @@ class FakePrimary implements PrimaryBytes {
     signal?: AbortSignal,
   ): AsyncIterable<Uint8Array> {
     this.reads++
+    if (signal) await this.hesitate(signal)
     for (let at = start; at < end; at += CHUNK) {
       await this.pace()
       await new Promise((resolve) => setImmediate(resolve))
@@ -135,13 +140,18 @@ export async function newSwarmRig(): Promise<SwarmRig> {
     primary,
     nodes,
     patient: { now: () => clock.now() / 50, after: (delayMs, call) => clock.after(delayMs, call) },
+    fast: { now: () => clock.now() * 5, after: (delayMs, call) => clock.after(delayMs / 5, call) },
     blob: (size, scope = 's1') => newBlob(primary, size, scope),
     node: async (name, options) => {
       const node = await newNode(rig, primary, join(dir, name), name, { clock, ...options })
       nodes.push(node)
       return node
     },
-    connect: (some = nodes) => connectAll(some.map(({ mesh }) => mesh)),
+    connect: async (some = nodes) => {
+      await connectAll(some.map(({ mesh }) => mesh))
+      // A dial that times out on a busy machine leads to a relayed connection for a while, and a relayed peer is nobody's home.
+      for (const { mesh } of some) await until(async () => mesh.members().every(({ peer }) => !mesh.isRelayed(peer)))
+    },
     close: async () => {
       await Promise.all(nodes.map((node) => node.stop()))
       await rig.close()

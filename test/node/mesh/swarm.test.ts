@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { homes } from '../../../node/mesh/fetching/homes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { inclusionProof } from '../../../protocol/log/merkle.js'
+import { pause } from '../../../protocol/runtime/clock.js'
 import { encodeBundled, encodePieceAnswer } from '../../../protocol/wire/swarm.js'
 import { type Manner, manners } from '../../support/evil/manners.js'
 import { until } from '../../support/fleet.js'
@@ -309,6 +310,16 @@ test('if the primary is cut off during a transfer, the download waits and contin
     await reading
     assert.ok(Buffer.concat(parts).equals(blob.bytes))
     assert.ok(swarm.primary.sent < 1.1 * blob.bytes.length, `${swarm.primary.sent} bytes left the primary`)
+  }))
+
+test('a download waits for a primary that needs five seconds for its first byte, but not for one that stays silent', () =>
+  withSwarm(async (swarm) => {
+    const node = await swarm.node('alone', { clock: swarm.fast })
+    const [slow, never] = [await swarm.blob(300_000), await swarm.blob(300_000)]
+    swarm.primary.hesitate = (signal) => pause(swarm.fast, 5000, signal)
+    assert.ok((await node.read(slow)).body.equals(slow.bytes))
+    swarm.primary.hesitate = aborted
+    await assert.rejects(node.read(never), { code: 'blob_unavailable' })
   }))
 
 test('a peer that flips bits is banned, and no wrong byte is delivered', () =>
