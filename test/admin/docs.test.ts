@@ -15,9 +15,9 @@ import { program } from '../../deploy/program.js'
 import { packageRoot } from '../../deploy/root.js'
 import { manualPath, REFUSAL_PAGES } from '../../protocol/manual.js'
 import { REFUSING } from '../../protocol/rules/reason.js'
+import { cutOff } from '../clients/nodes.js'
 import { cairn } from '../deploy/scripted.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
-import { cutOff } from '../clients/nodes.js'
 import { publishDocument } from '../support/npm-package.js'
 
 const BROWSER = { accept: 'text/html' }

@@ -373,8 +373,8 @@ describe('bad identities and rights', () => {
       ['GET', { 'if-none-match': `"${digest}"` }],
     ]
     const allowed = [401, 403, 404]
+    // Every caller sends a plain GET, and the callers take turns with the other ways.
     for (const [side, url] of at.sides)
-      // Every caller sends a plain GET, and the callers take turns with the other ways.
       for (const [caller, who] of [undefined, tokens.nobody, tokens.other, tokens.revoked, tokens.fired].entries())
         for (const [index, path] of paths.entries())
           for (const [method, headers] of ways.filter(

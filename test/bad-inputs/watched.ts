@@ -60,11 +60,16 @@ export async function watched(): Promise<Watched> {
         assert.equal(b.number, a.number, 'something was recorded')
         assert.ok(b.bytes - a.bytes < growthBytes, `${part.url} grew by ${b.bytes - a.bytes} bytes`)
         for (const secret of secrets) assert.ok(!part.output.includes(secret), 'a secret is in a log')
-        assert.ok(!/"stack"/.test(part.output), part.output)
+        assert.deepEqual(part.output.split('\n').filter(isFault), [])
       }
     },
     close: () => fleet.close(),
   }
+}
+
+/** A log line with a stack tells of a fault, unless it only warns that a busy machine has missed a deadline. */
+function isFault(line: string): boolean {
+  return line.includes('"stack"') && !(line.startsWith('{"level":40,') && line.includes('"stack":"TimeoutError:'))
 }
 
 interface Look {

@@ -1,9 +1,9 @@
 /** A real OpenID provider (oidc-provider) with people in memory, and a page on which one says who one is. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { exportJWK, generateKeyPair } from 'jose'
 // @ts-expect-error: the package has no types.
 import Untyped from 'oidc-provider'
+import { freePort } from './ports.js'
 
 export interface TestProvider {
   url: string
@@ -41,13 +41,12 @@ export async function testProvider(registry: string): Promise<TestProvider> {
   const people: TestProvider['people'] = new Map()
   const { privateKey } = await generateKeyPair('RS256', { extractable: true })
   const key = { ...(await exportJWK(privateKey)), kid: 'one', use: 'sig', alg: 'RS256' }
-  let port = 0
+  const port = await freePort()
   let server: Server | undefined
   let handle: (request: IncomingMessage, response: ServerResponse) => void = () => undefined
   const start = async () => {
     server = createServer((request, response) => handle(request, response))
     await new Promise<void>((resolve) => server?.listen(port, '127.0.0.1', resolve))
-    port = (server.address() as AddressInfo).port
   }
   const stop = async () => {
     const closed = new Promise((resolve) => server?.close(resolve))

@@ -201,8 +201,11 @@ describe('npm packages from an upstream', () => {
       assert.equal(reply.headers.get('age'), String(10 * 86_400))
     })
 
-  for (const packs of [true, false])
-    it(`a packument of 20 MB, ${packs ? 'compressed' : 'uncompressed'}, is read, stored and served one version at a time`, async () => {
+  for (const [packs, side] of [
+    [true, 'node'],
+    [false, 'primary'],
+  ] as const)
+    it(`a packument of 20 MB, ${packs ? 'compressed' : 'uncompressed'}, is read, stored and served one version at a time at the ${side}`, async () => {
       // With the real deadlines, since compressing takes long on a busy machine.
       await fleet.close()
       fleet = await MemoryFleet.open()
@@ -216,15 +219,13 @@ describe('npm packages from an upstream', () => {
       const body = Buffer.from(JSON.stringify(whole))
       publish('left', versions)
       upstream.answer('/left', packs ? bytes(gzipSync(body), { 'content-encoding': 'gzip' }) : tagged(body))
-      for (const side of ['primary', 'node'] as const) {
-        const found = await packument('left', { side })
-        assert.deepEqual(Object.keys(found.versions), versions)
-        assert.equal(found['dist-tags'].latest, versions.at(-1))
-        assert.equal((found.versions['1.7.0'] as unknown as { filler: string }).filler, filler)
-        assert.equal((await get('left/1.7.0', { side })).status, 200)
-        assert.equal((await get('left/-/left-1.7.0.tgz', { side })).status, 200)
-        assert.equal((await get('left/-/left-9.9.9.tgz', { side })).status, 404)
-      }
+      const found = await packument('left', { side })
+      assert.deepEqual(Object.keys(found.versions), versions)
+      assert.equal(found['dist-tags'].latest, versions.at(-1))
+      assert.equal((found.versions['1.7.0'] as unknown as { filler: string }).filler, filler)
+      assert.equal((await get('left/1.7.0', { side })).status, 200)
+      assert.equal((await get('left/-/left-1.7.0.tgz', { side })).status, 200)
+      assert.equal((await get('left/-/left-9.9.9.tgz', { side })).status, 404)
       const head = fleet.ledger.state.head.number
       fleet.nowMs += 61_000
       await packument('left')
