@@ -105,7 +105,7 @@ describe('an OpenID Connect session', () => {
     const jar = new CookieJar()
     const page = await jar.follow(headers.location ?? '')
     const submit = { method: 'POST', body: new URLSearchParams({ subject }) }
-    const { url } = await jar.follow(page.url, REGISTRY, submit)
+    const { url } = await jar.follow(page.url, `${REGISTRY}/`, submit)
     const { pathname, search } = new URL(url)
     const reply = await get(pathname + search, headers['set-cookie']?.split(';')[0])
     assert.equal(reply.status, 303)
