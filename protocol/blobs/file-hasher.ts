@@ -21,6 +21,8 @@ export class FileHasher {
   #written = 0
   #ordered = 0
   #following: Promise<void> | undefined
+  /** The order that the thread is working on. */
+  #step: Promise<unknown> | undefined
   #isClosed = false
 
   constructor(hashes: readonly HashName[] = [], expected?: StoredBlob) {
@@ -61,6 +63,11 @@ export class FileHasher {
     this.#following.catch(() => undefined)
   }
 
+  /** Resolves when the thread is within a step of this position, which must have been written. */
+  async reached(position: number): Promise<void> {
+    while (this.#following && this.#ordered < position) await this.#step
+  }
+
   /** Call it once, after the whole body was written. Throws `corrupt` if another blob was expected. */
   async finish(): Promise<HashedBlob> {
     if (this.#here) return this.#here.finish()
@@ -79,7 +86,8 @@ export class FileHasher {
   async #follow(session: HashingSession): Promise<void> {
     while (!this.#isClosed && this.#written - this.#ordered >= STEP_BYTES) {
       this.#ordered += STEP_BYTES
-      await session.hashUpTo(this.#ordered, false)
+      this.#step = session.hashUpTo(this.#ordered, false)
+      await this.#step
     }
     this.#following = undefined
   }

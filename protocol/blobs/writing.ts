@@ -12,6 +12,12 @@ import { PACKED_BYTES } from './layout.js'
 import type { Shelf } from './shelf.js'
 import type { WriteOptions } from './store.js'
 
+/**
+ * A long body waits while the disk or the hashing is more than two such stretches behind. Otherwise its last byte would be followed by a
+ * pause that grows with its size, during which senders and readers give up.
+ */
+export const STRETCH_BYTES = 64 * 1024 * 1024
+
 export async function storeBody(
   shelf: Shelf,
   buffers: BufferPool,
@@ -22,6 +28,7 @@ export async function storeBody(
   const first: Uint8Array[] = []
   let file: TemporaryFile | undefined
   let staging: Staging | undefined
+  let stretch: { end: number; done?: Promise<void> } = { end: 0 }
   try {
     for await (const chunk of bounded(body, options.limit, options.signal)) {
       hasher.update(chunk)
@@ -38,14 +45,20 @@ export async function storeBody(
       for (const part of first.splice(0)) await staging.push(part)
       await staging.push(chunk)
       if (file) hasher.wrote(file.path, staging.written)
+      if (!file || staging.written < stretch.end + STRETCH_BYTES) continue
+      await stretch.done
+      stretch = { end: staging.written, done: whileSyncing(shelf, file, hasher.reached(staging.written)) }
+      // The next stretch or the end reports a failure.
+      stretch.done?.catch(() => undefined)
     }
     await staging?.end()
+    await stretch.done
     const { stored, leaves } = file ? await finishFile(shelf, file, hasher) : await hasher.finish()
     if (file) await shelf.place(file, stored.digest, leaves)
     else await storeVerified(shelf, stored.digest, (first.length === 1 && first[0]) || Buffer.concat(first))
     return stored
   } catch (error) {
-    await staging?.release()
+    await Promise.allSettled([staging?.release(), stretch.done])
     await file?.discard()
     throw error
   } finally {
@@ -61,11 +74,14 @@ async function readWritten(path: string, into: Uint8Array, position: number): Pr
   return descriptor === undefined ? 0 : readFully(descriptor, into, position).finally(() => closeFile(descriptor))
 }
 
-/** The disk writes a long body while a thread hashes its rest. */
-async function finishFile(shelf: Shelf, file: TemporaryFile, hasher: FileHasher): Promise<HashedBlob> {
+function finishFile(shelf: Shelf, file: TemporaryFile, hasher: FileHasher): Promise<HashedBlob> {
   hasher.wrote(file.path, hasher.size)
-  const syncing = hasher.size > HASHED_AT_ONCE_BYTES ? shelf.syncBytes(file.descriptor) : undefined
-  const hashing = hasher.finish()
+  return hasher.size > HASHED_AT_ONCE_BYTES ? whileSyncing(shelf, file, hasher.finish()) : hasher.finish()
+}
+
+/** The disk writes a long body while a thread hashes it. Both have ended when this returns or throws. */
+async function whileSyncing<T>(shelf: Shelf, file: TemporaryFile, hashing: Promise<T>): Promise<T> {
+  const syncing = shelf.syncBytes(file.descriptor)
   await Promise.allSettled([syncing, hashing])
   await syncing
   return hashing

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import { HASHED_AT_ONCE_BYTES } from '../../../protocol/blobs/file-hasher.js'
+import { STRETCH_BYTES } from '../../../protocol/blobs/writing.js'
 import { assertSame, chunked, readAll, sha256, treeRoot } from '../../contracts/blobs.js'
 
 const MIB = 1024 * 1024
@@ -65,4 +66,20 @@ test('a long upload has the right hashes after a refused part, a broken part and
     await resumed.append(part(6), OPTIONS)
     assert.deepEqual(await resumed.commit(OPTIONS), recordOf(BYTES))
   }
+})
+
+test('a very long body is synced while it arrives, and ends within two stretches of a sync that fails', async (t) => {
+  const sync = async (_: number, what: string) => {
+    if (what === 'bytes') throw Object.assign(new Error('no room'), { code: 'ENOSPC' })
+  }
+  const full = new DiskBlobs(join(folder, 'full'), { sync })
+  await full.start()
+  t.after(() => full.close())
+  let sent = 0
+  async function* endless(): AsyncIterable<Uint8Array> {
+    for (; ; sent += MIB) yield BYTES.subarray(0, MIB)
+  }
+  await assert.rejects(full.write(endless(), { limit: 3 * STRETCH_BYTES }), { code: 'disk_full' })
+  assert.ok(sent <= 2 * STRETCH_BYTES + 2 * MIB)
+  assert.deepEqual(await readdir(join(folder, 'full', 'incoming')), [])
 })
