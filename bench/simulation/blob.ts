@@ -57,7 +57,6 @@ export class MemoryStore implements Store {
   #pieces: Pieces | undefined
   readonly disk = {
     piece: async (_: StoredBlob, first: number, count: number) => this.#piece(this.#pieces, first, count) ?? missing(),
-    write: () => Promise.reject(new RegistryError('unsupported', 'Simulated disks take no uploads')),
   }
 
   constructor(blob: Blob) {
@@ -94,6 +93,10 @@ export class MemoryStore implements Store {
 
   reserve(size: number): ReturnType<Store['reserve']> {
     return { size, keep: () => undefined, release: () => undefined }
+  }
+
+  async take(): Promise<void> {
+    throw new RegistryError('unsupported', 'Simulated disks take no files of upstreams')
   }
 
   async keep(): Promise<void> {

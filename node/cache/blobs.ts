@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
+import { isDiskFailure } from '../../protocol/blobs/descriptor.js'
 import { BufferedBytes, rangeWithin } from '../../protocol/blobs/disk-bytes.js'
 import { verifyPiece } from '../../protocol/blobs/piece.js'
 import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/blobs/store.js'
@@ -118,7 +119,7 @@ export class NodeBlobs implements Blobs {
       // The reader that started the transfer may have used another name for the blob.
       if (error instanceof RegistryError && error.code === 'blob_unavailable')
         throw blobUnavailable(file, name, this.#primary.reachable, error)
-      if (!isDisk(error)) throw error
+      if (!isDiskFailure(error)) throw error
       return this.#pass(file, scope, name)
     }
   }
@@ -141,16 +142,7 @@ export class NodeBlobs implements Blobs {
     onWriting?: WriteOptions['onWriting'],
   ): Promise<Digest> {
     const hash = createHash('sha256')
-    const passing = hashed(body, hash)
-    const room = size === undefined ? undefined : this.#cache.reserve(size)
-    try {
-      if (room) room.keep(await this.#cache.disk.write(unended(passing), { limit: room.size, onWriting }))
-    } catch (error) {
-      if (!isDisk(error)) throw error
-    } finally {
-      room?.release()
-    }
-    for await (const _ of passing);
+    await this.#cache.take(hashed(body, hash), { size, onWriting })
     return hash.digest('hex') as Digest
   }
 
@@ -230,7 +222,7 @@ export class NodeBlobs implements Blobs {
             at += chunk.length
           }
         } catch (error) {
-          if (!isDisk(error)) throw error
+          if (!isDiskFailure(error)) throw error
           yield* (await pass()).read({ start: at, end }, signal)
         }
       },
@@ -273,7 +265,7 @@ export class NodeBlobs implements Blobs {
     if (!room) return undefined
     const partial = await this.#cache.partial(stored).catch((error: unknown) => {
       room.release()
-      if (!isDisk(error)) throw error
+      if (!isDiskFailure(error)) throw error
     })
     if (!partial) return undefined
     const { clock = wallClock, random = Math.random, verify = verifyPiece, lingerMs } = this.#options
@@ -319,16 +311,6 @@ export class NodeBlobs implements Blobs {
 function emptyBytes(file: StoredBlob): Bytes {
   if (file.root !== EMPTY_ROOT) throw new RegistryError('corrupt', `The record of ${file.digest} contradicts itself`)
   return new BufferedBytes(new Uint8Array(0), 'cache')
-}
-
-/** Lets a consumer stop early without ending the stream for the others. */
-function unended(body: AsyncGenerator<Uint8Array, void, undefined>): AsyncIterable<Uint8Array> {
-  return { [Symbol.asyncIterator]: () => ({ next: () => body.next() }) }
-}
-
-/** The disk failed, not the transfer: the bytes can still be passed on. */
-function isDisk(error: unknown): boolean {
-  return error instanceof RegistryError && (error.code.startsWith('disk_') || error.code === 'too_many_files')
 }
 
 function readOnly(): RegistryError {

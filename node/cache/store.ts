@@ -5,9 +5,9 @@ import type { Cache } from '../../protocol/cache/cache.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 
 export interface Store
-  extends Pick<Cache, 'repairWith' | 'has' | 'open' | 'reserve' | 'keep'>,
+  extends Pick<Cache, 'repairWith' | 'has' | 'open' | 'reserve' | 'keep' | 'take'>,
     Partial<Pick<Cache, 'ready'>> {
-  readonly disk: Pick<DiskBlobs, 'piece' | 'write'>
+  readonly disk: Pick<DiskBlobs, 'piece'>
   partial(stored: StoredBlob): Promise<IncomingBlob>
 }
 

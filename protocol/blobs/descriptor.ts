@@ -270,3 +270,8 @@ export async function syncFolder(path: string, sync = syncToDisk): Promise<void>
 }
 
 function ignore(): void {}
+
+/** Whether the disk failed. Bytes on their way into a cache can still be passed on then. */
+export function isDiskFailure(error: unknown): boolean {
+  return error instanceof RegistryError && (error.code.startsWith('disk_') || error.code === 'too_many_files')
+}

@@ -33,6 +33,8 @@ export interface WriteOptions {
   /** Other bytes throw `corrupt`. The root of the tree tells, so their SHA-256 is not computed. An existing blob may be replaced. */
   expected?: StoredBlob
   signal?: AbortSignal
+  /** The length of the body, if it was announced. A store in a bucket needs it for `onWriting`. */
+  size?: number | undefined
   /** Called by stores that can read the beginning of a body while they write its rest. */
   onWriting?: ((read: ReadWritten) => void) | undefined
 }

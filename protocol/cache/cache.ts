@@ -8,10 +8,11 @@
  */
 
 import { join } from 'node:path'
+import { isDiskFailure } from '../blobs/descriptor.js'
 import { DiskBlobs, type DiskBlobsOptions } from '../blobs/disk.js'
 import type { Repair } from '../blobs/healing.js'
 import type { PartialBlob } from '../blobs/partial.js'
-import type { Bytes } from '../blobs/store.js'
+import type { Bytes, WriteOptions } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import { HASH_BYTES, leafCount } from '../log/merkle.js'
 import type { Digest, RecordedFile, StoredBlob } from '../records/files.js'
@@ -204,6 +205,31 @@ export class Cache {
     } finally {
       room?.release()
     }
+  }
+
+  /** Reads a body to its end. It is kept if its size is known, there is room and the disk accepts writes. */
+  async take(
+    body: AsyncGenerator<Uint8Array, void, undefined>,
+    { size, onWriting }: Pick<WriteOptions, 'size' | 'onWriting'>,
+  ): Promise<void> {
+    let latest: Promise<IteratorResult<Uint8Array>> | undefined
+    const next = () => {
+      latest = body.next()
+      return latest
+    }
+    // A failing disk must not end the body, so this iterator has no `return`.
+    const unended = { [Symbol.asyncIterator]: () => ({ next }) }
+    const room = size === undefined ? undefined : this.reserve(size)
+    try {
+      room?.keep(await this.disk.write(unended, { limit: room.size, onWriting }))
+    } catch (error) {
+      if (!isDiskFailure(error)) throw error
+      // The body may write to a disk itself, and its own failure must not pass for its end.
+      await latest
+    } finally {
+      room?.release()
+    }
+    for await (const _ of body);
   }
 
   /** Removes a blob, whether it is in use or not. Resolves when it is deleted. */

@@ -12,6 +12,7 @@ import { S3Bucket } from '../../primary/storage/s3/bucket.js'
 import { partsOf } from '../../primary/storage/s3/keys.js'
 import { bucketLocation } from '../../primary/storage/s3/location.js'
 import type { BlobDamage } from '../../protocol/blobs/healing.js'
+import type { ReadWritten } from '../../protocol/blobs/store.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { assertSame, chunked, readAll, sha256 } from '../contracts/blobs.js'
@@ -76,6 +77,22 @@ describe('a content store in a bucket', { ...s3Missing }, () => {
     }
     return known
   }
+
+  it('lets the beginning of a large blob be read while its rest is arriving, and has all of it in the bucket', async () => {
+    const bytes = randomBytes(10 * MIB)
+    const beginning = Buffer.alloc(MIB)
+    const readers: ReadWritten[] = []
+    async function* arriving(): AsyncIterable<Uint8Array> {
+      yield* chunked(bytes.subarray(0, 9 * MIB), MIB)
+      await readers[0]?.(beginning, 0)
+      yield bytes.subarray(9 * MIB)
+    }
+    const onWriting = (reader: ReadWritten) => void readers.push(reader)
+    const stored = await store.blobs.write(arriving(), { limit: LIMIT, size: bytes.length, onWriting })
+    assertSame(beginning, bytes.subarray(0, MIB))
+    await store.restart(true)
+    assertSame(await read(stored), bytes)
+  })
 
   for (const fault of ['slow-down', 'skewed', 'reset-request', 'unanswered'] as const)
     it(`stores and reads a blob although the first attempt of each request meets "${fault}"`, async () => {

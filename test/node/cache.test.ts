@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { hashBody } from '../../protocol/blobs/hashing.js'
 import { Cache } from '../../protocol/cache/cache.js'
+import { RegistryError } from '../../protocol/errors.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 
 const SIZE = 100_000
@@ -158,5 +159,17 @@ test('when the disk runs full, the cache evicts everything that is not pinned', 
     disk.spare = -100 * TAKEN
     cache.makeSpace()
     assert.deepEqual(held(cache, blobs), [true, false, false, false])
+    await cache.close()
+  }))
+
+test('the cache does not take the failure of a body that writes to another disk for its end', () =>
+  withFolder(async (folder) => {
+    const { cache } = await filled(folder, 1, 0)
+    async function* failing(): AsyncGenerator<Uint8Array, void, undefined> {
+      yield randomBytes(SIZE - 1)
+      throw new RegistryError('unavailable', 'The other disk is full', { code: 'disk_full' })
+    }
+    await assert.rejects(cache.take(failing(), { size: SIZE }), /other disk/)
+    assert.deepEqual([cache.used, cache.blobs], [0, 0])
     await cache.close()
   }))

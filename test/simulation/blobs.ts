@@ -3,7 +3,7 @@
 import type { IncomingBlob, Store } from '../../node/cache/store.js'
 import type { OwnBlobs } from '../../node/disk/disk.js'
 import type { BlobPiece } from '../../protocol/blobs/piece.js'
-import type { Bytes, ListedBlob, WriteOptions } from '../../protocol/blobs/store.js'
+import type { Bytes, ListedBlob } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
@@ -37,7 +37,6 @@ export class KeptCache implements Store {
   readonly #blobs = new KeptBlobs()
   readonly #kept = new Set<Digest>()
   readonly disk = {
-    write: (body: AsyncIterable<Uint8Array>, options: WriteOptions) => this.#blobs.write(body, options),
     piece: async (stored: StoredBlob): Promise<BlobPiece> => ({
       bytes: await collect((await this.#blobs.open(stored)).read()),
       proof: new Uint8Array(0),
@@ -54,6 +53,10 @@ export class KeptCache implements Store {
 
   async open(file: RecordedFile | StoredBlob): Promise<Bytes | undefined> {
     return this.has(file.digest) ? this.#blobs.open(file) : undefined
+  }
+
+  async take(body: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#kept.add((await this.#blobs.write(body, { limit: Number.POSITIVE_INFINITY })).digest)
   }
 
   reserve(size: number): ReturnType<Store['reserve']> {

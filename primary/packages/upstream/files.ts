@@ -106,7 +106,8 @@ export class UpstreamFiles {
       upstreamAt: told,
       // An upstream without listings is a folder of plain files, any of which may contain a page.
       body: format.upstream?.listing ? unlessPage(reply, expected) : reply.body,
-      take: (body, onWriting) => this.#store(repository, owned, reply, verifiedBody(body, expected), onWriting),
+      take: (body, onWriting) =>
+        this.#store(repository, owned, reply, verifiedBody(body, expected), { size, onWriting }),
       open: (file) => this.#parts.blobs.open(file, repository.scope),
     })
   }
@@ -192,12 +193,12 @@ export class UpstreamFiles {
     wanted: OwnedFile,
     reply: UpstreamReply,
     body: AsyncIterable<Uint8Array>,
-    onWriting: WriteOptions['onWriting'],
+    arriving: Pick<WriteOptions, 'size' | 'onWriting'>,
   ): Promise<FileRecord> {
     const { requests, blobs, metadata, documents, maxFileBytes } = this.#parts
     const format = requests.formatOf(repository)
     const { path } = wanted
-    const options = { hashes: format.hashes, limit: maxFileBytes, onWriting }
+    const options = { hashes: format.hashes, limit: maxFileBytes, ...arriving }
     const stored = await blobs.write(body, options).catch((error: unknown) => {
       if (!(error instanceof RegistryError && error.kind === 'too_large')) throw error
       throw invalidReply(reply.url, `a file of more than ${maxFileBytes} bytes`)

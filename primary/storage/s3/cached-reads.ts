@@ -2,6 +2,7 @@
  * Reads of blobs in a bucket through a cache on the local disk. All readers of a blob that is not in the cache share its way there. A blob
  * for which the cache has no room is passed on from the bucket, verified as well.
  */
+import { isDiskFailure } from '../../../protocol/blobs/descriptor.js'
 import { BufferedBytes, rangeWithin } from '../../../protocol/blobs/disk-bytes.js'
 import type { HashedBlob } from '../../../protocol/blobs/hashing.js'
 import type { PartialBlob } from '../../../protocol/blobs/partial.js'
@@ -138,7 +139,7 @@ export class CachedReads {
               at += chunk.length
             }
         } catch (error) {
-          if (!isDisk(error)) throw error
+          if (!isDiskFailure(error)) throw error
           yield* direct(at, end, signal)
         }
       },
@@ -217,11 +218,6 @@ export class CachedReads {
     await this.#parts.reader.fill(blob, await this.#parts.reader.leaves(blob), start, bytes, signal)
     return bytes
   }
-}
-
-/** The disk of the cache failed. The bucket still has the bytes. */
-function isDisk(error: unknown): boolean {
-  return error instanceof RegistryError && (error.code.startsWith('disk_') || error.code === 'too_many_files')
 }
 
 async function fill(partial: PartialBlob, bytes: Uint8Array, leaves: Uint8Array): Promise<void> {

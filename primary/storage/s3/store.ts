@@ -18,7 +18,7 @@ import type { S3Bucket } from './bucket.js'
 import { CachedReads } from './cached-reads.js'
 import { blobKey, newObject, OWNER, type PlacedBlob, partKey, treeKey } from './keys.js'
 import { ObjectSeries } from './object-series.js'
-import type { PartFiles } from './part-files.js'
+import { PART_BYTES, type PartFiles } from './part-files.js'
 import { BlobPlaces } from './places.js'
 import { BlobReader, type ReadableBlob } from './reader.js'
 import { UploadTable } from './upload-table.js'
@@ -193,11 +193,16 @@ export class BucketBlobs implements ContentStore {
     const hasher = new Hasher(options.hashes, options.expected)
     const object = newObject()
     const writer = new ObjectSeries({ bucket: this.#bucket, files: this.#files }, (index) => partKey(object, index))
-    try {
+    async function* uploaded(): AsyncGenerator<Uint8Array, void, undefined> {
       for await (const chunk of bounded(body, options.limit, options.signal)) {
         hasher.update(chunk)
         await writer.push(chunk)
+        yield chunk
       }
+    }
+    try {
+      // The parts of an unfinished object cannot be read, so those who wait for a large one read its copy in the cache.
+      await this.#cache.take(uploaded(), (options.size ?? 0) > PART_BYTES ? options : {})
       const hashed = hasher.finish()
       const { stored } = hashed
       if (await this.#places.holds(stored.digest)) return stored
