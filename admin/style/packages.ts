@@ -76,7 +76,7 @@ td .copy { margin: .2rem; }
 .history .good::before { background: var(--good); }
 .history .wait::before { background: var(--wait); }
 .history .bad::before { background: var(--bad); }
-.history p { margin: 0; min-width: 0; overflow-wrap: break-word; }
+.history p { margin: 0; min-width: 0; overflow-wrap: anywhere; }
 .history time { color: var(--soft); font-size: .875rem; }
 .package .history li { flex-direction: column; padding-block: .3rem; font-size: .9375rem; }
 .package .history li::before { top: .7rem; }
