@@ -58,7 +58,8 @@ async function gives(
   }
 }
 
-/** The digest of a file that nobody has requested yet is not known. */
+/** The digest of a file that nobody has requested yet is not known. A stored file at its path therefore belongs to another member. */
 function isSame(a: PackageFile, b: PackageFile | undefined): boolean {
-  return a.path === b?.path && (!('digest' in a && 'digest' in b) || a.digest === b.digest)
+  const digestOf = (file: PackageFile) => ('digest' in file ? file.digest : undefined)
+  return a.path === b?.path && digestOf(a) === digestOf(b)
 }
