@@ -72,7 +72,7 @@ export class MergedSets {
     if (this.#remote.some(wasLeftOut) && !answers.includes(AWAY)) await unlessLate(build(set).catch(ignoreOutage))
     const isCurrent = !before || (await listed(path))
     const notes = await this.#notesOf(set)
-    // The set listed a former member, and has been removed.
+    // The set listed a former member or an index that is no longer trusted, and has been removed.
     if (before && !notes) return this.refresh(path)
     const { leftOut = [] } = notes ?? {}
     const missing = this.#remote.filter(({ record }) => leftOut.includes(sourceScope(record)))

@@ -197,6 +197,15 @@ describe('Alpine repositories with real tools', { skip }, () => {
       await assert.rejects(fleet.api('PATCH', '/api/v1/repositories/far', { upstream_keys }), /400.*RSA key/)
   })
 
+  it('a mirror stops serving an unsigned index as soon as it is given keys', async () => {
+    upstream.answer(`/unsigned/${INDEX}`, bytes(apkIndex([apkStanza({ name: 'fern' })])))
+    await create('late', { repo_type: 'remote', upstream_url: `${upstream.url}unsigned/` })
+    const status = async () => (await get(`${base('late', fleet.primaryUrl)}/${INDEX}`)).status
+    assert.equal(await status(), 200)
+    await fleet.api('PATCH', '/api/v1/repositories/late', { upstream_keys: upstreamKey })
+    assert.equal(await status(), 502)
+  })
+
   it('an advisory blocks the packages of its origin only in the branch that it is about', async () => {
     const entries = [
       affected('Alpine:v3.21', 'reed', 'introduced:0 fixed:1.1-r0'),

@@ -173,14 +173,17 @@ describe('Alpine repositories', () => {
     assert.deepEqual(await served(next), next)
   })
 
-  it('a mirror warns of an unchanged index that fails the check with keys that were set later', async () => {
+  it('an index that fails the check with keys that were set later leaves the mirror and its virtual repository', async () => {
     const { publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
     upstream.answer(`/late/${INDEX}`, bytes(apkIndex([apkStanza({ name: 'moss' })])))
     const record = await remote('late')
-    assert.deepEqual(await listed(`late/${DIRECTORY}`), ['x86_64/moss-1.0-r0'])
+    await fleet.repository('above', 'alpine', { type: 'virtual', members: ['late'] })
+    assert.deepEqual(await listed(`above/${DIRECTORY}`), ['x86_64/moss-1.0-r0'])
     await remote('late', { ...record, upstreamKeys: publicKey.export({ type: 'spki', format: 'pem' }).toString() })
     later()
-    assert.match((await get(`late/${INDEX}`)).headers.get('warning') ?? '', /Stale/)
+    await get(`late/${INDEX}`)
+    await fleet.indexer.settled()
+    for (const key of ['late', 'above']) assert.equal((await get(`${key}/${INDEX}`)).status, 502, key)
   })
 
   it('a package is refused if apk cannot read one of its dependencies', async () => {

@@ -103,6 +103,7 @@ export class MemoryFleet {
   /** Authorization values for upstreams, by scope. */
   readonly credentials = new Map<string, string>()
   readonly upstreams: UpstreamClient
+  readonly origin: UpstreamOrigin
   #second = 0
   readonly #absences = { primary: absencesInMemory(), node: absencesInMemory() }
   readonly #listings = new ListingCache(16 * 1024 * 1024)
@@ -178,6 +179,7 @@ export class MemoryFleet {
       maxFileBytes: parts.maxUploadBytes,
       silentMs,
     })
+    this.origin = origin
     this.primary = new Registry({
       ...shared,
       urlKeys: this.#urlKeys({ key: KEYS.primary.privateKey }),

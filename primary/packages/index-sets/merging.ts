@@ -103,6 +103,15 @@ export class IndexMerging {
     return attempt()
   }
 
+  /** Whether a member has removed the set that a generation was made from, as it does if new keys refuse the set. */
+  async hasLostSource(set: string, notes: MemberNotes): Promise<boolean> {
+    for (const { record } of this.#parts.members) {
+      const isSource = hasAnswered(record.scope, notes) && !notes.absent?.includes(record.scope)
+      if (isSource && !(await this.#parts.metadata.version(record.scope, set, ''))) return true
+    }
+    return false
+  }
+
   async #plan(
     set: string,
     own: ReadonlyMap<string, ListText>,

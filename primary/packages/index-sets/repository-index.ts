@@ -89,6 +89,7 @@ export class RepositoryIndex {
       const { members = [] } = this.#parts
       // An upstream can delay the next generation for any length of time.
       if (this.#merging && !this.#hasBuilt) await removeSets(this.#parts, (meta) => listsFormerMember(meta, members))
+      if (this.#merging) for (const set of this.#due) await this.#removeIfSourceLost(set)
       let failure: unknown
       // A set that cannot be built at the moment does not hold up the others.
       for (const set of this.#due)
@@ -140,6 +141,14 @@ export class RepositoryIndex {
         throw error
       }
     })
+  }
+
+  /** An upstream's set that is no longer trusted must not stay in service under this repository's signature. */
+  async #removeIfSourceLost(set: string): Promise<void> {
+    const { record, metadata, ledger } = this.#parts
+    const recorded = await metadata.version(record.scope, set, '')
+    if (recorded && (await this.#merging?.hasLostSource(set, notesOf(recorded.meta))))
+      await ledger.commit({ scope: record.scope, by: BY, steps: [{ kind: 'remove', package: set, version: '' }] })
   }
 
   /** The next build reads all packages again. */

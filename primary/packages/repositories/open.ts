@@ -108,6 +108,7 @@ export function openRepositories(
     remoteFormats: formats.filter(({ upstream }) => upstream !== undefined).map(({ name }) => name),
     credentials: upstreams.credentials,
     forget: (scope) => parts.declared.forgetRepository(pool, scope),
+    applyKeys: (record) => upstreams.origin.removeUntrustedIndexes(record),
     turn: accounts.directory.turn,
   })
 

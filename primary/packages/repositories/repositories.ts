@@ -49,6 +49,8 @@ export interface RepositoriesOptions extends OfferedRepositories {
   credentials?: Pick<UpstreamCredentials, 'set' | 'setOthers'>
   /** Deletes the rows that features keep for a repository only while it exists. */
   forget?: (scope: string) => Promise<void>
+  /** Removes the stored indexes of an upstream that the repository's keys refuse. */
+  applyKeys?: (record: RepositoryRecord) => Promise<void>
   /** Serializes changes. Shared with the code that changes projects. */
   turn?: SerialQueue
 }
@@ -66,7 +68,7 @@ export class Repositories {
 
   /** The repositories of a rehearsal. */
   over(copy: Required<Pick<RepositoriesOptions, 'metadata' | 'ledger' | 'credentials'>>): Repositories {
-    const { forget: _, turn: __, ...offered } = this.#options
+    const { forget: _, turn: __, applyKeys: ___, ...offered } = this.#options
     return new Repositories({ ...offered, ...copy })
   }
 
@@ -182,7 +184,19 @@ export class Repositories {
   }
 
   /** `given`: the changes, or a function that makes them from the repository as it is when no other change is under way. */
-  update(
+  async update(
+    key: string,
+    given: RepositoryChanges | ((before: RepositoryRecord) => RepositoryChanges),
+    by: string,
+  ): Promise<RepositoryRecord> {
+    const keys = this.#options.metadata.repository(key)?.upstreamKeys
+    const record = await this.#update(key, given, by)
+    // This may wait for a download from the upstream, which must not delay other changes.
+    if (record.upstreamKeys && record.upstreamKeys !== keys) await this.#options.applyKeys?.(record)
+    return record
+  }
+
+  #update(
     key: string,
     given: RepositoryChanges | ((before: RepositoryRecord) => RepositoryChanges),
     by: string,

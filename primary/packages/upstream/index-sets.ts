@@ -7,6 +7,7 @@ import {
   type NamedList,
   type UpstreamIndexSupport,
 } from '../../../protocol/format/index-set.js'
+import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
@@ -17,6 +18,7 @@ import { collect } from '../../../protocol/runtime/chunks.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { nextGeneration, notesOf } from '../index-sets/generation.js'
+import { recordedSets } from '../index-sets/packages.js'
 import { isSignedByAny, parsePemKeys } from '../index-sets/pem-keys.js'
 import { parseKeys } from '../openpgp/public-keys.js'
 import { whyUnsigned } from '../openpgp/verify.js'
@@ -30,7 +32,7 @@ import { beginsAsPage, WebPageError, watchedForPage } from './web-page.js'
 
 export interface UpstreamIndexSetsParts {
   requests: UpstreamRequests
-  metadata: Pick<Metadata, 'version'>
+  metadata: Pick<Metadata, 'version' | 'allVersions' | 'scope'>
   ledger: Pick<Ledger, 'commit'>
   blobs: Pick<Blobs, 'write' | 'open' | 'has'>
   replaced: Pick<ReplacedFiles, 'compareLists'>
@@ -55,6 +57,7 @@ const [ATTEMPTS, AGAIN_MS] = [4, 500]
 /** The documents of a set are requested one after another. A set that was read this recently is not read again for the next one. */
 const RECENT_MS = 5000
 const REMEMBERED = 100
+const UNTRUSTED = 'upstream_signature'
 /** A document of more bytes than this is downloaded again only if its ETag has changed. */
 const LARGE = 256 * 1024
 
@@ -84,11 +87,50 @@ export class UpstreamIndexSets {
     try {
       if (isDocument || !isKnown) await this.#inTurn(set, () => this.#refresh(set))
     } catch (error) {
+      // The primary may have stopped between a change of keys and `removeUntrusted`.
+      if (error instanceof RegistryError && error.code === UNTRUSTED)
+        await this.#inTurn(set, () => this.#removeIfUntrusted(set))
       // Lists without a document are passed on like other files.
       if (isDocument || !(error instanceof RegistryError) || error.kind !== 'missing') throw error
       return false
     }
     return isDocument || this.#fetchList(set, path)
+  }
+
+  /** Removes the recorded sets that the repository's keys would have refused. The upstream is not asked. */
+  async removeUntrusted(repository: RepositoryRecord): Promise<void> {
+    const support = this.#parts.requests.formatOf(repository).upstream?.indexSets
+    if (!support || repository.snapshot) return
+    for await (const { package: name } of recordedSets(this.#parts.metadata, repository)) {
+      if (name === REPLACED_FILES) continue
+      const set = { repository, support, name }
+      await this.#inTurn(set, () => this.#removeIfUntrusted(set))
+    }
+  }
+
+  async #removeIfUntrusted(set: IndexSet): Promise<void> {
+    const { repository, support, name } = set
+    const recorded = await this.#recorded(set)
+    if (!recorded || !this.#keysOf(set)) return
+    const documents = new Map<string, Buffer>()
+    for (const path of support.documents(name)) {
+      const file = recorded.files.find((one): one is RecordedFile => one.path === path && 'digest' in one)
+      const document = file && (await this.#heldDocument(set, file.digest))
+      if (document) documents.set(path, document)
+    }
+    try {
+      // The last good set stays in service when its key expires.
+      await this.#verify(set, documents, this.#listsIn(set, documents) ?? new Map(), recorded.publishedAt)
+    } catch (error) {
+      if (!(error instanceof RegistryError)) throw error
+      this.#readAtMs.delete(`${repository.scope}\0${name}`)
+      await this.#commit(repository, { kind: 'remove', package: name, version: '' })
+    }
+  }
+
+  /** The keys may have changed since the request began. */
+  #keysOf({ repository }: IndexSet): string | undefined {
+    return (this.#parts.metadata.scope(repository.scope) ?? repository).upstreamKeys
   }
 
   #recorded({ repository, name }: IndexSet): Promise<VersionRecord | undefined> {
@@ -131,14 +173,10 @@ export class UpstreamIndexSets {
       for (const path of [...documents.keys()].slice(1)) documents.delete(path)
     const named = this.#listsIn(set, documents)
     if (!named) return false
-    if (repository.upstreamKeys && !support.pemSigned)
-      this.#checkSignature(set, documents, named, parseKeys(repository.upstreamKeys))
     const recorded = await this.#recorded(set)
     const before = new Map(recorded?.files.flatMap((file) => ('digest' in file ? [[file.path, file]] : [])))
     const isUnchanged = recorded && [...documents].every(([path, bytes]) => before.get(path)?.digest === sha256(bytes))
-    // The keys may have changed since the documents were recorded.
-    if (!isUnchanged || repository.upstreamKeys)
-      for (const [path, document] of documents) await this.#checkPemSigned(set, path, document)
+    if (!isUnchanged || this.#keysOf(set)) await this.#verify(set, documents, named, this.#parts.now())
     if (isUnchanged) {
       await this.#parts.replaced.compareLists(repository, support, [...before.values()])
       return true
@@ -243,27 +281,25 @@ export class UpstreamIndexSets {
     return others.every((other) => areSame(first, other)) ? first : undefined
   }
 
-  /** Text outside of the signed part must not name other lists. */
-  #checkSignature(
-    { repository, support, name }: IndexSet,
-    documents: ReadonlyMap<string, Buffer>,
-    named: NamedLists,
-    keys: ReturnType<typeof parseKeys>,
-  ): void {
+  /** Throws if the documents are damaged, or if the repository has keys and none that was valid at the time `at` has signed them. */
+  async #verify(set: IndexSet, documents: ReadonlyMap<string, Buffer>, named: NamedLists, at: string): Promise<void> {
+    const { repository, support, name } = set
+    if (support.pemSigned) for (const [path, document] of documents) await this.#checkPemSigned(set, path, document)
+    const keys = this.#keysOf(set)
+    if (!keys || support.pemSigned) return
     const found = support.signed?.(documents)
-    const reason =
-      found && whyUnsigned(keys, found.content, found.signatures, found.type, Date.parse(this.#parts.now()))
+    const reason = found && whyUnsigned(parseKeys(keys), found.content, found.signatures, found.type, Date.parse(at))
     const signed = found && !reason ? support.lists(found.path, found.content) : undefined
-    if (signed && areSame(named, signed)) return
-    throw untrusted(repository, name, reason)
+    // Text outside of the signed part must not name other lists.
+    if (!signed || !areSame(named, signed)) throw untrusted(repository, name, reason)
   }
 
-  async #checkPemSigned({ repository, support, name }: IndexSet, path: string, document: Buffer): Promise<void> {
+  async #checkPemSigned(set: IndexSet, path: string, document: Buffer): Promise<void> {
+    const { repository, support, name } = set
     const url = fileUrl(this.#parts.requests.baseOf(repository), path)
     const signed = await blamingUpstream(url, () => support.pemSigned?.(document))
-    const { upstreamKeys } = repository
-    if (signed && upstreamKeys && !(await isSignedByAny(parsePemKeys(upstreamKeys), signed)))
-      throw untrusted(repository, name)
+    const keys = this.#keysOf(set)
+    if (signed && keys && !(await isSignedByAny(parsePemKeys(keys), signed))) throw untrusted(repository, name)
   }
 
   /** A signature that was read last belongs to the first document only if the upstream has not replaced that one meanwhile. */
@@ -352,7 +388,7 @@ export class UpstreamIndexSets {
 
 function untrusted({ key }: RepositoryRecord, set: string, reason?: string): RegistryError {
   const sentence = `The indexes ${set} of the upstream are not signed with a key that ${key} trusts`
-  return new RegistryError('upstream', reason ? `${sentence}. ${reason}` : sentence, { code: 'upstream_signature' })
+  return new RegistryError('upstream', reason ? `${sentence}. ${reason}` : sentence, { code: UNTRUSTED })
 }
 
 function areSame(one: NamedLists, other: NamedLists): boolean {

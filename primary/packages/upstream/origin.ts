@@ -114,6 +114,10 @@ export class UpstreamOrigin implements RepositoryOrigin {
     return arrival
   }
 
+  removeUntrustedIndexes(repository: RepositoryRecord): Promise<void> {
+    return this.#indexSets.removeUntrusted(repository)
+  }
+
   /** Reads a document about a package, or one of its files, and records nothing. undefined: the upstream has none. */
   async read(
     repository: RepositoryRecord,

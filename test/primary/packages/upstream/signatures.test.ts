@@ -44,3 +44,31 @@ it('indexes of an upstream are served only if a trusted key signed them, and not
     assert.match(await reply.text(), /not signed with a key that bad-\d trusts/)
   }
 })
+
+for (const format of ['debian', 'rpm'])
+  it(`new upstream keys remove a stored ${format} index unless one of them has signed it`, async (t) => {
+    const signerOf = async (name: string) => new Keyring([await SigningKey.create(name, AT)]).signer(AT)
+    const [signer, other] = [await signerOf('signer'), await signerOf('other')]
+    const [upstream, fleet] = [await scriptedUpstream(), await MemoryFleet.open()]
+    t.after(() => Promise.all([fleet.close(), upstream.close()]))
+    const sum = 'a'.repeat(64)
+    const repomd = `<repomd><data type="primary"><checksum type="sha256">${sum}</checksum><location href="repodata/primary.xml.gz"/></data></repomd>`
+    const documents = {
+      [INDEX]: signer.clearSign(`Codename: bookworm\nSHA256:\n ${sum} 1 main/source/Sources\n`),
+      'repodata/repomd.xml': repomd,
+      'repodata/repomd.xml.asc': signer.sign(repomd),
+    }
+    for (const [path, text] of Object.entries(documents)) upstream.answer(`/${path}`, bytes(Buffer.from(text)))
+    const setKeys = (upstreamKeys: string) =>
+      fleet.repository('mirror', format, { type: 'remote', upstream: upstream.url, upstreamKeys })
+    const path = format === 'rpm' ? 'repodata/repomd.xml' : INDEX
+    const status = async () => (await fleet.client('node')(`/repository/mirror/${path}`)).status
+    const { scope } = await setKeys('')
+    assert.equal(await status(), 200)
+    await fleet.origin.removeUntrustedIndexes(await setKeys(signer.publicKey))
+    assert.ok(await fleet.ledger.state.file(scope, path))
+    await fleet.origin.removeUntrustedIndexes(await setKeys(other.publicKey))
+    assert.equal(await status(), 502)
+    await setKeys(signer.publicKey)
+    assert.equal(await status(), 200)
+  })
