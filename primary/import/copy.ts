@@ -14,7 +14,7 @@ import { fetchedBytes, fetchItem } from './fetch.js'
 import type { ItemOutcome, ItemState, Journal, JournalItem } from './journal.js'
 import type { RoundProgress } from './progress.js'
 import { checkItemPath, publishItem } from './publish.js'
-import type { SourceItem } from './source.js'
+import { fileCountOf, type SourceItem } from './source.js'
 import { followState } from './version-state.js'
 
 export interface CopyParts {
@@ -133,7 +133,7 @@ export class Copy {
       const outcomes = await publish()
       this.#outcomes.push(...outcomes)
       this.#done++
-      this.files += outcomes.filter(({ state }) => state === 'done').length
+      this.files += outcomes.filter(({ state }) => state === 'done').length * fileCountOf(item)
       this.#unavailable = 0
     } catch (error) {
       await previous

@@ -56,6 +56,12 @@ type ItemRow = Record<'id' | 'item_group' | 'turn' | 'item', string> &
 const PAGE = 200
 /** Repeats the condition of the index `import_item_open`, so that queries use it. */
 export const IS_OPEN = `(state <> 'done' or reason is not null)`
+/**
+ * `fileCountOf` in SQL, except that an item which is not done counts as at least one file. It counts a key that each file of an export has,
+ * because Postgres cannot read JSON that contains an escaped NUL.
+ */
+const FILE_COUNT = `case when item not like '%"exported":{%' then 1
+  else greatest(cardinality(string_to_array(item, '"hashes":{')) - 1, (state <> 'done')::int) end`
 /** The states in which a file here is known to differ from the source. */
 export const DIFFERING: readonly ItemState[] = ['failed', 'refused', 'gone', 'kept', 'diverged']
 /** How the problem of a repository begins that was deleted or renamed at the source. */
@@ -354,7 +360,7 @@ export class Journal {
   /** `unsized`: files whose size the source does not tell. */
   async counts(): Promise<{ state: ItemState; files: number; bytes: number; unsized: number }[]> {
     return this.#query(
-      `select state, count(*)::int as files, coalesce(sum(size), 0)::float8 as bytes, (count(*) - count(size))::int as unsized
+      `select state, sum(${FILE_COUNT})::int as files, coalesce(sum(size), 0)::float8 as bytes, (count(*) - count(size))::int as unsized
        from import_item where repository = $1 group by state`,
     )
   }

@@ -5,7 +5,7 @@ import type { RoundInput } from './job-inputs.js'
 import { type Journal, VANISHED } from './journal.js'
 import { groupKey, type PlacedItem, placeItem } from './placed-item.js'
 import type { RoundProgress } from './progress.js'
-import type { Source, SourceRepository } from './source.js'
+import { fileCountOf, type Source, type SourceRepository } from './source.js'
 
 export interface ListingParts {
   source: Source
@@ -63,7 +63,8 @@ async function list(parts: ListingParts, input: RoundInput): Promise<string | un
   const write = async () => {
     await journal.addListed(input.round, batch)
     const bytes = batch.reduce((sum, { item }) => sum + (item.size ?? 0), 0)
-    progress.listed(batch.splice(0).length, bytes)
+    const files = batch.splice(0).reduce((sum, { item }) => sum + fileCountOf(item), 0)
+    progress.listed(files, bytes)
   }
   for await (const item of changed ?? source.items(repository, (group) => journal.copiedFiles(groupKey(group)))) {
     signal.throwIfAborted()

@@ -53,7 +53,7 @@ export function mapRepositories(
     // A name that is already a valid key is reserved for the repository that has that name.
     const key = keyFor(parts, source, (one) => taken.has(one) || (one !== name && names.has(one)), notes)
     taken.add(key)
-    const planned = { ...plannedFor(source, key), ...otherNames(parts, source, key, notes) }
+    const planned = { ...plannedFor(parts, source, key), ...otherNames(parts, source, key, notes) }
     return { source, planned, notes: [...notes, ...consequences(parts, source, key)] }
   })
   const entries = [...earlier, ...mapped.map(({ planned }) => planned)]
@@ -139,7 +139,8 @@ function plainKey(name: string): string {
   return key.replace(/^[._-]+/, '').slice(0, 63) || 'imported'
 }
 
-function plannedFor({ name, type, format, settings = {} }: SourceRepository, key: string): PlannedRepository {
+function plannedFor(parts: MappingParts, source: SourceRepository, key: string): PlannedRepository {
+  const { name, type, format, settings = {} } = source
   const [isLocal, isRemote] = [type === 'local', type === 'remote']
   return {
     from: name,
@@ -151,7 +152,7 @@ function plannedFor({ name, type, format, settings = {} }: SourceRepository, key
     redeploy: isLocal ? settings.redeploy : undefined,
     immutable_tags: isLocal ? settings.immutableTags : undefined,
     quota_bytes: settings.quota || undefined,
-    settings: isLocal ? settings.format : undefined,
+    settings: isLocal ? settings.format : settingsForAllTypes(parts, source),
     reserved_names: settings.reservedNames?.length ? settings.reservedNames : undefined,
     merged_names: settings.mergedNames?.length ? settings.mergedNames : undefined,
     merge_remote_members: type === 'virtual' ? settings.mergesUpstreams : undefined,
@@ -159,6 +160,16 @@ function plannedFor({ name, type, format, settings = {} }: SourceRepository, key
     metadata_ttl_seconds: isRemote ? settings.metadataTtlSeconds : undefined,
     upstream_auth: isRemote ? settings.credential : undefined,
   }
+}
+
+/** Other registries give remote repositories settings that only local ones have here, such as Maven's version policy. */
+function settingsForAllTypes(
+  { formats }: MappingParts,
+  { format, settings }: SourceRepository,
+): PlannedRepository['settings'] {
+  const offered = formats.find(({ name }) => name === format)?.settings
+  const kept = Object.entries(settings?.format ?? {}).filter(([name]) => offered?.[name]?.isForAllTypes)
+  return kept.length > 0 ? Object.fromEntries(kept) : undefined
 }
 
 /** The names by which clients of the source go on reaching the repository. */

@@ -3,7 +3,7 @@
  * so that the estimate stays true when small files are followed by large ones.
  */
 import type { ImportProgress } from '../../protocol/api/shapes/imports.js'
-import type { SourceItem } from './source.js'
+import { fileCountOf, type SourceItem } from './source.js'
 
 export interface WorkAmount {
   files: number
@@ -64,9 +64,10 @@ export class RoundProgress {
   ended(item: SourceItem): void {
     const arrived = this.#arrived.get(item) ?? 0
     this.#arrived.delete(item)
-    this.done.files++
+    this.done.files += fileCountOf(item)
     if (!this.#left) return
-    this.#left.files--
+    // The journal counts a waiting item as at least one file.
+    this.#left.files -= Math.max(1, fileCountOf(item))
     if (item.size === undefined) this.#left.unsized--
     else this.#left.bytes -= item.size - arrived
     this.#sample()

@@ -177,3 +177,9 @@ export interface SourceItem {
    */
   hides?: string | undefined
 }
+
+/** The number of files that an item stands for. A line of an export may have several, or none. */
+export function fileCountOf({ exported }: SourceItem): number {
+  if (!exported) return 1
+  return exported.record.kind === 'version' ? exported.record.files.length : 0
+}

@@ -10,7 +10,7 @@ import { placeItem } from './placed-item.js'
 import type { ImportPlan } from './plan.js'
 import type { RoundProgress } from './progress.js'
 import { seriesFault } from './series.js'
-import type { Source, SourceItem, SourceRepository } from './source.js'
+import { fileCountOf, type Source, type SourceItem, type SourceRepository } from './source.js'
 
 export interface SurveyParts {
   source: Source
@@ -99,10 +99,10 @@ async function count(
       }
       if (isLarger(item, counted.sample?.item)) counted.sample = { repository, item }
       if (repository.counts) return { ...counted, ...repository.counts }
-      counted.files++
+      counted.files += fileCountOf(item)
       counted.bytes += size ?? 0
       if (size === undefined) counted.unsized++
-      progress.listed(1, size ?? 0)
+      progress.listed(fileCountOf(item), size ?? 0)
     }
   } catch (error) {
     signal.throwIfAborted()

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { cp, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
 import { type ExportLine, lineShape, MANIFEST_NAME } from '../../protocol/export/manifest.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { missing, newHome, program, succeeds } from '../clients/client.js'
@@ -71,6 +72,13 @@ describe('cairn export', () => {
         })
         for (const step of writes) await step.run(placeAt(from, format))
       }
+      await from.api('POST', '/api/v1/repositories', {
+        key: 'terraform-own-mirror',
+        format: 'terraform',
+        repo_type: 'remote',
+        upstream_url: `${from.primaryUrl}/repository/terraform-own`,
+        settings: { registry_hosts: 'registry.example' },
+      })
       await exported('all', '*-own*')
       await importAll(to, 'all', ['all', ...trust])
     })
@@ -85,6 +93,18 @@ describe('cairn export', () => {
       const original = await contents('all')
       assert.equal(new Set(original.map((line) => 'repository' in line && line.repository)).size, scripts.length)
       assert.deepEqual(await contents('again'), original)
+    })
+
+    it('keeps the settings of a remote repository through an import', async () => {
+      const { settings } = (await to.api('GET', '/api/v1/repositories/terraform-own-mirror')) as { settings: object }
+      assert.deepEqual(settings, { registry_hosts: 'registry.example' })
+    })
+
+    it('has its files counted by an import, and not its versions', async () => {
+      const { length } = (await linesIn(at('all'))).flatMap((line) => (line.kind === 'version' ? line.files : []))
+      const { survey, rounds, repositories } = (await to.api('GET', '/api/v1/imports/all')) as ImportStatus
+      const copied = repositories.reduce((sum, one) => sum + one.copied.files, 0)
+      assert.deepEqual([survey?.files, rounds[0]?.files, copied], [length, length, length])
     })
 
     for (const { format, reads } of scripts)
