@@ -48,7 +48,8 @@ export type Step =
   | { kind: 'withdraw'; package: string; version: string; path: string; note?: ReviewNote; freed?: RecordedFile[] }
   | { kind: 'restore'; package: string; version: string }
   | { kind: 'tag'; package: string; tag: string; version: string | null }
-  | { kind: 'hold'; package: string; version: string; file: RecordedFile }
+  /** Records a file without a version's row. With `removedAt`, it only reserves the path for these bytes. */
+  | { kind: 'hold'; package: string; version: string; file: RecordedFile & { removedAt?: string } }
   | { kind: 'listing'; package: string; blob: StoredBlob }
   /** Only in the scope `fleet`. `record: null` deletes the repository. */
   | { kind: 'repository'; key: string; record: RepositoryRecord | null }

@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { from as copyFrom } from 'pg-copy-streams'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { Rows } from '../../../protocol/metadata/rows.js'
 import { MetadataState } from '../../../protocol/metadata/state.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { GrantRecord } from '../../../protocol/records/people.js'
@@ -24,6 +25,8 @@ export interface BackedUpRepository {
   grants: GrantRecord[]
   /** Has this repository only. */
   metadata: MetadataState
+  /** The rows behind `metadata`, with those of removed files. */
+  rows: Rows
   point: LogPoint
 }
 
@@ -62,8 +65,9 @@ export async function withBackedUpRepository<T>(
     await client.query('update record set until = null where until is not null')
     await client.query('create index on record (kind, scope, name, sub)')
     await client.query('analyze record')
-    const metadata = await MetadataState.open(new PostgresRows(client), { epoch: manifest.epoch, number })
-    return await use({ record, grants, metadata, point })
+    const rows = new PostgresRows(client)
+    const metadata = await MetadataState.open(rows, { epoch: manifest.epoch, number })
+    return await use({ record, grants, metadata, rows, point })
   })
 }
 

@@ -28,6 +28,7 @@ import { formerRepository, isSameRepository, type RestorableRepository } from '.
 import type { Repositories } from '../../packages/repositories/repositories.js'
 import { type PieceRequests, piecesFromNodes } from '../../storage/content/piece-requests.js'
 import { type RepositoryQuestion, withBackedUpRepository } from './records.js'
+import { reserveRemovedPaths } from './removed-paths.js'
 
 export interface RepositoryRestoreParts {
   declared: DeclaredState
@@ -79,7 +80,7 @@ export async function restoreRepository(
   return await withBackedUpRepository(
     connectionUrlOf(parts.pool),
     options,
-    async ({ record: before, grants, metadata, point }) => {
+    async ({ record: before, grants, metadata, rows, point }) => {
       const { as, key, by, backup, signal } = options
       const existing = parts.metadata.repository(as ?? key)
       if (existing) refuseOther(existing, before, as)
@@ -101,6 +102,7 @@ export async function restoreRepository(
       const done = { ...report, versions: 0, restored: 0, refused: 0 }
       // Remote and virtual repositories hold only what upstreams or members have.
       if (record.type !== 'local') return done
+      await reserveRemovedPaths({ record: before, rows }, { ...parts, ...options, scope: record.scope })
       const names = metadata.names(before.scope)[Symbol.asyncIterator]()
       const stop = new AbortController()
       const running = AbortSignal.any([signal, stop.signal])
@@ -198,7 +200,8 @@ class PackageRestore {
     const now = await metadata.tags(record.scope, name)
     for (const [tag, version] of Object.entries(tags))
       if (now[tag] !== version) await this.#commit([{ kind: 'tag', package: name, tag, version }], false)
-    if (((await metadata.package(record.scope, name))?.meta ?? '') !== meta)
+    // A package without versions is recorded too, because its name keeps virtual repositories from asking upstreams.
+    if ((await metadata.package(record.scope, name))?.meta !== meta)
       await this.#commit([{ kind: 'amend', package: name, version: null, meta }], false)
   }
 

@@ -171,6 +171,22 @@ describe('a repository in a backup', () => {
     assert.equal(state.repository('tools')?.description, 'ours')
   })
 
+  it('a removed repository comes back with the paths and names of its removed files reserved', async () => {
+    await repositories.create({ key: 'used', format: 'npm', type: 'local' }, 'alice')
+    await publish('used', 'gone', '1', 'the first bytes')
+    await commit('used', { kind: 'remove', package: 'gone', version: '1' })
+    await backUp()
+    await repositories.remove('used', 'alice')
+    await restore('used')
+    const scope = state.repository('used')?.scope ?? assert.fail()
+    assert.deepEqual([await state.files(scope, { limit: 10 }), await ledger.usage(scope)], [[], 0])
+    assert.equal((await state.package(scope, 'gone'))?.versions, 0)
+    await assert.rejects(publish('used', 'gone', '1', 'other bytes'), { code: 'path_taken' })
+    await publish('used', 'gone', '1', 'the first bytes')
+    await restore('used')
+    assert.ok(await state.file(scope, 'gone/1'))
+  })
+
   it('a restore keeps bytes that garbage collection was about to delete', async () => {
     await repositories.remove('tools', 'alice')
     const beforeMs = Date.now()
