@@ -94,8 +94,11 @@ export interface Repository {
   readonly whole?: Repository
   /** Whether a member is a remote repository. Virtual repositories only. */
   readonly hasRemoteMember?: boolean
-  /** The members that provide a package, in order. Virtual repositories only. */
-  answering?(name: string): Promise<readonly Repository[]>
+  /**
+   * The members that provide a package, in order. `isListed` tells whether the index sets of a remote member name it, which the member
+   * itself does not know. Virtual repositories only.
+   */
+  answering?(name: string, isListed?: (member: Repository) => Promise<boolean>): Promise<readonly Repository[]>
   /**
    * The same members, local ones first, but a name published in one member does not hide it in the others. For indexes that are stored
    * under a name and are not packages. Virtual repositories only.

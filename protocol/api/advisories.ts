@@ -135,7 +135,7 @@ function versionAdvisoriesEndpoint(parts: AdvisoryReadParts & ViewParts): ApiEnd
       const usable = await view.version(name, query.version).catch(ignoreRefusal)
       const shown = usable ?? (await view.refusedVersion(name, query.version))
       if (!shown) throw noPackage(repository, `${name}@${query.version}`)
-      const members = await answeringFor(view.repository, name)
+      const members = await answeringFor(view, name)
       const having = await Promise.all(members.map((member) => member.recorded(name, shown.record.version)))
       const holder = members.find((_, i) => having[i]) ?? members[0]
       const advisor = (holder && known.advisor(holder.record)) ?? general

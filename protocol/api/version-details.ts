@@ -56,7 +56,7 @@ export async function publisherOf(
   view: CatalogueView,
   record: VersionRecord,
 ): Promise<Record<'published_by' | 'published_from', string | null>> {
-  const { type } = await holderOf(view.repository, record)
+  const { type } = await holderOf(view, record)
   if (type === 'remote') return { published_by: 'upstream', published_from: null }
   const author = await authorOf?.(record.first)
   return { published_by: author?.by ?? null, published_from: author?.node ?? null }

@@ -26,6 +26,8 @@ const PAGE = 500
 /** Versions by package, as JSON: objects would take several times the memory. */
 type FoundVersions = Map<string, string>
 
+type VersionInIndex = Omit<VersionRecord, 'package' | 'first'>
+
 export interface OfferedPackagesParts {
   metadata: Pick<Metadata, 'allVersions'>
   store: CatalogueStore
@@ -139,7 +141,7 @@ export async function recordedLists(
 }
 
 /** The package as far as the upstream's indexes tell. */
-function packageOf(format: Format | undefined, name: string, offered: readonly OfferedVersion[]): ReadPackage {
+function packageOf(format: Format | undefined, name: string, offered: readonly VersionInIndex[]): ReadPackage {
   const versions = offered.map((one, i) => {
     const record: VersionRecord = { ...one, package: name, first: i }
     return shownVersion(format, record, [])
@@ -153,7 +155,7 @@ export function withOffers(
   format: Format | undefined,
   name: string,
   read: ReadPackage | undefined,
-  offered: readonly OfferedVersion[],
+  offered: readonly VersionInIndex[],
 ): ReadPackage | undefined {
   if (offered.length === 0) return read
   const listed = packageOf(format, name, offered)

@@ -58,14 +58,18 @@ export function reservedName(name: string): VersionRefusal {
 }
 
 /** The members that answer for a name, or else those that must not look it up. */
-export async function answeringFor(repository: Repository, name: string): Promise<SingleRepository[]> {
-  const answering = repository.answering ? await repository.answering(name) : [repository]
+export async function answeringFor(
+  view: { repository: Repository; answering(name: string): Promise<readonly Repository[]> },
+  name: string,
+): Promise<SingleRepository[]> {
+  const { repository } = view
+  const answering = await view.answering(name)
   const members =
     answering.length > 0 ? answering : (repository.members ?? []).filter((one) => isRuled(one) && one.reserves?.(name))
   return members.filter(isRuled)
 }
 
-function isRuled(repository: Repository): repository is SingleRepository {
+export function isRuled(repository: Repository): repository is SingleRepository {
   return 'judge' in repository
 }
 

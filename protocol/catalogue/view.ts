@@ -10,7 +10,7 @@ import type { Principal } from '../ports.js'
 import type { PackageFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { MemberRestriction, Repository, SingleRepository } from '../repository.js'
+import type { MemberRestriction, Repository } from '../repository.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import { type DescribedPackage, describePackage } from './entry.js'
 import type { LargePackages } from './large-packages.js'
@@ -26,7 +26,7 @@ import {
   shownVersion,
   withNewestInFull,
 } from './reader.js'
-import { answeringFor, judgedVersions, mayRefusePackage, type RefusedParts } from './refused.js'
+import { answeringFor, isRuled, judgedVersions, mayRefusePackage, type RefusedParts } from './refused.js'
 
 export interface ViewParts {
   gate: Gate
@@ -162,7 +162,7 @@ export class CatalogueView {
     const sees = this.maySee(name)
     if (!this.#catalogue || sees === false) return []
     const refused: ShownVersion[] = []
-    for (const member of await answeringFor(this.repository, name)) {
+    for (const member of await answeringFor(this, name)) {
       if (!mayRefusePackage(member, name)) continue
       refused.push(...((await judgedVersions(this.#catalogue, this.format, member, name))?.refused ?? []))
     }
@@ -173,18 +173,36 @@ export class CatalogueView {
   async #read(name: string): Promise<ReadPackage | undefined> {
     const { repository, format } = this
     const read = await readPackage(format, repository, name)
-    const offered =
-      (repository.record.type === 'remote' &&
-        (await this.#catalogue?.offers.versions(repository.record.scope, name))) ||
-      []
-    // Rules are about versions as they are recorded, so those that nobody has requested are judged alike.
-    const judge = 'judge' in repository ? (repository as SingleRepository).judge?.bind(repository) : undefined
-    return withOffers(
-      format,
-      name,
-      read,
-      offered.filter((one) => !judge?.({ ...one, package: name })),
+    if (!format?.upstream?.indexSets?.offers) return read
+    // A version that a local member has is not mixed with an upstream's version of the same number.
+    const taken = new Set(
+      repository.record.type === 'virtual' ? read?.versions.map(({ record }) => record.version) : [],
     )
+    const offered: VersionRecord[] = []
+    for (const member of await this.answering(name))
+      for (const one of await this.offeredBy(member, name)) {
+        // Rules are about versions as they are recorded, so those that nobody has requested are judged alike.
+        if (taken.has(one.version) || (isRuled(member) && member.judge?.(one))) continue
+        taken.add(one.version)
+        offered.push(one)
+      }
+    return withOffers(format, name, read, offered)
+  }
+
+  /** The local or remote repositories that provide a package, also if only the indexes of their upstreams list it. */
+  async answering(name: string): Promise<readonly Repository[]> {
+    const isListed = async (member: Repository) => (await this.offeredBy(member, name)).length > 0
+    return this.repository.answering?.(name, isListed) ?? [this.repository]
+  }
+
+  /** The versions that the indexes of a member's upstream list, as far as the principal may read that member. */
+  async offeredBy(member: Repository, name: string): Promise<VersionRecord[]> {
+    const { record, restriction } = member
+    if (record.type !== 'remote' || !this.format?.upstream?.indexSets?.offers) return []
+    if (isRuled(member) && member.reserves?.(name)) return []
+    const offered = (await this.#catalogue?.offers.versions(record.scope, name)) ?? []
+    const versions = offered.map((one, first): VersionRecord => ({ ...one, package: name, first }))
+    return restriction ? versions.flatMap((one) => restriction.shownVersion(one) ?? []) : versions
   }
 
   /** `version`: as recorded, as people write it, or a tag. Throws `forbidden` for a version that rules hide. */

@@ -305,9 +305,9 @@ export class VirtualRepository implements Repository {
     return this.#parts.members
   }
 
-  answering(name: string): Promise<readonly Repository[]> {
+  answering(name: string, isListed?: Find<boolean>): Promise<readonly Repository[]> {
     this.isBeyondStamps = true
-    return this.#knowing(name)
+    return this.#knowing(name, isListed)
   }
 
   merged(): Repository {
@@ -417,12 +417,14 @@ export class VirtualRepository implements Repository {
   }
 
   /** The members that provide a package. A name whose versions were all removed stays reserved, so its members still count. */
-  async #knowing(name: string): Promise<Repository[]> {
+  async #knowing(name: string, isListed?: Find<boolean>): Promise<Repository[]> {
     this.#noteRead(name)
-    if (this.#parts.merges(name)) return this.#known(await this.#asked(name), name)
+    if (this.#parts.merges(name)) return this.#known(await this.#asked(name), name, isListed)
     const local = await this.#owning(this.#local, name)
     if (local.length > 0 || (await this.#isHidden(name))) return local
-    const remote = await this.#providing(async (member) => (await member.package(name)) && member)
+    const remote = await this.#providing(async (member) =>
+      (await hasPackage(member, name, isListed)) ? member : undefined,
+    )
     // The package was published here while the upstream was asked.
     const published = remote.length > 0 ? await this.#owning(this.#local, name) : []
     return published.length > 0 ? published : remote
@@ -466,10 +468,10 @@ export class VirtualRepository implements Repository {
     return found.length > 0 || released === undefined ? found : this.#known(members, released)
   }
 
-  async #known(members: readonly Repository[], name: string): Promise<Repository[]> {
+  async #known(members: readonly Repository[], name: string, isListed?: Find<boolean>): Promise<Repository[]> {
     const candidates = await this.#candidates(members, name)
-    const found = await Promise.all(candidates.map((member) => member.package(name)))
-    return candidates.filter((_, i) => found[i] !== undefined)
+    const found = await Promise.all(candidates.map((member) => hasPackage(member, name, isListed)))
+    return candidates.filter((_, i) => found[i])
   }
 
   /** Leaves out the local members that have no records of the name. */
@@ -512,6 +514,10 @@ function byKind(members: readonly Repository[]): MembersByKind {
   const kinds = { local, remote: members.filter(({ record }) => record.type !== 'local') }
   sorted.set(members, kinds)
   return kinds
+}
+
+async function hasPackage(member: Repository, name: string, isListed: Find<boolean> | undefined): Promise<boolean> {
+  return (await member.package(name)) !== undefined || (isListed !== undefined && (await isListed(member)) === true)
 }
 
 /** The first member that has a name provides its entry. */

@@ -31,7 +31,7 @@ export function pluginFactsEndpoint(parts: ViewParts & { plugins: OpenPlugins })
       const { version, files } = shown.record
       // Facts may be made from any file of the version.
       if (!files.every(({ path }) => view.maySeeMetadata(path))) return NONE
-      for (const member of await answeringFor(view.repository, name)) {
+      for (const member of await answeringFor(view, name)) {
         const stored = await member.recorded(name, version)
         if (!stored) continue
         const stamp = `${stored.first}.${stored.files.length}`

@@ -109,7 +109,7 @@ async function unlistedVersion(
   [file]: FileRecord[],
 ): Promise<ShownVersion | undefined> {
   if (!file || format.images || view.repository.record.type === 'local') return undefined
-  const answering = await answeringFor(view.repository, name).catch(ignoreRefusal)
+  const answering = await answeringFor(view, name).catch(ignoreRefusal)
   if (answering?.some(({ record }) => record.type === 'local')) return undefined
   return shownVersion(
     format,

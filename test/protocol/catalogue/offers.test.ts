@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
+import { NO_RULES } from '../../../protocol/rules/review.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
-import { MemoryFleet } from '../../support/memory-fleet.js'
+import { grant, MemoryFleet } from '../../support/memory-fleet.js'
 import { type GetJson, restOver } from '../../support/memory-rest.js'
 
 const stanza = (name: string, version: string, about: string) =>
@@ -56,6 +57,33 @@ describe('packages in the indexes of upstreams', () => {
       items.map((one: { path: string }) => one.path),
       ['pool/main/moss_1.0-1_amd64.deb'],
     )
+  })
+
+  it('a virtual repository has the packages of its mirrors, with its own rules, unless a local member has the name', async () => {
+    const { scope } = await fleet.repository('own', 'debian', { public: false })
+    const rules = { ...NO_RULES, blocked: [{ name: 'fern', reason: 'It is bad' }] }
+    await fleet.repository('all-debian', 'debian', { type: 'virtual', members: ['own', 'debian'], rules })
+    await fleet.repository('all-rpm', 'rpm', { type: 'virtual', members: ['rpm'] })
+    for (const [key, version] of Object.entries({ 'all-debian': '1.0-1', 'all-rpm': '1.2-3.x86_64' }))
+      assert.equal((await get(`/repositories/${key}/version?package=moss&version=${version}`)).published_by, 'upstream')
+    const fern = await get('/repositories/all-debian/package?package=fern')
+    assert.deepEqual([fern.versions, fern.refused_versions], [0, 1])
+    await fleet.ledger.commit({
+      scope,
+      steps: [{ kind: 'amend', package: 'moss', version: null, meta: '' }],
+      by: 'ann',
+    })
+    await assert.rejects(get('/repositories/all-debian/package?package=moss'), { code: 'package_missing' })
+  })
+
+  it('a virtual repository shows only those packages of a private mirror that the caller may read', async () => {
+    await fleet.repository('closed', 'debian', { type: 'remote', upstream: 'https://upstream.example/', public: false })
+    await index('closed', 'dists/stable/', 'dists/stable/main/binary-amd64/Packages.gz', [stanza('reed', '1', 'tall')])
+    await fleet.repository('open', 'debian', { type: 'virtual', members: ['closed'] })
+    await fleet.configure([grant('bob', 'closed', { path: 'pool/contrib/' })])
+    const path = '/repositories/open/package?package=reed'
+    assert.equal((await get(path, { as: 'ann' })).version, '1')
+    for (const by of [{}, { as: 'bob' }]) await assert.rejects(get(path, by), { code: 'package_missing' })
   })
 
   it('follow the upstream', async () => {
