@@ -1,15 +1,17 @@
 import type { IndexFile, IndexSetParts, IndexSetSupport, StoredList } from '../../protocol/format/index-set.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { aroundLastFile, packedFile, tarEntries } from '../archive/pack-tgz.js'
+import { aroundLastFile, packedFile, packTgz, tarEntries } from '../archive/pack-tgz.js'
 import { readEntry } from './entry.js'
 import { STANZAS, signedIndex, withSignatures } from './index-archive.js'
 import { KEY_NAMES, KEY_SET, keyFiles } from './keys.js'
-import { ARCHITECTURES, architectureOf, directoryOf, forArchitecture, INDEX, NOARCH } from './name.js'
+import { ARCHITECTURES, architectureOf, directoryOf, EMPTY_INDEX, forArchitecture, INDEX, NOARCH } from './name.js'
 
 export const indexSets: IndexSetSupport = {
   keyType: 'rsa',
   // This list has no entries. It makes the set of the keys exist before the first package.
   lists: () => [KEY_NAMES],
+  // A set is built again only if its lists differ, and earlier releases built this one without the empty index.
+  frame: (list) => (list === KEY_NAMES ? { head: EMPTY_INDEX } : {}),
   setOf: (list) => directoryOf(list) || KEY_SET,
   *entries(versions) {
     for (const { files, meta } of versions) {
@@ -26,7 +28,7 @@ export const indexSets: IndexSetSupport = {
   repeats: (list) =>
     list === KEY_NAMES || architectureOf(list) === NOARCH ? undefined : forArchitecture(list, NOARCH),
   files: ([list], parts) => {
-    if (parts.set === KEY_SET) return keyFiles(parts.signer.pemKeys())
+    if (parts.set === KEY_SET) return keysAndEmptyIndex(parts)
     return list ? signList(list, parts) : signUpstream(parts)
   },
 }
@@ -34,6 +36,12 @@ export const indexSets: IndexSetSupport = {
 /** The path of the bare stanzas from which the index beside a file is made. */
 export function listBeside(path: string): string {
   return `${directoryOf(path)}${STANZAS}.gz`
+}
+
+async function keysAndEmptyIndex({ record, signer }: IndexSetParts): Promise<IndexFile[]> {
+  const keys = signer.pemKeys()
+  const index = packTgz([packedFile('DESCRIPTION', Buffer.from(record.key)), packedFile(STANZAS, Buffer.alloc(0))])
+  return [...(await keyFiles(keys)), { path: EMPTY_INDEX, content: await withSignatures(await collect(index), keys) }]
 }
 
 async function signList(list: StoredList, { set, record, signer, enclose }: IndexSetParts): Promise<IndexFile[]> {

@@ -5,6 +5,8 @@ import { checkPath } from '../generic/path.js'
 import { quoted } from '../text/quoted.js'
 
 export const INDEX = 'APKINDEX.tar.gz'
+/** The signed index that is served for branches without packages. */
+export const EMPTY_INDEX = 'empty-index.tar.gz'
 export const NOARCH = 'noarch'
 /** The architectures that Alpine is released for. Packages may have others. */
 export const ARCHITECTURES: readonly string[] = [
@@ -21,6 +23,7 @@ export const ARCHITECTURES: readonly string[] = [
 /** The folder in examples, and for files that are uploaded without one. */
 export const USUAL_FOLDER = 'v3.22/main'
 
+const BRANCH = /^(?:v\d+\.\d+|edge|latest-stable)$/
 const SEGMENT = /^\w[\w.+~-]{0,99}$/
 const MOST_SEGMENTS = 6
 
@@ -42,6 +45,12 @@ export function directoryOf(path: string): string {
 
 export function architectureOf(path: string): string {
   return path.split('/').at(-2) ?? ''
+}
+
+/** Whether the path is that of an index in Alpine's own layout, such as v3.22/main/x86_64/APKINDEX.tar.gz. */
+export function isIndexOfBranch(path: string): boolean {
+  const [branch = '', , architecture = '', ...file] = path.split('/')
+  return BRANCH.test(branch) && ARCHITECTURES.includes(architecture) && file.join('/') === INDEX
 }
 
 /** The path that the file has for another architecture of the same folder. */

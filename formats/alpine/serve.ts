@@ -5,6 +5,7 @@ import type { Reply } from '../../protocol/http/reply.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { listing } from '../generic/listing.js'
 import { isKeyFile, KEY_NAMES } from './keys.js'
+import { EMPTY_INDEX, isIndexOfBranch } from './name.js'
 import { noarchPath } from './noarch.js'
 
 const KEY_NAMES_BYTES = 4096
@@ -23,7 +24,21 @@ async function getNoarch(call: RouteCall<unknown>, asked: string): Promise<Reply
 }
 
 export async function getIndex(call: RouteCall<unknown>, path: string): Promise<Reply> {
-  return (await call.send(path, () => ({ 'cache-control': 'no-cache' }))) ?? missing(call, path)
+  return (
+    (await call.send(path, () => ({ 'cache-control': 'no-cache' }))) ??
+    (await getEmptyIndex(call, path)) ??
+    missing(call, path)
+  )
+}
+
+/** apk fails for a repository without an index. Other folders than branches, and branches that an upstream lacks, are probably mistakes. */
+async function getEmptyIndex({ repository }: RouteCall<unknown>, path: string): Promise<Reply | undefined> {
+  if (repository.record.type === 'remote' || repository.hasRemoteMember || !isIndexOfBranch(path)) return undefined
+  const file = await repository.file(EMPTY_INDEX)
+  if (!file) return undefined
+  const body = await collect((await repository.open(file)).read(), file.size)
+  // The reply has no date, because the branch's first index may have the same one.
+  return { status: 200, headers: { 'content-type': 'application/gzip', 'cache-control': 'no-cache' }, body }
 }
 
 /** Gitea's address, for `curl -JO`. */

@@ -159,6 +159,12 @@ describe('Alpine repositories with real tools', { skip }, () => {
     assert.ok(gunzipSync(await (await get(`${base('own')}/${INDEX}`)).arrayBuffer()).includes(stanza), stanza)
   })
 
+  it('apk accepts the index of a branch that has no package yet', withApk, async () => {
+    const home = await machine(base('own'))
+    const said = await paste(home, 'sed -i s#/v3.22/#/edge/# /etc/apk/repositories; apk update 2>&1')
+    assert.match(said, /OK: 0 distinct packages/)
+  })
+
   it('a virtual repository signs a branch that only the upstream has with its own key', async () => {
     const home = await machine(base('all'))
     await paste(home, 'rm /etc/apk/keys/upstream.rsa.pub; sed -i s#/v3.22/#/v3.21/# /etc/apk/repositories')

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { gunzipSync } from 'node:zlib'
 import { lock } from '../../formats/alpine/lock.js'
 import { ApkReader } from '../../formats/alpine/package.js'
 import { admits, compareVersions } from '../../formats/alpine/version.js'
@@ -184,6 +185,19 @@ describe('Alpine repositories', () => {
     await get(`late/${INDEX}`)
     await fleet.indexer.settled()
     for (const key of ['late', 'above']) assert.equal((await get(`${key}/${INDEX}`)).status, 502, key)
+  })
+
+  it('a branch has a signed empty index before its first package, and other folders have none', async () => {
+    await fleet.repository('new', 'alpine')
+    await fleet.repository('around', 'alpine', { type: 'virtual', members: ['new'] })
+    await fleet.indexer.settled()
+    for (const key of ['new', 'around']) {
+      const reply = await get(`${key}/${INDEX}`)
+      assert.match(gunzipSync(await reply.arrayBuffer()).toString(), /^\.SIGN\.RSA256\.cairn-/)
+      assert.equal((await get(`${key}/v3.22/x86_64/APKINDEX.tar.gz`)).status, 404)
+    }
+    await put('new/v3.22/main', { name: 'moss' })
+    assert.deepEqual(await listed(`around/${DIRECTORY}`), ['x86_64/moss-1.0-r0'])
   })
 
   it('a package is refused if apk cannot read one of its dependencies', async () => {
