@@ -3,11 +3,11 @@
  * folders; what clients get as an archive is packed while it is sent. Only small documents are kept in memory.
  */
 import type { BareFile, BareFileSupport, ClientRequest } from '../../protocol/format/bare-file.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { type PackedFile, type PackedLink, packTgz } from '../archive/pack-tgz.js'
 import { readTarFiles } from '../archive/tar-files.js'
 import { readTarFolders } from '../archive/tar-folders.js'
-import { encodePath } from '../generic/record.js'
 import { PACKAGES } from './archive.js'
 import { MANIFEST, MANIFEST_LIMIT } from './manifest.js'
 import { filePath, labelOf, type Revision, recipeOf, textOf, versionOf } from './reference.js'

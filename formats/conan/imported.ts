@@ -1,7 +1,7 @@
 /** Imports a revision when its manifest comes, with all its files or not at all. Archives of `conan cache save` are bare files. */
 import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportedFile, type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
-import { encodePath } from '../generic/record.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { MANIFEST } from './manifest.js'
 import { isMetadata, parsePath } from './path.js'
 import { textOf } from './reference.js'

@@ -1,6 +1,6 @@
 /** Lists another Conan registry: its references, their revisions, the binaries of each, and all their files. */
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
-import { encodePath } from '../generic/record.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { eachOf, fieldsOf, requireDocument, unreadFile, withFileTimes } from '../text/inventory.js'
 import { isObject } from '../text/json.js'
 import { folderOf, type Reference } from './reference.js'

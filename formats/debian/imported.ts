@@ -7,8 +7,8 @@ import {
   onlyRequest,
   sendText,
 } from '../../protocol/format/imported-file.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { encodePath } from '../generic/record.js'
 import { unsigned } from '../text/clear-signed.js'
 import { COMPONENT, SUITE } from './bare-file.js'
 import { parseSums } from './changes.js'

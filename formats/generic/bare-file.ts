@@ -1,6 +1,6 @@
 /** Publishes a bare file under the path that its publisher chooses, as `curl -T` does. */
 import { type BareFileSupport, sendWhole } from '../../protocol/format/bare-file.js'
-import { encodePath } from './record.js'
+import { encodePath } from '../../protocol/http/path.js'
 
 export const bareFiles: BareFileSupport = {
   endings: [],

@@ -2,9 +2,9 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { digestHeaders } from '../../protocol/http/digests.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { listing } from './listing.js'
-import { encodePath } from './record.js'
 import { sidecar } from './sidecar.js'
 
 export async function get(call: RouteCall<{ path: string }>): Promise<Reply> {

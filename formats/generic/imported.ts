@@ -1,7 +1,7 @@
 /** An imported file keeps its path. */
 import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
-import { encodePath } from './record.js'
+import { encodePath } from '../../protocol/http/path.js'
 
 export const imports: ImportSupport = {
   place: ({ path }) => ({ group: path }),

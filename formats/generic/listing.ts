@@ -6,11 +6,11 @@
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import { readFolder } from '../../protocol/serving/folder.js'
 import { escapeHtml } from '../text/html.js'
-import { encodePath } from './record.js'
 
 type FileCall = RouteCall<{ path: string }>
 

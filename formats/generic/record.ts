@@ -5,6 +5,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { digestHeaders } from '../../protocol/http/digests.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
@@ -54,10 +55,6 @@ export function refuseOtherBytes({ path, digest }: FileRecord): RegistryError {
       code: 'path_taken',
     },
   )
-}
-
-export function encodePath(path: string): string {
-  return path.split('/').map(encodeURIComponent).join('/')
 }
 
 /** The number for the optimistic lock. Throws `precondition` when the file has changed since the preconditions were checked. */

@@ -1,7 +1,7 @@
 /** Imports module zips from the layout of a proxy, byte for byte, since go.sum files name them. The other files follow from the zip. */
 import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
-import { encodePath } from '../generic/record.js'
+import { encodePath } from '../../protocol/http/path.js'
 
 export const imports: ImportSupport = {
   place({ path }) {

@@ -1,6 +1,6 @@
 /** Imports charts, and then their provenance files. The index is made here. */
 import { type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
-import { encodePath } from '../generic/record.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { PROVENANCE_SUFFIX } from './name.js'
 
 export const imports: ImportSupport = {

@@ -1,7 +1,7 @@
 /** Imports a Maven tree file by file. Metadata and checksums are made here, and the notes of a local repository are of no use. */
 import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportedFile, type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
-import { encodePath } from '../generic/record.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { escapeXml } from '../text/xml.js'
 import { readEntry, readVersioning } from './entry.js'
 import {

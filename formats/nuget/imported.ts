@@ -1,6 +1,6 @@
 /** Imports packages, and then their symbols. A yanked version is unlisted. */
 import { type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
-import { encodePath } from '../generic/record.js'
+import { encodePath } from '../../protocol/http/path.js'
 
 export const imports: ImportSupport = {
   place: ({ path }) =>

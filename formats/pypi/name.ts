@@ -41,9 +41,5 @@ export function isDistribution(path: string): boolean {
   return !/\.(?:metadata|provenance)$/.test(path) && !isAttachment({ path })
 }
 
-export function encodePath(path: string): string {
-  return path.split('/').map(encodeURIComponent).join('/')
-}
-
 const MAX_NAME = 100
 const NAME = /^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/i

@@ -4,8 +4,9 @@
  */
 
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { factsIn } from './arrived.js'
-import { checkName, encodePath, normalName } from './name.js'
+import { checkName, normalName } from './name.js'
 import { readProjectPage } from './project-page.reader.js'
 
 export const ACCEPT =

@@ -9,6 +9,7 @@ import { CatalogueView, ignoreRefusal, type KnownPackage } from '../catalogue/vi
 import { RegistryError } from '../errors.js'
 import type { GuideTarget } from '../format/client-guide.js'
 import { installsOf } from '../format/guide-text.js'
+import { encodePath } from '../http/path.js'
 import { siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
@@ -32,7 +33,6 @@ import {
   type versionRowShape,
   versionShape,
 } from './shapes/packages.js'
-import { encodePath } from './shapes.js'
 import { publisherOf, versionDetails } from './version-details.js'
 
 const name = z.string().min(1).max(1024)

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import type { TokenUse } from '../access/uses.js'
+import { encodePath } from '../http/path.js'
 import { EXPECTED_TIME, momentIn } from '../moment.js'
 import type { FileRecord } from '../records/packages.js'
 import type { TokenRecord, UserRecord } from '../records/people.js'
@@ -307,9 +308,4 @@ export function tokenJson(token: TokenRecord, used?: TokenUse): z.input<typeof t
 
 export function repositoryUrl(origin: string, key: string): string {
   return `${origin}/repository/${key}`
-}
-
-/** Percent-encodes each segment. The result has no leading slash. */
-export function encodePath(path: string): string {
-  return path.replace(/^\//, '').split('/').map(encodeURIComponent).join('/')
 }

@@ -2,9 +2,10 @@
  * Compares the files of a local repository, also at the addresses of the virtual repositories in front of it. The source is listed anew, and
  * Cairn's bytes are read from its storage, so neither the journal nor a recorded digest is taken on trust.
  */
-import { encodePath } from '../../../formats/generic/record.js'
+
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { encodePath } from '../../../protocol/http/path.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { Fingerprints } from '../../../protocol/runtime/fingerprints.js'

@@ -12,15 +12,10 @@ import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { propertyChanges, readProperties, writeProperties } from '../../../protocol/api/properties.js'
 import { API } from '../../../protocol/api/reads.js'
 import { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
-import {
-  artifactJson,
-  artifactShape,
-  encodePath,
-  propertiesShape,
-  repositoryUrl,
-} from '../../../protocol/api/shapes.js'
+import { artifactJson, artifactShape, propertiesShape, repositoryUrl } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
+import { encodePath } from '../../../protocol/http/path.js'
 import { json, type Reply } from '../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl, withRequestView } from '../../../protocol/http/request.js'
 import { changePackage } from '../../../protocol/kinds/change-package.js'

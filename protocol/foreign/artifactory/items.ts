@@ -1,6 +1,7 @@
 /** Artifactory's items are files and folders. Cairn records only files, so a folder exists while the caller sees a file in it. */
-import { encodePath } from '../../api/shapes.js'
+
 import { contentTypeOf } from '../../http/mime.js'
+import { encodePath } from '../../http/path.js'
 import type { FileRecord } from '../../records/packages.js'
 import type { ScannedRepository } from '../scan.js'
 

@@ -1,9 +1,9 @@
 /** Files as Nexus's assets, and versions as its components. An image is one component for each of its tags. */
 import { cursorAt } from '../../api/page.js'
-import { encodePath } from '../../api/shapes.js'
 import { isIndexSet } from '../../format/index-set.js'
 import { hasTagsForVersions } from '../../format/tagged.js'
 import { contentTypeOf } from '../../http/mime.js'
+import { encodePath } from '../../http/path.js'
 import type { FileRecord } from '../../records/packages.js'
 import type { ScannedRepository } from '../scan.js'
 import { coordinatesOf, type NexusCoordinates, nexusFormat } from './naming.js'

@@ -4,9 +4,9 @@
  * are walked, with two requests for each file.
  */
 import { z } from 'zod'
-import { encodePath } from '../../../../formats/generic/record.js'
 import { eachOf } from '../../../../formats/text/inventory.js'
 import { RegistryError } from '../../../../protocol/errors.js'
+import { encodePath } from '../../../../protocol/http/path.js'
 import type { PromisedHashes } from '../../../../protocol/records/files.js'
 import { matches } from '../../../../protocol/runtime/glob.js'
 import type { SourceHttp, SourceReply } from '../../source-http.js'
