@@ -3,17 +3,13 @@
  * where a start takes a fraction of the processor time.
  */
 import assert from 'node:assert/strict'
-import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { packageRoot } from '../../deploy/root.js'
-import { stopEmbedded } from '../../primary/database/postgres/stop.js'
 import type { Failpoint } from '../../protocol/runtime/failpoint.js'
-import type { NodeSettings, PrimarySettings, RunningPart } from '../../protocol/settings.js'
-import { type FleetDraft, nodeAt, primaryAt, until } from '../support/fleet.js'
-import { heard, keepSecrets } from '../support/heard.js'
+import type { RunningPart } from '../../protocol/settings.js'
+import type { FleetDraft } from '../support/fleet.js'
+import { heard } from '../support/heard.js'
 import { startNode, startPrimary } from '../support/parts.js'
-import { Part, type ProcessFleet } from '../support/processes.js'
+import { fleetOfParts, Part, type PartMaker, type ProcessFleet } from '../support/processes.js'
 
 const PROGRAM = { root: packageRoot(), version: '0.0.0-test', ...(heard && { logTo: heard }) }
 
@@ -44,48 +40,10 @@ export interface MixedFleetDraft extends Omit<FleetDraft, 'clocks'> {
 }
 
 /** Starts everything, with a database on the run's shared server. `databaseUrl: undefined` asks for the embedded one. */
-export async function mixedFleet(draft: MixedFleetDraft = {}): Promise<ProcessFleet> {
-  const dir = await mkdtemp(join(tmpdir(), 'cairn-mixed-'))
-  const partOf = async (name: string, settings: PrimarySettings | NodeSettings): Promise<Part> => {
-    await mkdir(settings.data, { recursive: true })
-    const kind = name === 'primary' ? name : 'node'
-    if (!draft.spawned?.some((one) => one === name)) return new InProcessPart(kind, settings)
-    return new Part(kind, { ...settings, logLevel: heard?.level ?? 'error' })
-  }
-  const primary = await partOf('primary', await primaryAt(dir, draft.primary))
-  const nodes: Part[] = []
-  const close = async (): Promise<void> => {
-    for (const part of [...nodes, primary]) await part.kill('SIGTERM')
-    await stopEmbedded(join(primary.settings.data, 'postgres'), { immediate: true })
-    await rm(dir, { recursive: true, force: true })
-  }
-  try {
-    await primary.start()
-    const admin = `Bearer ${(await readFile(join(primary.settings.data, 'local-admin-token'), 'utf8')).trim()}`
-    const api = apiOf(primary.url, admin)
-    for (let index = 0; index < (draft.nodes ?? 0); index++) {
-      const name = `node-${index + 1}`
-      const { join_token } = (await api('POST', '/api/v1/edge-nodes', { name })) as { join_token: string }
-      const node = await partOf(name, { ...(await nodeAt(dir, index, join_token)), ...draft.node })
-      nodes.push(node)
-      await node.start()
-      await until(async () => (await fetch(`${node.url}/ready`)).ok)
-    }
-    return { dir, primary, nodes, admin, api, close }
-  } catch (error) {
-    await close()
-    throw error
-  }
-}
-
-function apiOf(url: string, authorization: string): ProcessFleet['api'] {
-  return async (method, path, body) => {
-    const headers = { authorization, 'content-type': 'application/json' }
-    const reply = await fetch(url + path, { method, headers, body: JSON.stringify(body) })
-    const text = await reply.text()
-    assert.ok(reply.ok, `${method} ${path}: ${reply.status} ${text}`)
-    const json: unknown = text === '' ? undefined : JSON.parse(text)
-    keepSecrets([body, json])
-    return json
-  }
+export function mixedFleet(draft: MixedFleetDraft = {}): Promise<ProcessFleet> {
+  const partOf: PartMaker = (kind, settings, name) =>
+    draft.spawned?.some((one) => one === name)
+      ? new Part(kind, { ...settings, logLevel: heard?.level ?? 'error' })
+      : new InProcessPart(kind, settings)
+  return fleetOfParts(partOf, draft)
 }

@@ -94,12 +94,23 @@ export interface ProcessFleetDraft {
   node?: Partial<NodeSettings> | ((index: number) => Partial<NodeSettings>)
 }
 
+/** Makes the part that is called `primary`, `node-1` and so on. */
+export type PartMaker = (kind: 'primary' | 'node', settings: PrimarySettings | NodeSettings, name: string) => Part
+
 /** Starts everything. */
-export async function processFleet(draft: ProcessFleetDraft = {}): Promise<ProcessFleet> {
+export function processFleet({ node, ...draft }: ProcessFleetDraft = {}): Promise<ProcessFleet> {
+  const logLevel = heard?.level ?? 'error'
+  return fleetOfParts((kind, settings) => new Part(kind, settings), {
+    ...draft,
+    // Faults reach the database too, so the primary has its own.
+    primary: { databaseUrl: undefined, logLevel, ...draft.primary },
+    node: (index) => ({ logLevel, ...(typeof node === 'function' ? node(index) : node) }),
+  })
+}
+
+export async function fleetOfParts(partOf: PartMaker, draft: ProcessFleetDraft): Promise<ProcessFleet> {
   const dir = await mkdtemp(join(tmpdir(), 'cairn-parts-'))
-  // Faults reach the database, too, so that it is one of its own.
-  const own = { databaseUrl: undefined, logLevel: heard?.level ?? 'error' } as const
-  const primary = new Part('primary', await primaryAt(dir, { ...own, ...draft.primary }))
+  const primary = partOf('primary', await primaryAt(dir, draft.primary), 'primary')
   const nodes: Part[] = []
   const close = async (): Promise<void> => {
     await Promise.all(nodes.map((node) => node.kill('SIGTERM')))
@@ -114,14 +125,10 @@ export async function processFleet(draft: ProcessFleetDraft = {}): Promise<Proce
     const api = (method: string, path: string, body?: unknown): Promise<unknown> =>
       call(primary.url + path, admin, method, body)
     for (let index = 0; index < (draft.nodes ?? 0); index++) {
-      const { join_token } = (await api('POST', '/api/v1/edge-nodes', { name: `node-${index + 1}` })) as {
-        join_token: string
-      }
-      const node = new Part('node', {
-        ...(await nodeAt(dir, index, join_token)),
-        logLevel: heard?.level ?? 'error',
-        ...(typeof draft.node === 'function' ? draft.node(index) : draft.node),
-      })
+      const name = `node-${index + 1}`
+      const { join_token } = (await api('POST', '/api/v1/edge-nodes', { name })) as { join_token: string }
+      const own = typeof draft.node === 'function' ? draft.node(index) : draft.node
+      const node = partOf('node', { ...(await nodeAt(dir, index, join_token)), ...own }, name)
       await mkdir(node.settings.data, { recursive: true })
       nodes.push(node)
       await node.start()
