@@ -7,12 +7,14 @@ import { RegistryError } from '../errors.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
+import { hasReviews, reviewRefusal, withholds } from '../rules/review.js'
 import { OriginChecks, type OriginInquiry, type StoredState } from './checks.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
 import { RemoteSections } from './outlines/remote.js'
 import type { ReadableBlobs } from './recorded.js'
 import { ABSENT_MS, REMEMBERED, type RemoteParts } from './remote-parts.js'
+import { errorOf } from './screened.js'
 
 const TTL_MS = 60_000
 /** Maximum size of a listing without versions, in bytes. */
@@ -94,7 +96,22 @@ export class RemoteIndex {
     if (!this.#parts?.upstream.listing) return undefined
     const one = this.looksUp ? reference : undefined
     const asked = this.#askedFor(name)
-    return this.checks.known(keyOf(asked, one), () => this.#inquiry(asked, one), this.mustRevalidate)
+    const known = this.checks.known(keyOf(asked, one), () => this.#inquiry(asked, one), this.mustRevalidate)
+    if (one === undefined || !(known || this.#predatesReviews)) return known
+    return Promise.resolve(known).then(() => this.#refuseUnscreened(name, one))
+  }
+
+  /** A request that began before the repository got its first validator has rules that ignore reviews, but its lookup can bring one. */
+  async #refuseUnscreened(name: string, reference: string): Promise<void> {
+    if (!this.#predatesReviews) return
+    const { scope, key } = this.#record
+    const version = (await this.#metadata.tag(scope, name, reference)) ?? reference
+    const found = await this.#metadata.version(scope, name, version)
+    if (withholds(found?.review)) throw errorOf(reviewRefusal(key, found, found.review), found)
+  }
+
+  get #predatesReviews(): boolean {
+    return !hasReviews(this.#record) && hasReviews(this.#metadata.scope(this.#record.scope) ?? this.#record)
   }
 
   async listing(name: string): Promise<ReadableListing | undefined> {
