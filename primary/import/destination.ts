@@ -90,9 +90,12 @@ export class Destination {
   }
 
   /** `file`: what is published in the session. */
-  session(file?: Omit<MarkedFile, 'digest'> & { stored: StoredBlob; publishedAt: string | undefined }): ImportSession {
+  session(
+    file?: Omit<MarkedFile, 'digest'> & { stored: StoredBlob; publishedAt: string | undefined },
+    publishedAt: string | undefined = file?.publishedAt,
+  ): ImportSession {
     const ledger = new ImportLedger(this.#ledger, file && { ...file, digest: file.stored.digest })
-    const target = this.#targetFor(ledger, file?.publishedAt, file?.replaces)
+    const target = this.#targetFor(ledger, publishedAt, file?.replaces)
     const imported = { target, waive: (reason: string) => void ledger.waived.add(reason) }
     const sender = { id: 'import', signal: this.signal, remote: '', origin: this.#origin, prefix: '' }
     return {

@@ -49,7 +49,11 @@ export async function publishItem(
     field: (field) => (Object.hasOwn(fields, field) ? fields[field]?.trim() || undefined : undefined),
     waive: (reason) => void ledger.waived.add(reason),
   }
-  for await (const request of support.requests?.(file) ?? bareRequests(destination, file)) await send(request)
+  for await (const request of support.requests?.(file) ?? bareRequests(destination, file)) {
+    await send(request)
+    // If the bytes were recorded already, a search by their digest could find those of another package.
+    if (support.revisions) ledger.paths.push(decodeURIComponent(request.path.slice(1)))
+  }
   return { file: await recordedFile(destination, item, stored, ledger.paths), notes: [...ledger.notes] }
 }
 

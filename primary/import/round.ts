@@ -20,6 +20,7 @@ import { hasImportedPeople, importPeople } from './people/step.js'
 import { type ImportPlan, wantedIn } from './plan.js'
 import type { RoundProgress } from './progress.js'
 import { removeGone } from './removal.js'
+import { commitRevisions } from './revisions.js'
 import { advanceSeries, seriesFault } from './series.js'
 import type { Source, SourceRepository } from './source.js'
 import { ImportVisibility } from './visibility.js'
@@ -96,9 +97,10 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
       onUnexpected: (error) => parts.log.warn(errorFields(error), 'a file was not imported'),
     })
     await copy.run()
-    const gone = await removeGone(destination, journal)
+    const gone = await finishCopy(parts, destination, journal)
     const reopened = (await copy.reopenCollided(gone > 0)) + (isComplete ? await journal.reopenRemoved() : 0)
     if (reopened > 0) await copy.run()
+    if (reopened > 0 && destination.support.revisions) removed += await finishCopy(parts, destination, journal)
     removed += gone
     files += copy.files
     await advanceSeries(parts.pool, journal, repository)
@@ -120,6 +122,12 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
     notes: [...notes.values(), ...people.notes],
     differences,
   }
+}
+
+/** Removes the files that the source has deleted, and returns their number. A revision gets its new files in the same commit. */
+function finishCopy({ pool }: ImportParts, destination: Destination, journal: Journal): Promise<number> {
+  const { revisions } = destination.support
+  return revisions ? commitRevisions({ pool, destination, journal, revisions }) : removeGone(destination, journal)
 }
 
 /** Makes the files pending that the round tries again. Returns whether the round has yet to list the repository. */
@@ -146,7 +154,7 @@ async function followVanished(
     const record = parts.metadata.scope(journal.head.scope)
     if (!record || offered.has(journal.head.source)) continue
     await listVanished(journal, round.plan.deletions, round.input)
-    removed += await removeGone(await Destination.open(parts, record, round), journal)
+    removed += await finishCopy(parts, await Destination.open(parts, record, round), journal)
   }
   return removed
 }

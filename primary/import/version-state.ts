@@ -5,6 +5,7 @@ import type { FileRecord } from '../../protocol/records/packages.js'
 import type { Destination, ImportSession } from './destination.js'
 import { fileNameOf } from './placed-item.js'
 import { propertiesLost, propertiesOf, waivedFor, withProperties } from './properties.js'
+import { AWAITS_COMMIT } from './revisions.js'
 import type { SourceItem } from './source.js'
 
 export interface StateChange {
@@ -30,6 +31,7 @@ export async function followState(
   const yank = now.yanked === before?.yanked ? undefined : support.yank?.(file, now.yanked)
   if (yank) await session.send(yank)
   const notes = [...waivedFor(meta, fileNameOf(now.path)), ...propertiesLost(now), ...session.ledger.notes]
+  if (support.revisions) notes.push(AWAITS_COMMIT)
   return { notes, lacksTag: session.ledger.hasKeptTag }
 }
 

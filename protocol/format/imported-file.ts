@@ -42,6 +42,14 @@ export interface ImportPlace {
   isUndated?: true
 }
 
+/** For formats whose versions are trees of files. `ImportSupport.requests` then sends only the bytes, to the path that records them. */
+export interface RevisionSupport {
+  /** The folder at the source that has all files of this file's revision, with a slash at the end. They must be in one group. */
+  folderOf(path: string): string
+  /** `files`: the SHA-256 of each file. All paths are relative to the folder. Sending the request again must change nothing. */
+  commit(folder: string, files: ReadonlyMap<string, string>, deleted: readonly string[]): ClientRequest
+}
+
 export interface ImportSupport {
   /** undefined: Cairn makes such a file itself, so the import passes over it. */
   place?(item: ImportedItem): ImportPlace | undefined
@@ -55,6 +63,8 @@ export interface ImportSupport {
   yank?(file: FileRecord, reason: string | undefined): ClientRequest | undefined
   /** Removes a file that the source has deleted. `isLast`: the source has no other file of its version. Default: the version goes then. */
   remove?(file: FileRecord, item: ImportedItem, isLast: boolean): ClientRequest | undefined
+  /** Default: each file is published and removed by itself. */
+  readonly revisions?: RevisionSupport
 
   // The rest lets `cairn import verify` find and read indexes, where `Format.upstream` and `Format.inventory` do not tell enough.
   /** Files become part of commits that are made here, so the recorded files do not show which ones only Cairn has. */
