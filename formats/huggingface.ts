@@ -6,14 +6,14 @@
 import { ask, type RouteOptions, read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
 import { checkAccess, whoAmI } from './huggingface/account.js'
-import { bareFiles, imports } from './huggingface/bare-file.js'
+import { bareFiles } from './huggingface/bare-file.js'
 import { clients, environment } from './huggingface/clients.js'
 import { postCommit, putFile } from './huggingface/commit.js'
 import { layout } from './huggingface/export-layout.js'
 import { facts } from './huggingface/facts.js'
 import { errorReply, withWarning } from './huggingface/failure.js'
 import { SETTINGS } from './huggingface/gated.js'
-import { getInfo, listCommits } from './huggingface/info.js'
+import { getInfo, listCommits, showCommit } from './huggingface/info.js'
 import { lock } from './huggingface/lock.js'
 import { createModel, removeModel } from './huggingface/model.js'
 import { MAIN, modelOf, nameIn, PARAMS } from './huggingface/name.js'
@@ -62,8 +62,7 @@ export const huggingface: Format = {
     read('/:name/-/:stored*', getStored, OF_MODEL),
     read('/:name/resolve/:file*', resolve, OF_MODEL),
     write('PUT', '/:name/resolve/:file*', putFile, OF_MODEL),
-    // Clients print this address after an upload.
-    read('/:name/commit/:revision', getInfo, OF_MODEL),
+    read('/:name/commit/:revision', showCommit, OF_MODEL),
   ],
   error: errorReply,
   withNotice: (reply, line) => withWarning(reply, 'notice', line),
@@ -86,7 +85,7 @@ export const huggingface: Format = {
   upstream,
   lock,
   bareFiles,
-  imports: async () => imports,
+  imports: async () => (await import('./huggingface/imported.js')).imports,
   layout,
   environment,
   clients,

@@ -6,15 +6,20 @@ import type { Step } from '../../protocol/records/changes.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
-import { blobPath, blobsOf, checkNewName, type ModelCall, nameIn } from './name.js'
+import { receiveBody } from '../generic/receive.js'
+import { blobPath, blobsOf, type ModelCall, nameIn, writableName } from './name.js'
 
 /** In bytes. Clients download no larger file without Xet. An operator can set a lower limit (`CAIRN_MAX_UPLOAD_BYTES`). */
 export const MOST_FILE_BYTES = 50_000_000_000
 
-export function receiveBody(call: ModelCall): Promise<StoredBlob> {
-  checkNewName(nameIn(call.params))
-  const { body, length, signal } = call.request
-  return call.target().receive(body, { limit: MOST_FILE_BYTES, signal, ...(length !== undefined && { length }) })
+/** Records the request's body as a blob. `sha256`: the hash that the address names. */
+export async function receiveFile(call: ModelCall, sha256?: string): Promise<StoredBlob> {
+  const name = writableName(call)
+  const stored = await receiveBody(call, { limit: MOST_FILE_BYTES })
+  if (sha256 !== undefined && stored.digest !== sha256)
+    throw new RegistryError('invalid', `The file has the SHA-256 ${stored.digest}, not the one in its address`)
+  await recordBlobs(call, name, new Map([[stored.digest, stored]]))
+  return stored
 }
 
 export function receiveBytes(call: RouteCall<unknown>, bytes: Buffer): Promise<StoredBlob> {

@@ -51,7 +51,9 @@ const lineShape = z.discriminatedUnion('key', [
 
 /** Stores each file that the body contains before it reads the next one. */
 export async function receiveDraft(call: ModelCall): Promise<CommitDraft> {
-  const budget = new Budget('The commit', { lines: MOST_FILES + 1, 'deleted folders': 1000 })
+  // An import may replace all files by others.
+  const lines = 1 + MOST_FILES * (call.request.imported ? 2 : 1)
+  const budget = new Budget('The commit', { lines, 'deleted folders': 1000 })
   const blobs = new Map<string, StoredBlob>()
   const changes: CommitDraft['changes'] = []
   let header: Omit<CommitDraft, 'changes'> | undefined
@@ -81,12 +83,17 @@ export async function receiveDraft(call: ModelCall): Promise<CommitDraft> {
   return { ...header, changes }
 }
 
-export async function applyChanges(before: CommitEntry, { changes }: CommitDraft): Promise<Map<string, TreeFile>> {
+/** An import may delete a file that is gone already, because it repeats a commit after an interruption. */
+export async function applyChanges(
+  before: CommitEntry,
+  { changes }: CommitDraft,
+  isImport: boolean,
+): Promise<Map<string, TreeFile>> {
   const tree = new Map(before.files.map((file) => [file.path, file]))
   for (const change of changes) {
     if (pace.isDue) await pace.rest()
     if (!('deleted' in change)) tree.set(change.path, change)
-    else if (!remove(tree, change.deleted)) throw noEntry(before.name, change.deleted)
+    else if (!remove(tree, change.deleted) && !isImport) throw noEntry(before.name, change.deleted)
   }
   for (const folder of await foldersIn(tree.values()))
     if (tree.has(folder)) throw invalid(`${folder} cannot be both a file and a folder`)

@@ -1,14 +1,24 @@
 /** The documents about one revision of a model, and about its history. */
-import { json, type Reply } from '../../protocol/http/reply.js'
+
+import { empty, json, type Reply } from '../../protocol/http/reply.js'
+import { siteUrl } from '../../protocol/http/request.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { longJson } from '../text/long-json.js'
 import { type CommitEntry, decodeEntry, lfsPointer, type TreeFile } from './entry.js'
-import { type ModelCall, splitName } from './name.js'
+import { type ModelCall, nameIn, splitName } from './name.js'
 import { type ModelCommit, requireCommit } from './revision.js'
 
 export async function getInfo(call: ModelCall<{ revision?: string }>): Promise<Reply> {
   const commit = await requireCommit(call, call.params.revision)
   return longJson({ ...summaryOf(commit), siblings: commit.entry.files.map(siblingOf) }, commit.headers)
+}
+
+/** Clients print this address after an upload, and read the model's name from it. It leads a browser to the commit's page. */
+export async function showCommit(call: ModelCall<{ revision: string }>): Promise<Reply> {
+  const { request, repository, params } = call
+  if (!request.headers.get('accept')?.includes('text/html')) return getInfo(call)
+  const page = `/browse/${repository.key}/package/${nameIn(params)}?version=${encodeURIComponent(params.revision)}`
+  return empty(302, { location: siteUrl(request) + page, 'cache-control': 'no-store' })
 }
 
 export function summaryOf({ id: sha, entry }: Pick<ModelCommit, 'id' | 'entry'>): object {

@@ -65,6 +65,13 @@ export function checkNewName(name: string): string {
   )
 }
 
+/** The name that a request writes to. Only an import may bring one without an owner, which other registries allow. */
+export function writableName({ params, request }: ModelCall): string {
+  const name = nameIn(params)
+  const isOwnerless = !/\/|^(?:api|datasets|spaces)$/.test(splitName(name).id)
+  return request.imported && isOwnerless ? name : checkNewName(name)
+}
+
 export function isCommit(text: string): boolean {
   return /^[0-9a-f]{40}$/.test(text)
 }

@@ -20,7 +20,10 @@ export const parts: NonNullable<Format['parts']> = {
   packageOf: modelOf,
   namesOf: (name) => [name, blobsOf(name)],
   composition: {
-    linksOf: ({ meta }) => ({ contains: [], uses: blobsIn(meta), subject: undefined, isUsable: true }),
+    linksOf({ meta }) {
+      const entry = decodeEntry(meta)
+      return { contains: [], uses: blobIds(entry), parent: entry.log?.parent, subject: undefined, isUsable: true }
+    },
     subjectOf: () => undefined,
   },
 }

@@ -6,11 +6,12 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { pastLimit } from '../../protocol/reading/budget.js'
 import { batchReply, type LfsAnswer, readBatch } from '../text/lfs-batch.js'
-import { isStored, MOST_FILE_BYTES, receiveBody, recordBlobs } from './blobs.js'
+import { isStored, MOST_FILE_BYTES, receiveFile } from './blobs.js'
 import { infoIn, MOST_CARD_BYTES, splitCard } from './card.js'
-import { headOf, textOf } from './commit.js'
+import { textOf } from './commit.js'
 import { blobId, fileAt } from './entry.js'
 import { gitignore, MOST_GITIGNORE_BYTES } from './gitignore.js'
+import { headOf } from './head.js'
 import { blobPath, checkFilePath, type ModelCall, nameIn } from './name.js'
 
 /** Smaller files travel inside the commit. */
@@ -69,10 +70,7 @@ export async function postBatch(call: ModelCall): Promise<Reply> {
 }
 
 export async function putBlob(call: ModelCall<{ sha256: string }>): Promise<Reply> {
-  const stored = await receiveBody(call)
-  if (stored.digest !== call.params.sha256)
-    throw new RegistryError('invalid', `The file has the SHA-256 ${stored.digest}, not the one in its address`)
-  await recordBlobs(call, nameIn(call.params), new Map([[stored.digest, stored]]))
+  await receiveFile(call, call.params.sha256)
   return empty(200)
 }
 

@@ -14,6 +14,8 @@ export interface VersionLinks {
   contains: readonly string[]
   /** The parts that it consists of, such as layers. */
   uses: readonly string[]
+  /** The version whose parts it has inherited, as a commit has those of the one before it. */
+  parent?: string | undefined
   /** The version that it says something about, as a signature does. */
   subject: string | undefined
   /** Whether clients can install or run it. Such a version is never a mere description of another one, whatever it claims. */

@@ -1,8 +1,10 @@
 /** The traps of Hugging Face's protocol, and what went wrong in other registries. The upstream is a stand-in for the hub. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it, mock } from 'node:test'
+import { address } from '../../admin/pages/address.js'
 import { gitignore } from '../../formats/huggingface/gitignore.js'
 import { huggingface } from '../../formats/huggingface.js'
+import { approve, reject } from '../../primary/packages/admission/decisions.js'
 import { sizeOf } from '../../protocol/http/reply.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { RepositoryRecord, RepositoryRules } from '../../protocol/records/repositories.js'
@@ -39,6 +41,12 @@ describe('Hugging Face', () => {
   }
   const factsOf = async (key: string, name: string, id: string) =>
     huggingface.facts?.((await recorded(key).version(name, id)) ?? assert.fail(id), undefined)
+  const paths = async (key: string, name: string) =>
+    (await text(`${key}/api/models/${name}/tree/main`)).match(/(?<="path":")[^"]+/g)
+  const block = (key: string, rule: { versions?: string }, more: Partial<RepositoryRules> = {}) =>
+    fleet.repository(key, 'huggingface', {
+      rules: { ...NO_RULES, ...more, blocked: [{ name: '*', ...rule, reason: 'no' }] },
+    })
 
   before(async () => {
     fleet = await MemoryFleet.open()
@@ -233,9 +241,9 @@ describe('Hugging Face', () => {
     offer(hub, 'a/Bad', { w }, { cardData: { license: 'cc-by-nc-4.0' } })
     offer(hub, 'former', { w }, { id: 'a/Bad' })
     const blocks = [{ name: 'A/Bad' }, { licence: 'CC-BY-NC*' }, undefined]
-    for (const [i, block] of blocks.entries()) {
-      await mirror(`strict${i}`, { rules: { ...NO_RULES, blocked: block ? [{ ...block, reason: 'no' }] : [] } })
-      if (!block)
+    for (const [i, rule] of blocks.entries()) {
+      await mirror(`strict${i}`, { rules: { ...NO_RULES, blocked: rule ? [{ ...rule, reason: 'no' }] : [] } })
+      if (!rule)
         await fleet.configure([grant('ann', `strict${i}`, { effect: 'deny', denied: ['read'], path: 'a/Bad' })])
       for (const path of [
         'a/Bad/resolve/main/w',
@@ -278,22 +286,78 @@ describe('Hugging Face', () => {
       assert.deepEqual(facts, { licence: 'acme-1', readme: '# Title', warning })
   })
 
-  it('a commit builds on one that is quarantined, or blocked without an allowed one before it', async () => {
-    await fleet.repository('held', 'huggingface', { rules: { ...NO_RULES, holdsNew: true } })
-    await commit('held', 'we/two', { 'a.pkl': 'a' })
-    assert.match(
-      (await factsOf('held', 'we/two', await commit('held', 'we/two', { 'b.pkl': 'b' })))?.warning ?? '',
-      /a.pkl, b.pkl/,
-    )
-    assert.match(await text('held/we/two/resolve/main/a.pkl'), /quarantine/)
-    await fleet.repository('mended', 'huggingface')
-    const versions = await commit('mended', 'we/two', { good: 'good', bad: 'bad' })
-    await fleet.repository('mended', 'huggingface', {
-      rules: { ...NO_RULES, blocked: [{ name: '*', versions, reason: 'no' }] },
+  describe('in quarantine', () => {
+    const decide = (verdict: typeof approve, name: string, version: string) =>
+      verdict(
+        fleet.admission.contextOf(recorded('held').record),
+        { package: name, version },
+        { by: 'ann', reason: 'seen' },
+      )
+    before(() => fleet.repository('held', 'huggingface', { rules: { ...NO_RULES, holdsNew: true } }))
+
+    it('an upload in several commits is approved with its last one', async () => {
+      await commit('held', 'we/two', { a: 'a' })
+      const last = await commit('held', 'we/two', { b: 'b' })
+      assert.match(await text('held/we/two/resolve/main/a'), /quarantine/)
+      await decide(approve, 'we/two', last)
+      assert.deepEqual(await paths('held', 'we/two'), ['a', 'b'])
     })
-    assert.deepEqual(await outcome('mended/we/two/resolve/main/good'), [403, null])
-    await commit('mended', 'we/two', { bad: null })
-    assert.equal(await text('mended/we/two/resolve/main/good'), 'good')
+
+    const refusals: Record<string, (name: string, version: string) => unknown> = {
+      rejected: (name, version) => decide(reject, name, version),
+      removed: (name, version) =>
+        recorded('held').target?.commit([{ kind: 'remove', package: name, version }], fleet.gate.anonymous),
+      blocked: (_, versions) => block('held', { versions }, { holdsNew: true }),
+    }
+    for (const [how, refuse] of Object.entries(refusals))
+      it(`no later commit brings back the files of a ${how} one`, async () => {
+        const name = `we/${how}`
+        await decide(approve, name, await commit('held', name, { a: 'a' }))
+        const bad = await commit('held', name, { bad: 'bad' })
+        await commit('held', name, { b: 'b' })
+        const heir = await commit('held', name, { c: 'c' })
+        await refuse(name, bad)
+        await assert.rejects(decide(approve, name, heir), new RegExp(`${bad}, which \\w+ ${how}`))
+        await decide(approve, name, await commit('held', name, { d: 'd' }))
+        assert.deepEqual(await paths('held', name), ['a', 'd'])
+      })
+
+    it('an approval does not release a file that the approved commit has deleted', async () => {
+      const first = await commit('held', 'we/undone', { bad: 'bad', a: 'a' })
+      const second = await commit('held', 'we/undone', { bad: null })
+      await assert.rejects(decide(approve, 'we/undone', second), /Decide about that first/)
+      await decide(approve, 'we/undone', await commit('held', 'we/undone', { a: 'other' }))
+      assert.deepEqual(await outcome(`held/we/undone/resolve/${first}/bad`), [403, null])
+    })
+  })
+
+  it('a branch without an allowed commit starts again without files, and refuses the blocked ones', async () => {
+    const files = { good: 'good', bad: 'bad' }
+    await fleet.repository('mended', 'huggingface')
+    const versions = await commit('mended', 'we/two', files)
+    await block('mended', {})
+    await assert.rejects(commit('mended', 'we/two', { n: 'n' }), /is blocked/)
+    await block('mended', { versions })
+    assert.equal(
+      (await post('mended/api/models/we/two/commit/main', commitBody(files, { summary: 'Again' }))).status,
+      403,
+    )
+    await commit('mended', 'we/two', { n: 'n' })
+    assert.deepEqual(await paths('mended', 'we/two'), ['n'])
+  })
+
+  it('a first validator also holds the commit whose lookup is under way', async (t) => {
+    t.after(() => fleet.admission.setValidators([]))
+    await mirror('raced')
+    const answer = document({ sha: offer(hub, 'a/raced', { a: 'a' }) })
+    hub.answer('/api/models/a/raced/revision/main', (...exchange) => {
+      const validate = async () => ({ verdict: 'hold', reason: 'too new' }) as const
+      fleet.admission.setValidators([
+        { name: 'gate', mustAgree: true, appliesTo: ({ key }) => key === 'raced', validate },
+      ])
+      answer(...exchange)
+    })
+    assert.match(await text('raced/a/raced/resolve/main/a'), /quarantined in raced: gate: too new/)
   })
 
   it('commits and branches start from the commit that readers get while a later one is blocked', async () => {
@@ -301,9 +365,7 @@ describe('Hugging Face', () => {
     await fleet.repository('skipped', 'huggingface')
     const parentCommit = await commit('skipped', 'we/two', { w: 'w' })
     const versions = await commit('skipped', 'we/two', { bad: 'bad' })
-    await fleet.repository('skipped', 'huggingface', {
-      rules: { ...NO_RULES, blocked: [{ name: '*', versions, reason: 'no' }] },
-    })
+    await block('skipped', { versions })
     assert.equal((await post(`${api}/branch/side`, '{}')).status, 200)
     assert.equal((await post(`${api}/commit/main`, commitBody({ n: 'n' }, { parentCommit }))).status, 200)
     assert.deepEqual(await (await get(`${api}/tree/main`)).json(), treeOf({ n: 'n', w: 'w' }))
@@ -333,10 +395,15 @@ describe('Hugging Face', () => {
     assert.deepEqual(await outcome(`own/${name}/resolve/v1/k`), [404, 'RevisionNotFound'])
   })
 
-  it('the address that a client prints after an upload describes the commit', async () => {
+  it('the address that a client prints after an upload describes the commit, and leads a browser to its page', async () => {
     const reply = await post('own/api/datasets/we/linked/commit/main', commitBody({ a: 'a' }))
     const { commitOid, commitUrl } = JSON.parse(await reply.text())
     assert.equal(JSON.parse(await (await send(new URL(commitUrl).pathname)).text()).sha, commitOid)
+    const { headers } = await send(new URL(commitUrl).pathname, { headers: { accept: 'text/html,*/*' } })
+    assert.equal(
+      headers.get('location'),
+      new URL(address.package('own', 'datasets/we/linked', commitOid), commitUrl).href,
+    )
   })
 
   it('equal files of a commit are stored once', async (t) => {

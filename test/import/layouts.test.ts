@@ -45,6 +45,8 @@ describe("importing other products' layouts", () => {
     for (const [path, bytes] of Object.entries(files))
       assert.equal(await visitorOf(fleet).text(root + path), String(bytes), path)
   }
+  const commitsOf = async (key: string) =>
+    JSON.parse(await visitorOf(fleet).text(`${key}/api/models/acme/moss/commits/main`)).length
   const reportOf = async (job: TestImport) =>
     (await job.report())
       .map(({ path, reason }) => `${path}: ${reason}`)
@@ -75,6 +77,7 @@ describe("importing other products' layouts", () => {
       ...upload('models/acme/Moss/main/2023', { ...described, 'old.txt': 'old' }),
       ...upload('models/acme/Moss/main/2024', { ...described, 'a.txt': 'first', 'b/c.txt': 'twin', 'd.txt': 'twin' }),
       ...upload('models/acme/Moss/main/2025', { 'a.txt': 'second' }),
+      ...upload('models/reed/main/2024', { ...described, 'a.txt': 'twin' }),
       ...upload('datasets/acme/ferns/v1/2024', { '.jfrog_huggingface_dataset_info.json': '{}', 'a.csv': 'rows' }),
     ]
     const types = ['Alpine', 'Composer', 'Conda', 'GitLfs', 'HuggingFaceML', 'Terraform']
@@ -84,9 +87,12 @@ describe("importing other products' layouts", () => {
       url: 'https://forge.example',
       composerRegistryUrl: 'https://php.example/',
     }
-    const server = await productServer(
-      artifactoryAnswers(files, images, 'pro', [remote, ...types.map((type) => local(type.toLowerCase(), type))]),
-    )
+    const answers = artifactoryAnswers(files, images, 'pro', [
+      remote,
+      ...types.map((type) => local(type.toLowerCase(), type)),
+    ])
+    let lost: string | undefined
+    const server = await productServer((asked) => (lost && asked.path.endsWith(lost) ? undefined : answers(asked)))
     t.after(() => server.close())
     const job = new TestImport(fleet, 'artifactory')
     const done = await job.run({ address: server.url, auth })
@@ -105,13 +111,21 @@ describe("importing other products' layouts", () => {
       [`api/lfs/gitlfs/${storePath('moss')}`]: 'moss',
       'terraform/acme/net/aws/1.0.0.zip': MODULE,
       [`terraform/acme/moss/1.0.0/${PROVIDER_FILE}`]: PROVIDER,
+      'api/huggingfaceml/huggingfaceml/reed/resolve/main/a.txt': 'twin',
       [`${model}a.txt`]: 'first',
       [`${model}d.txt`]: 'twin',
       'api/huggingfaceml/huggingfaceml/datasets/acme/ferns/resolve/v1/a.csv': 'rows',
     })
 
-    files.push(...upload('models/acme/Moss/main/2025', { ...described, 'b/c.txt': 'twin' }))
+    files.push(...upload('models/acme/Moss/main/2025', { ...described, 'b/c.txt': 'twin', 'late.txt': 'late' }))
+    lost = 'late.txt'
     await job.round()
+    assert.match(await reportOf(job), /a\.txt: Its revision was not committed: \S+late\.txt has not come/)
+    await assertServed(`/artifactory/${model}`, { 'a.txt': 'first', 'd.txt': 'twin' })
+    lost = undefined
+    await job.round()
+    assert.doesNotMatch(await reportOf(job), /Moss/)
+    assert.equal(await commitsOf('huggingfaceml'), 2)
     await assertServed(`/artifactory/${model}`, { 'a.txt': 'second', 'b/c.txt': 'twin' })
     for (const gone of ['old.txt', 'd.txt'])
       assert.equal(await visitorOf(fleet).status(`/artifactory/${model}${gone}`), 404, gone)
@@ -184,6 +198,7 @@ describe("importing other products' layouts", () => {
       'terraform/acme/net/aws/1.0.0.zip': MODULE,
       [`terraform/acme/moss/1.0.0/${PROVIDER_FILE}`]: PROVIDER,
     })
+    assert.equal(await commitsOf('disk-huggingface'), 1)
     assertFindings(await verified(fleet, 'disk'), 0)
   })
 

@@ -10,6 +10,7 @@ import { withholds } from '../../../protocol/rules/review.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { AdmissionContext } from './context.js'
 import { oneLine } from './panel.js'
+import { parentConflict } from './parents.js'
 import { freeingSteps } from './parts.js'
 import { listingSteps } from './revisions.js'
 import { tagMoves } from './tags.js'
@@ -55,6 +56,8 @@ export async function findUnderReview(context: AdmissionContext, asked: VersionK
 /** Also approves a rejected version. The quarantined versions that it consists of are approved first. */
 export async function approve(context: AdmissionContext, key: VersionKey, decision: ReviewDecision): Promise<void> {
   const whole = await current(context, key, decision)
+  const conflict = await parentConflict(context, whole)
+  if (conflict) throw conflict
   for (const version of whole.review.needs ?? []) {
     const part = await context.metadata.version(context.repository.scope, key.package, version)
     if (part?.review?.state === 'rejected')
@@ -177,11 +180,11 @@ async function requireBytes(
   }
 }
 
-/** Whether a version that this one consists of is withheld. */
-export async function needsQuarantined(
-  { metadata, repository }: AdmissionContext,
-  { package: name, review }: ReviewedVersion,
-): Promise<boolean> {
+/** Whether a version that this one consists of, or has inherited files from, is withheld. */
+export async function needsQuarantined(context: AdmissionContext, version: ReviewedVersion): Promise<boolean> {
+  const { metadata, repository } = context
+  const { package: name, review } = version
+  if (await parentConflict(context, version)) return true
   const parts = await Promise.all((review.needs ?? []).map((part) => metadata.version(repository.scope, name, part)))
   return parts.some((part) => withholds(part?.review))
 }

@@ -1,0 +1,37 @@
+/** Files from another registry arrive as blobs, and one commit then names those of a revision. Sources name a file by its download address. */
+import { RegistryError } from '../../protocol/errors.js'
+import { sendWhole } from '../../protocol/format/bare-file.js'
+import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
+import { apiPath, blobPath, checkFilePath, checkNewRef, PARAMS } from './name.js'
+
+const REVISION = new RegExp(`^(${PARAMS.name.source})/resolve/([^/]+)/`)
+
+export const imports: ImportSupport = {
+  makesCommits: true,
+  place: ({ path }) => ({ group: addressOf(path).name }),
+  requests(file) {
+    const { folder, name, branch } = addressOf(file.item.path)
+    if (folder === '') throw new RegistryError('invalid', 'The path is not MODEL/resolve/REVISION/FILE')
+    checkNewRef(branch)
+    checkFilePath(file.item.path.slice(folder.length))
+    return onlyRequest(sendWhole('PUT', `/${blobPath(name, file.sha256)}`, file))
+  },
+  revisions: {
+    folderOf: (path) => addressOf(path).folder,
+    commit(folder, files, deleted) {
+      const { name, branch } = addressOf(folder)
+      const lines = [
+        { key: 'header', value: { summary: 'Import from another registry' } },
+        ...deleted.map((path) => ({ key: 'deletedFile', value: { path } })),
+        ...[...files].map(([path, oid]) => ({ key: 'lfsFile', value: { path, oid } })),
+      ]
+      const body = lines.map((line) => JSON.stringify(line)).join('\n')
+      return sendText('POST', `/${apiPath(name)}/commit/${encodeURIComponent(branch)}`, body)
+    },
+  },
+}
+
+function addressOf(path: string): { folder: string; name: string; branch: string } {
+  const [folder = '', name = '', branch = ''] = REVISION.exec(path) ?? []
+  return { folder, name: name.toLowerCase(), branch }
+}
