@@ -158,6 +158,19 @@ describe('cairn export', () => {
     assert.equal((await cairn(from, ['export', at('hidden'), 'secret'], { token })).code, 3)
   })
 
+  it('keeps a branch whose newest commit is blocked at the commit that clients get', async () => {
+    await create('models', 'huggingface')
+    for (const file of ['good', 'bad']) await put(`models/acme/moss/resolve/main/${file}`, file)
+    const { sha: versions } = JSON.parse(await download(from, 'models/api/models/acme/moss'))
+    await from.api('PATCH', '/api/v1/repositories/models', {
+      blocked: [{ name: 'acme/moss', versions, reason: 'Malware' }],
+    })
+    const lists = (await exported('rewound', 'models')).flatMap((line) =>
+      line.kind === 'document' ? [line.place, line.text] : [],
+    )
+    assert.deepEqual(lists, ['acme/moss/-/refs/main', `${sha256('good')} good\n`])
+  })
+
   it('carries names that no disk can hold', async () => {
     await create('odd')
     const paths = ['a', 'a/b', 'a.part', 'ü ?#%/x', 'n'.repeat(255)]

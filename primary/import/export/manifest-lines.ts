@@ -156,16 +156,23 @@ class RepositoryExport {
     }
   }
 
-  /** Leaves out tags of versions that are removed or withheld, or that the principal may not read. */
+  /**
+   * Leaves out tags of versions that are removed or withheld, or that the principal may not read. A tag for which clients get its last
+   * allowed version names that one.
+   */
   async #usableTags(
     name: string,
     tags: Record<string, string | null>,
     exported: ReadonlySet<string>,
   ): Promise<Record<string, string | null>> {
     const usable: [string, string | null][] = []
-    for (const [tag, version] of Object.entries(tags))
+    for (const [tag, recorded] of Object.entries(tags)) {
+      const withheld = await this.#repository.withheldTag?.(name, tag)
+      // The tag may have moved since the export began.
+      const version = withheld?.version === recorded ? (withheld.staysWith ?? recorded) : recorded
       if (version === null || exported.has(version) || (await this.#isUsable(name, version)))
         usable.push([tag, version])
+    }
     return Object.fromEntries(usable)
   }
 
