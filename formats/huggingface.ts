@@ -16,7 +16,7 @@ import { SETTINGS } from './huggingface/gated.js'
 import { getInfo, listCommits, showCommit } from './huggingface/info.js'
 import { lock } from './huggingface/lock.js'
 import { createModel, removeModel } from './huggingface/model.js'
-import { MAIN, modelOf, nameIn, PARAMS } from './huggingface/name.js'
+import { MAIN, modelOf, nameIn, PARAMS, splitName } from './huggingface/name.js'
 import { parts, promotion, removedWith, restoredWith, retainable, upkeep } from './huggingface/parts.js'
 import { createBranch, createTag, listRefs, removeBranch, removeTag } from './huggingface/refs.js'
 import { getStored, resolve } from './huggingface/resolve.js'
@@ -69,6 +69,7 @@ export const huggingface: Format = {
   grammar: {
     name: (text) => text.toLowerCase(),
     hasLowercasePaths: true,
+    withoutKind: (name) => splitName(name).id,
     // Commits have no order, so only the branch tells which one is the newest.
     newest: { tag: MAIN, of: () => undefined },
     licence: storedLicence,

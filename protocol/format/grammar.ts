@@ -45,6 +45,8 @@ export interface Grammar {
    * Default: none.
    */
   enclosing?(name: string): readonly string[]
+  /** For ecosystems with several kinds of packages: the name without its kind. Reserving that reserves all kinds. Default: the name. */
+  withoutKind?(name: string): string
   /**
    * The packages that a path names without being one of their files, such as the path of a checksum. If one of them is private, no upstream
    * is asked for the path. Default: none.

@@ -75,8 +75,9 @@ export class RuleSet implements ReasonSource {
     const is = (glob: string | undefined) => glob === undefined || namesPackage(glob, name, this.#grammar)
     const blocks = this.#blocks.flatMap((block) => (is(block.name) ? [block.judge] : []))
     const exceptions = this.#exceptions(name)
+    const bare = this.#grammar.withoutKind?.(name) ?? name
     const about = {
-      reserved: reservedNames.some(is),
+      reserved: reservedNames.some((glob) => is(glob) || (bare !== name && namesPackage(glob, bare, this.#grammar))),
       merged: mergedNames.some(is),
       blocks: firstOf(blocks),
       all: firstOf([...blocks, minimumAgeJudge(this.#key, cooldownDays, exceptions)]),

@@ -266,6 +266,14 @@ describe('Hugging Face', () => {
     assert.ok(!hub.asked.some(({ path }) => /secret/i.test(path)))
   })
 
+  it("one pattern reserves an owner's models, data sets and spaces", async () => {
+    await mirror('reserved', { rules: { ...NO_RULES, reservedNames: ['corp/*'] } })
+    for (const kind of ['models', 'datasets', 'spaces']) await get(`reserved/api/${kind}/Corp/plan`)
+    assert.ok(!hub.asked.some(({ path }) => /corp/i.test(path)))
+    offer(hub, 'datasets/a/free', { a: 'a' })
+    assert.equal(await text('reserved/datasets/a/free/resolve/main/a'), 'a')
+  })
+
   it("a search lists local models before the upstream's", async () => {
     await commit('own', 'we/fern', { 'README.md': '---\ntags: [green]\n---\n' })
     hub.answer('/api/models?filter=green', document([{ id: 'a/leaf' }, { id: 'We/Fern' }]))
