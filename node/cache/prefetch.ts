@@ -287,7 +287,7 @@ function noRoom(path: string): RegistryError {
 
 /** The primary passes on the files of a quarantined version only after its approval. */
 function filesOf(change: Change): PackageFile[] {
-  if (change.kind === 'hold') return [change.file]
+  if (change.kind === 'hold') return change.file.removedAt ? [] : [change.file]
   if (change.kind === 'withdraw') return change.freed ?? []
   const files = change.kind === 'publish' ? change.manifest.files : change.kind === 'add' ? change.files : []
   return files.some(isMark) ? [] : files

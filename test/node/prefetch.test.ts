@@ -91,6 +91,8 @@ describe('pins', () => {
       const file = { path, digest: String(at).repeat(64), root: '0'.repeat(64), size: 1, hashes: {} } as never
       prefetch.apply({ kind: 'hold', scope: record.scope, at: '', by: '', file } as never)
     }
+    const removed = { path: 'kept/gone', digest: '2'.repeat(64), size: 1, removedAt: fleet.now() }
+    prefetch.apply({ kind: 'hold', scope: record.scope, at: '', by: '', file: removed } as never)
     assert.deepEqual([...pinned], ['0'.repeat(64)])
     assert.equal(prefetch.waiting, 0)
     await prefetch.learn([policy], undefined)
