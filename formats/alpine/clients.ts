@@ -12,23 +12,20 @@ import { command } from '../../protocol/runtime/shell-command.js'
 import { KEY_ARCHIVE } from './keys.js'
 import { USUAL_FOLDER } from './name.js'
 
-export function clients({ base, user, isPublic, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
+export function clients({ base, user, isPublic, isRemote, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
   const address = isPublic ? base : withCredentials(base, user)
   const folder = asked.files?.[0]?.split('/').slice(0, -2).join('/') ?? USUAL_FOLDER
   const source = folder === '' ? address : `${address}/${command`${folder}`}`
   const wanted = command`${exactly(asked, '=')}`
-  const trust = `wget -qO- ${address}/${KEY_ARCHIVE} | tar -xz -C /etc/apk/keys`
+  // A mirror has the upstream's signatures, and nothing verifies the keys that the upstream may offer.
+  const trust = isRemote ? [] : [`wget -qO- ${address}/${KEY_ARCHIVE} | tar -xz -C /etc/apk/keys`]
   return [
     {
       client: 'apk',
-      configure: shell(trust, `echo ${source} >> /etc/apk/repositories`),
+      configure: shell(...trust, `echo ${source} >> /etc/apk/repositories`),
       publish: shell(`curl -u ${user}:${TOKEN} -T your-package.apk ${base}/${USUAL_FOLDER}/`),
       install: shell(`apk add -U ${wanted}`),
-      installOnce: shell(
-        "# A remote repository has the upstream's signatures, and needs only the second command.",
-        trust,
-        `apk add -U -X ${source} ${wanted}`,
-      ),
+      installOnce: shell(...trust, `apk add -U -X ${source} ${wanted}`),
     },
     {
       client: 'apk with a mirror',

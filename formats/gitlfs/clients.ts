@@ -9,16 +9,18 @@ import {
 } from '../../protocol/format/client-guide.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
-export function clients({ base, user, isPublic, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
+export function clients({ base, user, isPublic, isRemote, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
   const { origin } = new URL(base)
+  const address = isRemote
+    ? [
+        `git config lfs.url ${base}`,
+        '# To push large files, also set lfs.pushurl to the LFS endpoint of your Git server.',
+      ]
+    : [`git config -f .lfsconfig lfs.url ${base}`]
   return [
     {
       client: 'git-lfs',
-      configure: shell(
-        'git lfs install',
-        `git config -f .lfsconfig lfs.url ${base}`,
-        'git config -f .lfsconfig lfs.locksverify true',
-      ),
+      configure: shell('git lfs install', ...address),
       logIn: shell(
         `git config --global credential.${origin}.helper store`,
         // Nothing else makes the client log in to a public virtual repository that has private members.
@@ -26,6 +28,8 @@ export function clients({ base, user, isPublic, package: asked = ANY_PACKAGE }: 
         `echo "url=${withCredentials(origin, user)}" | git credential approve`,
       ),
       publish: shell(
+        // With this setting, every push fails if the repository takes no writes.
+        'git config -f .lfsconfig lfs.locksverify true',
         "git lfs track '*.bin'",
         "git add .lfsconfig .gitattributes '*.bin'",
         "git commit -m 'Add large files'",

@@ -50,7 +50,13 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
 /** The repository as the reader's clients reach it. */
 export function targetOf(repository: RepositoryRecord, principal: Principal, request: HttpRequest): GuideTarget {
   const base = repositoryUrl(siteUrl(request), repository.key)
-  return { base, key: repository.key, user: principal.user?.name ?? 'YOU', isPublic: repository.public }
+  return {
+    base,
+    key: repository.key,
+    user: principal.user?.name ?? 'YOU',
+    isPublic: repository.public,
+    isRemote: repository.type === 'remote',
+  }
 }
 
 export function formatsEndpoint({ formats }: { formats: readonly Format[] }): ApiEndpoint {

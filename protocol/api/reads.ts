@@ -251,7 +251,7 @@ export function snippetOf(record: RepositoryRecord, formats: readonly Format[], 
     key: record.key,
     format: record.format,
     url,
-    snippet: format ? snippetText(format, { base: url, key: record.key }) : '',
+    snippet: format ? snippetText(format, { base: url, key: record.key, isRemote: record.type === 'remote' }) : '',
   }
 }
 

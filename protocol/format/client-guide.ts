@@ -36,6 +36,8 @@ export interface GuideTarget {
   user: string
   /** Anybody can read it, so that only publishing needs a token. */
   isPublic: boolean
+  /** It is a remote repository, or a snapshot of one. */
+  isRemote?: boolean
   /** What to install. Default: an example. */
   package?: InstalledPackage
 }

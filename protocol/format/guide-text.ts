@@ -38,8 +38,8 @@ export function installsOf(format: Format, target: GuideTarget & { package: Inst
 }
 
 /** The lines of a format's main clients for a public repository. They can be pasted one after the other. */
-export function snippetText(format: Format, { base, key }: Pick<GuideTarget, 'base' | 'key'>): string {
-  const guides = format.clients?.({ base, key, user: 'YOU', isPublic: true }) ?? []
+export function snippetText(format: Format, target: Pick<GuideTarget, 'base' | 'key' | 'isRemote'>): string {
+  const guides = format.clients?.({ ...target, user: 'YOU', isPublic: true }) ?? []
   const blocks = blocksOf(guides.slice(0, IN_SNIPPET).map(({ ci: _, ...guide }) => guide))
   // Programs that read the snippets know these words for credentials.
   return blocks.map(({ text }) => text.replaceAll(`YOU:${TOKEN}`, 'USER:TOKEN')).join('\n\n')

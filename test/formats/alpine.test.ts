@@ -21,6 +21,7 @@ import {
   listedApks,
 } from '../support/apk-package.js'
 import { access, grant, MemoryFleet, type Send, user } from '../support/memory-fleet.js'
+import { restOver } from '../support/memory-rest.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, tagged } from '../support/upstream.js'
 
 const DIRECTORY = 'v3.22/main/x86_64'
@@ -199,6 +200,15 @@ describe('Alpine repositories', () => {
     await put('new/v3.22/main', { name: 'moss' })
     assert.deepEqual(await listed(`around/${DIRECTORY}`), ['x86_64/moss-1.0-r0'])
   })
+
+  for (const [format, line] of Object.entries({ alpine: 'keys.tar.gz', gitlfs: 'locksverify' }))
+    it(`the guide of a remote ${format} repository has no line with ${line}`, async () => {
+      for (const type of ['local', 'remote'] as const) {
+        const { key } = await fleet.repository(`${format}-${type}`, format, { type })
+        const guide = JSON.stringify(await restOver(fleet)(`/repositories/${key}/guide`))
+        assert.equal(guide.includes(line), type === 'local')
+      }
+    })
 
   it('a package is refused if apk cannot read one of its dependencies', async () => {
     await fleet.repository('needs', 'alpine')
