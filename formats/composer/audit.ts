@@ -11,9 +11,8 @@ import type { Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { decodeForm } from '../../protocol/reading/form-fields.js'
 import { pace } from '../../protocol/reading/pace.js'
-import type { Repository } from '../../protocol/repository.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
-import { AuditAnswers, advisoryUrl, clientSeverity, notAuditedError } from '../text/audit.js'
+import { AuditAnswers, advisoryUrl, clientSeverity } from '../text/audit.js'
 import { readBody } from '../text/body.js'
 import { objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
@@ -32,15 +31,11 @@ export async function audit(call: RouteCall<unknown>): Promise<Reply> {
   const asked = [...form].flatMap(([field, name]) => (field.startsWith('packages[') ? name.toLowerCase() : []))
   if (asked.length === 0) throw new RegistryError('invalid', 'The form names no package: send packages[]=vendor/name')
   const names = [...new Set(asked)].filter(isName)
-  const answers = await AuditAnswers.of(call, call.consult(names, reportOf))
-  // This throws unless an upstream or an archive covers the ecosystem.
-  answers.warning(false)
+  const answers = await AuditAnswers.of(call, names, reportOf)
+  answers.requireComplete(names)
   const advisories = new Map<string, JsonObject[]>()
   for (const name of names) {
     if (pace.isDue) await pace.rest()
-    const isCovered = answers.audit?.isComplete || answers.reports.some((report) => report.has(name))
-    if (!isCovered && !(await isOwn(call.repository, name)))
-      throw notAuditedError(answers.audit, `, and no upstream could be asked about ${name}`)
     const told = [
       ...new Map(
         answers.reports.flatMap((report) => report.get(name) ?? []).map((one) => [one.advisoryId, one]),
@@ -56,11 +51,6 @@ export async function audit(call: RouteCall<unknown>): Promise<Reply> {
     if (entries.length > 0) advisories.set(name, entries)
   }
   return longJson({ advisories }, { 'cache-control': 'no-store' })
-}
-
-async function isOwn({ members = [] }: Repository, name: string): Promise<boolean> {
-  for (const member of members) if (member.record.type === 'local' && (await member.package(name))) return true
-  return false
 }
 
 /** undefined: the upstream offers no audit of these packages. */

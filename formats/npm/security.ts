@@ -31,7 +31,8 @@ export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
   const { request, principal } = call
   const sent = await readAuditedVersions(decodedBody(request, AUDIT_BYTES), undefined, clientOf(request, principal))
   const versions = new Map(sent)
-  const answers = await requestReports(call, BULK, [...versions.keys()], async (told) => {
+  const names = [...versions.keys()]
+  const answers = await requestReports(call, BULK, names, async (told) => {
     await pace.rest()
     return Buffer.from(`{${told.map((name) => `${JSON.stringify(name)}:${JSON.stringify(versions.get(name))}`)}}`)
   })
@@ -39,7 +40,8 @@ export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
   for (const answer of answers.reports)
     for (const name of Object.keys(answer)) {
       const advisories = answer[name]
-      if (Array.isArray(advisories)) merged.set(name, [...(merged.get(name) ?? []), ...advisories])
+      if (Array.isArray(advisories) && advisories.length > 0)
+        merged.set(name, [...(merged.get(name) ?? []), ...advisories])
       if (pace.isDue) await pace.rest()
     }
   const { audit } = answers
@@ -49,7 +51,7 @@ export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
       const known = await bulkEntries({ audit, request }, name, listed, told)
       if (known.length > 0) merged.set(name, [...told, ...known])
     }
-  return longJson(merged, headersWith(answers.warning(merged.size > 0)))
+  return longJson(merged, headersWith(answers.warning(merged.size > 0, names)))
 }
 
 /** The older API, which receives the whole dependency tree: npm 6, pnpm up to version 10. */
@@ -64,8 +66,9 @@ export async function auditTree(call: RouteCall<unknown>): Promise<Reply> {
   const known = audit ? [await treeReport({ audit, request: call.request }, packages, told)] : []
   const [first = {}, ...others] = [...reports, ...known]
   if (pace.isDue) await pace.rest()
-  const hasFindings = known.some(({ actions }) => Array.isArray(actions) && actions.length > 0)
-  return longJson(others.reduce(mergeReports, first), headersWith(answers.warning(hasFindings)))
+  const hasFindings = told.length > 0 || known.some(({ actions }) => Array.isArray(actions) && actions.length > 0)
+  const installed = packages.map(({ name }) => name)
+  return longJson(others.reduce(mergeReports, first), headersWith(answers.warning(hasFindings, installed)))
 }
 
 function headersWith(warning: string | undefined): Record<string, string> {
@@ -84,7 +87,7 @@ function requestReports(
   names: string[],
   body: (told: readonly string[]) => Promise<Uint8Array>,
 ): Promise<AuditAnswers<JsonObject>> {
-  const asking = call.consult(names, async (ask, told) => {
+  return AuditAnswers.of(call, names, async (ask, told) => {
     const report = await parseAnswer(
       await ask({
         path,
@@ -96,7 +99,6 @@ function requestReports(
       throw new RegistryError('upstream', 'The upstream answered with something that is not an audit report')
     return report
   })
-  return AuditAnswers.of(call, asking)
 }
 
 function mergeReports(one: JsonObject, other: JsonObject): JsonObject {

@@ -55,7 +55,7 @@ export async function hasVulnerabilities(
 
 /** The index names one page, with the vulnerabilities of all upstreams and of the registry. */
 export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<Reply> {
-  const answers = await AuditAnswers.of(call, call.consult([], askPages))
+  const answers = await AuditAnswers.of(call, [], askPages)
   const headers = await headersOf(answers)
   const times = [answers.audit?.changedAt, ...answers.reports.flat().map((page) => page['@updated'])]
     .map((time) => stringIn(time))
@@ -69,12 +69,11 @@ export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<
 }
 
 export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Reply> {
-  const asking = call.consult([], async (ask, _, mayRead) => {
+  const answers = await AuditAnswers.of(call, [], async (ask, _, mayRead) => {
     const pages = await askPages(ask)
     const readable = (page: JsonObject) => Object.fromEntries(Object.entries(page).filter(([id]) => mayRead(id)))
     return pages && Promise.all(pages.map((page) => askPage(ask, page).then(readable)))
   })
-  const answers = await AuditAnswers.of(call, asking)
   const headers = await headersOf(answers)
   const all = new Map<string, unknown[]>()
   for (const page of answers.reports.flat())
@@ -141,6 +140,6 @@ async function askPage(ask: AskUpstream, page: JsonObject): Promise<JsonObject> 
 /** Throws if neither the upstreams nor the registry know vulnerabilities. */
 async function headersOf(answers: AuditAnswers<unknown>): Promise<Record<string, string>> {
   const names = await answers.audit?.names()
-  const warning = answers.warning(names !== undefined && names.size > 0)
+  const warning = answers.warning(names !== undefined && names.size > 0, [])
   return warning === undefined ? NO_STORE : { ...NO_STORE, 'x-nuget-warning': warning }
 }

@@ -409,6 +409,7 @@ export class Registry {
               members: this.members(record),
               readableIn: (member) => this.#views.readableNames(record, member, principal),
               merges: (name) => this.merges(record, name),
+              mergesUpstreams: record.mergesUpstreams === true,
               locals: metadata.repositories().filter((one) => one.format === format.name && one.type === 'local'),
               signal: request.signal,
             },

@@ -4,6 +4,7 @@
  *
  * An upstream is never told a private name: a name that a rule reserves, a name that a local member of the repository has, or a name that
  * another local repository of the format has and the upstream itself has never listed. Neither is it told a name that is denied to the client.
+ * Upstreams can be private, too, so a name that only another upstream lists is told only where an installation would ask for it.
  */
 
 import { RegistryError } from '../errors.js'
@@ -41,10 +42,21 @@ export interface UpstreamGateway {
 export type AskUpstream = (question: UpstreamQuestion) => Promise<UpstreamAnswer>
 
 /**
- * Asks one upstream. `names`: those of the given names that this upstream may be told. `mayRead` tells which packages of its
- * answer the client may see.
+ * Why an upstream is not told a name. `own`: a local member has it. `elsewhere`: another upstream provides it. `private`: it is reserved or
+ * denied, or another local repository has it.
  */
-export type Consult<T> = (ask: AskUpstream, names: readonly string[], mayRead: (name: string) => boolean) => Promise<T>
+export type WithholdingReason = 'own' | 'elsewhere' | 'private'
+
+/**
+ * Asks one upstream. `names`: those of the given names that this upstream may be told. `mayRead` tells which packages of its
+ * answer the client may see. `withheld` has the rest of the given names.
+ */
+export type Consult<T> = (
+  ask: AskUpstream,
+  names: readonly string[],
+  mayRead: (name: string) => boolean,
+  withheld: ReadonlyMap<string, WithholdingReason>,
+) => Promise<T>
 
 export interface ConsultContext {
   /** undefined on a node. */
@@ -55,6 +67,8 @@ export interface ConsultContext {
   readableIn: (record: RepositoryRecord) => ((name: string) => boolean) | undefined
   /** Whether all members show their versions of this name, so that upstreams are asked about it even if a local member has it. */
   merges: (name: string) => boolean
+  /** Whether later upstreams are asked about a name that an earlier one has. */
+  mergesUpstreams: boolean
   /** Local repositories of the same format. */
   locals: readonly RepositoryRecord[]
   signal: AbortSignal
@@ -86,7 +100,7 @@ function withoutDelay(error: unknown): unknown {
 }
 
 async function consultAll<T>(
-  { gateway, members, readableIn, merges, locals, signal }: ConsultContext,
+  { gateway, members, readableIn, merges, mergesUpstreams, locals, signal }: ConsultContext,
   names: readonly string[],
   consult: Consult<T>,
 ): Promise<T[]> {
@@ -107,18 +121,27 @@ async function consultAll<T>(
   const holders = new Map<string, string[]>()
   for (const { scope, name } of recorded) holders.set(name, [...(holders.get(name) ?? []), scope])
   const own = new Set(members.filter(({ record }) => record.type === 'local').map(({ record }) => sourceScope(record)))
-  const isPrivate = (name: string, upstream: string) => {
-    const holding = holders.get(name) ?? []
-    if (holding.some((scope) => own.has(scope))) return !merges(name)
-    return holding.length > 0 && !holding.includes(upstream)
-  }
+  const upstreams = remotes.map(({ record }) => sourceScope(record))
   return Promise.all(
-    remotes.map(({ record, repository, mayRead }) =>
-      consult(
-        (question) => gateway.ask(record, question, signal),
-        names.filter((name) => mayRead(name) && !repository.reserves?.(name) && !isPrivate(name, sourceScope(record))),
-        mayRead,
-      ),
-    ),
+    remotes.map(({ record, repository, mayRead }, place) => {
+      const whyWithheld = (name: string): WithholdingReason | undefined => {
+        const holding = holders.get(name) ?? []
+        const isOwn = holding.some((scope) => own.has(scope))
+        if (isOwn && !merges(name)) return 'own'
+        if (!mayRead(name) || repository.reserves?.(name)) return 'private'
+        if (isOwn || holding.length === 0 || holding.includes(sourceScope(record))) return undefined
+        const provider = upstreams.findIndex((scope) => holding.includes(scope))
+        if (provider < 0) return 'private'
+        const isAskedAnyway = place < provider || mergesUpstreams || merges(name)
+        return isAskedAnyway && holding.every((scope) => upstreams.includes(scope)) ? undefined : 'elsewhere'
+      }
+      const withheld = new Map<string, WithholdingReason>()
+      for (const name of names) {
+        const reason = whyWithheld(name)
+        if (reason) withheld.set(name, reason)
+      }
+      const told = names.filter((name) => !withheld.has(name))
+      return consult((question) => gateway.ask(record, question, signal), told, mayRead, withheld)
+    }),
   )
 }

@@ -116,6 +116,36 @@ describe('queries that only an upstream can answer', () => {
     ])
   })
 
+  it('an audit names the packages that no upstream was told, unless a local member has them', async () => {
+    await publishOwn('left')
+    upstream.answer(BULK, replying({}))
+    for (const side of SIDES) {
+      const reply = await post(BULK, { left: ['1.0.0'], right: ['1.0.0'] }, { side })
+      assert.equal(reply.status, 200)
+      assert.match(reply.headers.get('npm-notice') ?? '', /about left, so this audit is incomplete/)
+      assert.equal((await post(BULK, { left: ['1.0.0'] }, { key: 'all', side })).headers.get('npm-notice'), null)
+    }
+  })
+
+  it("one upstream's empty report does not clear a package of another upstream that it was not told", async () => {
+    await fleet.repository('quiet', 'npm', { type: 'remote', upstream: `${upstream.url}quiet/` })
+    await fleet.repository('first', 'npm', { type: 'virtual', members: ['quiet', 'remote'] })
+    await fleet.repository('last', 'npm', { type: 'virtual', members: ['remote', 'quiet'] })
+    const entry = { name: 'left', version: '1.0.0', dist: { tarball: `${upstream.url}quiet/left/-/left-1.0.0.tgz` } }
+    upstream.answer('/quiet/left', replying({ name: 'left', 'dist-tags': {}, versions: { '1.0.0': entry } }))
+    assert.equal((await get('/left', { key: 'first' })).status, 200)
+    const versions = { left: ['1.0.0'], right: ['1.0.0'] }
+    for (const [path, body] of Object.entries({ [BULK]: versions, [AUDITS]: { dependencies: { left: {} } } })) {
+      upstream.answer(path, replying({}))
+      assert.match(await (await post(path, body, { key: 'first' })).text(), /about left: nothing was audited/)
+    }
+    upstream.answer(BULK, replying({ right: [advisory] }))
+    assert.match((await post(BULK, versions, { key: 'first' })).headers.get('npm-notice') ?? '', /about left/)
+    assert.doesNotMatch(JSON.stringify(told), /left/)
+    assert.equal((await post(BULK, versions, { key: 'last' })).headers.get('npm-notice'), null)
+    assert.deepEqual(told.at(-1), versions)
+  })
+
   it('audits of several upstreams are merged', async () => {
     const second = await scriptedUpstream()
     await fleet.repository('second', 'npm', { type: 'remote', upstream: second.url })
