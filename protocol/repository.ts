@@ -237,6 +237,8 @@ export interface PublishTarget {
     unchanged?: { package: string; last: number },
     present?: readonly VersionKey[],
   ): Promise<Position>
+  /** A file that was removed, however long ago. */
+  removed(path: string): Promise<RemovedFile | undefined>
   /** A removed file that is still within its retention period, so that a `restore` of its version brings it back. */
   restorable(path: string): Promise<RemovedFile | undefined>
   /** Signs a text with the repository's newest OpenPGP key. A node has no such key, and uses a temporary one. */

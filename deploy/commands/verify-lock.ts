@@ -19,9 +19,16 @@ import { sentenceOf } from '../../protocol/lock-files/verdict.js'
 import { parseVerifierKey } from '../../protocol/log/checkpoint.js'
 import { type Client, record } from '../client.js'
 import { loadClientFormats } from '../format-modules/setting.js'
+import { downloadedSum } from '../lock/downloaded-sum.js'
 import { pagesOf } from '../lock/holder.js'
 import { readLockFile } from '../lock/lock-file.js'
-import { judgePublished, type LockException, type LockProofs, type PublishedLock } from '../lock/published.js'
+import {
+  type JudgingOptions,
+  judgePublished,
+  type LockException,
+  type LockProofs,
+  type PublishedLock,
+} from '../lock/published.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { demandLogKey, demandWitnesses, type ProofFlags, trustedLogKey } from './proof.js'
 
@@ -43,15 +50,15 @@ export function isOfLock(saved: unknown): boolean {
 /** `saved`: contents of the file that `--proof` names, if it is given. */
 export async function verifyLock(file: string, saved: unknown, flags: Flags, terminal: Terminal): Promise<void> {
   await loadClientFormats(terminal)
-  const { locked, elsewhere, unchecked, proofs, key } =
+  const { locked, elsewhere, unchecked, proofs, key, computeSum } =
     saved === undefined
       ? await lockFromRegistry(file, flags, terminal)
       : await lockFromProof(file, parseSaved(saved), flags, terminal)
   const { format, platform } = proofs
   const trusted = parseVerifierKey(key)
   demandWitnesses(proofs.checkpoint, flags)
-  const reading = { format, any: flags.any === true, isPartial: platform !== null }
-  const published = withUnchecked(judgePublished(locked, proofs, trusted, reading), unchecked)
+  const reading = { format, any: flags.any === true, isPartial: platform !== null, computeSum }
+  const published = withUnchecked(await judgePublished(locked, proofs, trusted, reading), unchecked)
   if (flags.saveProof !== undefined && saved === undefined)
     await writeFile(resolve(terminal.folder, flags.saveProof), `${JSON.stringify(proofs)}\n`)
   const { versions, proved, exceptions, checkpoint } = published
@@ -68,7 +75,7 @@ function parseSaved(saved: unknown): Saved {
   throw new RegistryError('invalid', 'This is not a proof of a lock file', { code: 'proof_invalid' })
 }
 
-interface LockToVerify extends Required<LockContent> {
+interface LockToVerify extends Required<LockContent>, Pick<JudgingOptions, 'computeSum'> {
   proofs: Saved
   /** Public key of the log. */
   key: string
@@ -89,7 +96,10 @@ async function lockFromRegistry(file: string, flags: Flags, terminal: Terminal):
     ...(platform === null ? {} : { platform }),
     ...(flags.witness === undefined ? {} : { cosigned: true }),
   })
-  return { ...content, key, proofs: { format, platform, ...proofs } }
+  const found = { ...content, key, proofs: { format, platform, ...proofs } }
+  // A saved proof must suffice without any download.
+  if (flags.saveProof !== undefined) return found
+  return { ...found, computeSum: (proved) => downloadedSum({ client, path, format }, proved) }
 }
 
 async function lockFromProof(file: string, proofs: Saved, flags: Flags, terminal: Terminal): Promise<LockToVerify> {

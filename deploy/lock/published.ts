@@ -28,6 +28,8 @@ export interface JudgingOptions {
   any: boolean
   /** The proofs cover only the files for one platform. */
   isPartial: boolean
+  /** Computes the ecosystem's own hash of a file whose record lacks it. */
+  computeSum?: ((file: ProvedFile) => Promise<FileSum | undefined>) | undefined
 }
 
 /** `unproved`: the registry says that the file is recorded with these hashes, but the log does not prove it. */
@@ -49,15 +51,16 @@ export interface PublishedLock {
 }
 
 /** Throws `corrupt` for invalid proofs. */
-export function judgePublished(
+export async function judgePublished(
   locked: readonly LockedVersion[],
   proofs: LockProofs,
   { fleet, publicKey }: { fleet: string; publicKey: Uint8Array },
   reading: JudgingOptions,
-): PublishedLock {
+): Promise<PublishedLock> {
   const checkpoint = verifyCheckpoint(proofs.checkpoint, fleet, publicKey)
   const prover = new Judge(proofs, checkpoint, reading)
-  const exceptions = locked.flatMap((one) => prover.exceptions(one))
+  const exceptions: LockException[] = []
+  for (const one of locked) exceptions.push(...(await prover.exceptions(one)))
   const excepted = new Set(exceptions.map(versionKey))
   return { versions: locked.length, proved: locked.length - excepted.size, exceptions, checkpoint }
 }
@@ -67,6 +70,8 @@ class Judge {
   readonly #entries: ReadonlyMap<number, LockProofs['entries'][number]>
   /** Changes whose proof of inclusion in the log was verified, by number. */
   readonly #changes = new Map<number, Change>()
+  /** The results of `computeSum`, by digest. */
+  readonly #computed = new Map<string, FileSum>()
   readonly #checkpoint: Checkpoint
   readonly #reading: JudgingOptions
 
@@ -77,7 +82,7 @@ class Judge {
     this.#reading = reading
   }
 
-  exceptions(locked: LockedVersion): LockException[] {
+  async exceptions(locked: LockedVersion): Promise<LockException[]> {
     const { package: name, version, files } = locked
     const item = this.#items.get(versionKey(locked))
     const common = { package: name, version }
@@ -85,10 +90,18 @@ class Judge {
       return [{ ...common, file: null, kind: 'missing', reason: item?.reason ?? 'Nothing is said of it' }]
     const said = item.files.map((file) => ({ ...file, proved: this.#proved(file) }))
     const hashed = files.filter(({ sums }) => sums.length > 0)
+    for (const file of said) await this.#computeIfNeeded(file, hashed)
     const wrong = said.flatMap((file) => this.#wrongIn(file, hashed))
     const isEnough = this.#reading.any && wrong.length < said.length && wrong.every(({ kind }) => kind !== 'differs')
     const found = isEnough ? [] : wrong.length > 0 ? wrong : this.#unmatched(said, hashed)
     return found.map((one) => ({ ...common, ...one }))
+  }
+
+  async #computeIfNeeded({ proved, state, sums = [] }: Judged, hashed: readonly LockedFile[]): Promise<void> {
+    if (!proved || state !== 'recorded' || sums.length === 0) return
+    const isUndecided = hashed.some((one) => this.#agrees(proved, one.sums) === undefined)
+    const sum = isUndecided && (await this.#reading.computeSum?.(proved))
+    if (sum) this.#computed.set(proved.digest, sum)
   }
 
   /** Compares a published file with the hashes of the lock file. Without a hash, it is enough that the log proves some file there. */
@@ -112,7 +125,8 @@ class Judge {
 
   /** undefined: the record of the published file does not have the hashes that the lock file uses. */
   #agrees(proved: ProvedFile, sums: readonly FileSum[]): boolean | undefined {
-    const told = formats.find(({ name }) => name === this.#reading.format)?.lock?.told?.(proved) ?? []
+    const lock = formats.find(({ name }) => name === this.#reading.format)?.lock
+    const told = (lock?.told?.(proved) ?? []).concat(this.#computed.get(proved.digest) ?? [])
     return matchesHashes(proved, sums) ?? (told.length === 0 ? undefined : sums.some((sum) => told.includes(sum)))
   }
 

@@ -40,6 +40,7 @@ export const lock: LockSupport = {
   find,
   told: ({ path, meta }) => [readEntry(meta).contents[fileAt(path)?.platform ?? ''] ?? []].flat(),
   sum: (repository, { path }, signal) => hashAt(repository, path, signal),
+  sumOfBytes: providerHash,
 }
 
 function readLock(text: string): LockContent {

@@ -74,7 +74,7 @@ async function publishModule(
       throw new RegistryError('conflict', sentence, { code: 'path_taken' })
     }
     const otherPath = pathOf({ package: name, version, ending: ending === 'zip' ? 'tar.gz' : 'zip' })
-    if (!target.record.redeploy && (await target.restorable(otherPath))) {
+    if (!target.record.redeploy && (await target.removed(otherPath))) {
       const sentence = `${otherPath} was removed, and only the same bytes may come back; publish these under another version`
       throw new RegistryError('conflict', sentence, { code: 'path_taken' })
     }

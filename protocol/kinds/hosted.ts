@@ -182,8 +182,12 @@ class HostedTarget implements PublishTarget {
     return key.signWithKey(text, this.now())
   }
 
+  removed(path: string): Promise<RemovedFile | undefined> {
+    return this.#metadata.removed(this.record.scope, path)
+  }
+
   async restorable(path: string): Promise<RemovedFile | undefined> {
-    const removed = await this.#metadata.removed(this.record.scope, path)
+    const removed = await this.removed(path)
     const isKept = removed && Date.parse(this.now()) - Date.parse(removed.removedAt) < this.#parts.restoreMs
     return isKept ? removed : undefined
   }

@@ -2,6 +2,7 @@
  * The contents of lock files in a form that all ecosystems share: versions, and the files of each version that an installation may need,
  * identified by name, by hash, or both. Formats parse lock files and find their files in a repository (`Format.lock`).
  */
+import type { Bytes } from '../blobs/store.js'
 import type { StoredBlob } from '../records/files.js'
 import type { Repository } from '../repository.js'
 
@@ -92,6 +93,8 @@ export interface LockSupport {
   told?(file: { path: string; meta: string }): FileSum[]
   /** Computes such a hash. */
   sum?(repository: Repository, needed: { path: string; file: StoredBlob }, signal: AbortSignal): Promise<FileSum>
+  /** Computes it from a file of this package alone. `cairn verify` then downloads the files whose hashes the log lacks. */
+  sumOfBytes?(bytes: Bytes, name: string, signal: AbortSignal): Promise<FileSum>
 }
 
 export function emptyContent(): Required<LockContent> {

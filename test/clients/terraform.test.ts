@@ -127,18 +127,19 @@ describe('Terraform and OpenTofu', { skip: missing(TERRAFORM).skip || missing(TO
       assert.ok(output.includes(keyId), output)
     })
 
-    it(`${client.name} installs from a virtual repository at a node, and its lock file serves prefetch`, async () => {
+    it(`${client.name} installs from a virtual repository at a node, and its lock file verifies`, async () => {
       const { home, output, lock } = await init(client, project('all'))
       assert.match(output, /big\/cloud v1\.0\.0 \(verified checksum\)/)
       assert.match(output, /vpc\/code-1\/modules\/part/)
       locks.set(client, lock)
-      const [url = ''] = fleet.nodeUrls
-      if (client === TOFU) return checkLockFile(home, LOCK, url, 'all', token)
-      // Terraform locks only h1 through a network mirror, which the log cannot prove.
-      for (const command of ['prefetch', 'ready']) {
-        const options = { folder: home, environment: { CAIRN_URL: url, CAIRN_TOKEN: token } }
-        assert.match((await cairn([command, LOCK, '--repository', 'all'], options)).out, /holds 100 % \(2 of 2/)
-      }
+      // Terraform locks only h1 through a network mirror, so verify has to unpack the mirrored archive.
+      await checkLockFile(home, LOCK, fleet.nodeUrls[0] ?? '', 'all', token)
+      if (client === TOFU) return
+      const options = { folder: home, environment: { CAIRN_URL: fleet.nodeUrls[0] ?? '', CAIRN_TOKEN: token } }
+      const verify = (...flags: string[]) => cairn(['verify', LOCK, '--repository', 'all', ...flags], options)
+      assert.match((await verify('--save-proof', 'proof')).err, /Not all of it is proved/)
+      await writeFile(join(home, LOCK), lock.replace(/h1:.{8}/g, 'h1:AAAAAAAA'))
+      assert.match((await verify()).out, /^big\/cloud .*other bytes/m)
     })
   }
 

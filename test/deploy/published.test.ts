@@ -43,38 +43,41 @@ describe('verifying a version of a lock file', () => {
   const locked = (...hashes: (string | undefined)[]): LockedVersion[] => [
     { package: 'left', version: '1', files: hashes.map((hash) => ({ sums: hash === undefined ? [] : [hash] })) },
   ]
-  const judge = (lock: LockedVersion[], { change = (said: Said[]) => said, isPartial = false, any = false } = {}) => {
+  const judge = async (
+    lock: LockedVersion[],
+    { change = (said: Said[]) => said, isPartial = false, any = false } = {},
+  ) => {
     const items = whole.items.map((item) => ({ ...item, files: change(item.files) }))
-    const { exceptions } = judgePublished(lock, { ...whole, items }, log, { format: 'pypi', any, isPartial })
+    const { exceptions } = await judgePublished(lock, { ...whole, items }, log, { format: 'pypi', any, isPartial })
     return exceptions.map(({ kind }) => kind)
   }
   const both = () => locked(sums['left/linux'], sums['left/mac'])
 
-  it('a version is published if proved files have all of its hashes', () => {
-    assert.deepEqual(judge(both()), [])
-    assert.deepEqual(judge(locked()), [], 'or when it names none, and something is')
+  it('a version is published if proved files have all of its hashes', async () => {
+    assert.deepEqual(await judge(both()), [])
+    assert.deepEqual(await judge(locked()), [], 'or when it names none, and something is')
   })
 
-  it('a version differs if a file has none of its hashes, even if one file is enough', () => {
-    assert.deepEqual(judge(locked(sums['left/linux'], WRONG)), ['differs'])
+  it('a version differs if a file has none of its hashes, even if one file is enough', async () => {
+    assert.deepEqual(await judge(locked(sums['left/linux'], WRONG)), ['differs'])
     const linux = { change: (said: Said[]) => said.slice(0, 1), isPartial: true }
-    assert.deepEqual(judge(both(), linux), [])
-    assert.deepEqual(judge(locked(WRONG, sums['left/mac']), linux), ['differs'])
+    assert.deepEqual(await judge(both(), linux), [])
+    assert.deepEqual(await judge(locked(WRONG, sums['left/mac']), linux), ['differs'])
   })
 
-  it('the registry’s word without a proof does not make a version published', () => {
+  it('the registry’s word without a proof does not make a version published', async () => {
     const word = (said: Said[]) => said.map(({ entries: _, ...rest }) => rest)
-    assert.deepEqual(judge(both(), { change: word }), ['unproved', 'unproved'])
+    assert.deepEqual(await judge(both(), { change: word }), ['unproved', 'unproved'])
     // Leaving out the hashes of a file does not help the registry either.
     const silent = (said: Said[]) => said.map((one) => ({ ...one, sums: [] }))
-    assert.deepEqual(judge(locked(WRONG), { change: silent }), ['missing'])
-    assert.deepEqual(judge(locked(WRONG), { change: silent, isPartial: true }), ['missing'])
+    assert.deepEqual(await judge(locked(WRONG), { change: silent }), ['missing'])
+    assert.deepEqual(await judge(locked(WRONG), { change: silent, isPartial: true }), ['missing'])
   })
 
-  it('one correct file is enough if that was requested, but not together with a wrong one', () => {
+  it('one correct file is enough if that was requested, but not together with a wrong one', async () => {
     const gone = (said: Said[]): Said[] => [said[0] ?? assert.fail(), { name: 'left/mac', state: 'missing' }]
-    assert.deepEqual(judge(both(), { change: gone }), ['missing'])
-    assert.deepEqual(judge(both(), { change: gone, any: true }), [])
-    assert.deepEqual(judge(locked(sums['left/linux'], WRONG), { any: true }), ['differs'])
+    assert.deepEqual(await judge(both(), { change: gone }), ['missing'])
+    assert.deepEqual(await judge(both(), { change: gone, any: true }), [])
+    assert.deepEqual(await judge(locked(sums['left/linux'], WRONG), { any: true }), ['differs'])
   })
 })

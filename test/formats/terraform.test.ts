@@ -261,11 +261,15 @@ describe('Terraform repositories', () => {
     assert.match((await json('draft/v1/modules/a/b/c/1.0.0/download')).location, /\.zip\?/)
   })
 
-  it('a removed version of a module does not come back under the other ending', async () => {
+  it('a removed version of a module does not come back under the other ending, even when it is past restoring', async () => {
     const body = zip([{ name: 'main.tf' }])
     await put('own/acme/gone/aws/1.0.0.zip', body)
     await ann('/repository/own/acme/gone/aws/1.0.0.zip', { method: 'DELETE' })
-    assert.equal(await put('own/acme/gone/aws/1.0.0.tar.gz', moduleTgz()), 409)
+    const { nowMs } = fleet
+    fleet.nowMs += 400 * 86_400_000
+    const refused = await put('own/acme/gone/aws/1.0.0.tar.gz', moduleTgz())
+    fleet.nowMs = nowMs
+    assert.equal(refused, 409)
     assert.equal(await put('own/acme/gone/aws/1.0.0.zip', body), 201)
   })
 
