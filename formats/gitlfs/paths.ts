@@ -24,6 +24,14 @@ export function objectAt(path: string): PlacedObject | undefined {
   return size !== undefined && objectPath(object) === path ? object : undefined
 }
 
+/** A star can stand for any folder, so only the end of a glob decides whether it can match an object, or the locks of a folder. */
+export function whyNoName(glob: string): string | undefined {
+  const end = glob.slice(Math.max(glob.lastIndexOf('*'), glob.lastIndexOf('/')) + 1)
+  const endsLikeObject = glob.endsWith('*') || /^(?:[0-9a-f]{0,64}-)?\d{1,15}$/.test(end)
+  if (end === 'locks' || (glob.includes('*') ? endsLikeObject : objectAt(glob))) return undefined
+  return `No object of Git LFS can have the name ${glob}. Write FOLDER/* for a folder, and block one object by its SHA-256`
+}
+
 export function withoutSize(path: string): string {
   return path.replace(/-\d{1,15}$/, '')
 }

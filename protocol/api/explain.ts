@@ -146,7 +146,7 @@ async function each(
       ? `${asked.name} is denied to you in another member, so no upstream is asked`
       : decision.reason
     if (!reads(member)) {
-      isHidden ||= isLocal(member) && (await owns(member, asked))
+      isHidden ||= isLocal(member) && !grammar?.isContentAddressed?.(asked.name) && (await owns(member, asked))
       if (over.gate.sees(principal, member.record)) explained.set(member, notAsked(member, reason, 'access'))
       continue
     }
@@ -254,7 +254,7 @@ async function withLicenceOfFiles(
   version: VersionRecord,
 ): Promise<JudgedVersion | undefined> {
   const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
-  if (record.type !== 'remote' || !upstream?.factsIn) return version
+  if (record.type !== 'remote' || !upstream?.factsIn || grammar?.licence?.(version.meta)) return version
   const listed = await Promise.all(version.files.map(({ path }) => metadata.file(record.scope, path)))
   // Some listings name no files, and each version has a folder.
   const prefix = `${grammar?.path?.(version.package)}/${version.version}/`

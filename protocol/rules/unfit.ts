@@ -20,7 +20,7 @@ export function whyUnfit(block: BlockTerms, format: Format, type?: RepositoryTyp
 
 /** `name`: a glob. */
 export function whyUnfitName(name: string, format: Format): string | undefined {
-  if (format.isPlain) return undefined
+  if (format.isPlain) return format.grammar?.whyNoName?.(name)
   const foreign = whyForeignName(name)
   if (foreign !== undefined || format.grammar?.release) return foreign
   if (/[\s<>=]|.@/.test(name) || (hasTagsForVersions(format) && name.includes(':')))

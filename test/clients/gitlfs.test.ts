@@ -8,7 +8,7 @@ import { clients } from '../../formats/gitlfs/clients.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
 import { cairn } from '../import/command.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
-import { pointerOf } from '../support/lfs-object.js'
+import { lfsPath, pointerOf } from '../support/lfs-object.js'
 import { built, fails, missing, newHome, program, succeeds } from './client.js'
 import { caughtUp, cutOff } from './nodes.js'
 
@@ -109,6 +109,24 @@ describe('git-lfs', missing(GIT_LFS), () => {
       assert.doesNotMatch(await read(path), /\blocks\b/, path)
     }
     assert.doesNotMatch(await read('repositories/own/removed'), /\blocks\b/)
+  })
+
+  it('a page of released locks does not hide an object that can be restored', async () => {
+    const send = (method: string, path: string, body = '{}') =>
+      fetch(`${fleet.primaryUrl}/repository/own/scrap/${path}`, {
+        method,
+        body,
+        headers: { authorization: fleet.admin, 'content-type': 'application/json' },
+      })
+    assert.ok((await send('PUT', lfsPath('scrap'), 'scrap')).ok)
+    assert.ok((await send('DELETE', lfsPath('scrap'))).ok)
+    // The list reads 100 rows beyond its limit.
+    const lockAndUnlock = async (_: unknown, i: number) => {
+      const { lock } = (await (await send('POST', `${i}/locks`, '{"path":"a.bin"}')).json()) as { lock: { id: string } }
+      assert.ok((await send('POST', `${i}/locks/${lock.id}/unlock`)).ok)
+    }
+    await Promise.all(Array.from({ length: 101 }, lockAndUnlock))
+    assert.match(JSON.stringify(await fleet.api('GET', '/api/v1/repositories/own/removed?limit=1')), /scrap\/objects/)
   })
 
   it('a Git LFS repository takes no retention rules, and joins no stage', async () => {

@@ -8,6 +8,7 @@ import type { Change } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
 import { retainable } from '../../protocol/retention.js'
 import { NO_RULES } from '../../protocol/rules/review.js'
+import { whyUnfitName } from '../../protocol/rules/unfit.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { admittingFleet } from '../primary/packages/admission/admitting-fleet.js'
 import { batchOf, lfsPath, lfsPost, pointerOf } from '../support/lfs-object.js'
@@ -204,6 +205,30 @@ describe('Git LFS', () => {
     assert.match(await fetched(lfsPath('a'), { error: { code: 404 } }), /^404 /)
     assert.match(await fetched(lfsPath('b'), { error: { code: 403, message: 'Over budget' } }), /^502 .*Over budget/)
     assert.match(await fetched(lfsPath('c'), at('no address')), /^502 /)
+  })
+
+  it("an object in a private member does not hide the upstream's copy from other readers", async (t) => {
+    const host = await scriptedUpstream(bytes(Buffer.from('sedge')))
+    t.after(() => host.close())
+    host.answer(
+      '/objects/batch',
+      bytes(Buffer.from(JSON.stringify({ objects: [{ actions: { download: { href: host.url } } }] }))),
+    )
+    await fleet.repository('public', 'gitlfs', { type: 'remote', upstream: host.url })
+    await fleet.repository('mixed', 'gitlfs', { type: 'virtual', members: ['closed', 'public'], publishTo: 'closed' })
+    for (const content of ['sedge', 'private']) await push('mixed', content)
+    for (const send of [bob, cy])
+      assert.equal(await (await send(`/repository/mixed/${lfsPath('sedge')}`)).text(), 'sedge')
+    host.answer('/objects/batch', bytes(Buffer.from('{"objects":[{"error":{"code":404}}]}')))
+    assert.equal((await bob(`/repository/mixed/${lfsPath('private')}`)).status, 404)
+  })
+
+  it('a rule that can match no object of Git LFS is refused', () => {
+    const { oid } = pointerOf('a')
+    for (const name of ['game', 'team/game/', 'team/2026', '*/game', '*/game/', '*.psd', oid])
+      assert.match(whyUnfitName(name, gitlfs) ?? '', /Write FOLDER/, name)
+    for (const name of ['*', 'my game/*', `game/${lfsPath('a')}`, `*/${oid}-1`, 'game/locks'])
+      assert.equal(whyUnfitName(name, gitlfs), undefined, name)
   })
 
   it('a node that is cut off lists the locks of a virtual repository that has an upstream', async (t) => {
