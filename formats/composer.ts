@@ -10,6 +10,7 @@ import { audit } from './composer/audit.js'
 import { bareFiles } from './composer/bare-file.js'
 import { clients, environment } from './composer/clients.js'
 import { admits, pinned } from './composer/constraint.js'
+import { layout } from './composer/export-layout.js'
 import { facts, licenceOf } from './composer/facts.js'
 import { installed, lock } from './composer/lock.js'
 import { readPackage, readRoot } from './composer/metadata.js'
@@ -77,6 +78,7 @@ export const composer: Format = {
   upstream,
   lock,
   bareFiles,
+  layout,
   imports: async () => (await import('./composer/imported.js')).imports,
   inventory: async () => (await import('./composer/inventory.js')).inventory,
   environment,

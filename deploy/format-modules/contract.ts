@@ -67,7 +67,7 @@ const FIELDS = {
   isComplete: callable.optional(),
   withNotice: callable.optional(),
   inventory: callable.optional(),
-  layout: having({ place: callable, documents: callable }).partial().optional(),
+  layout: having({ place: callable, documents: callable, root: callable }).partial().optional(),
   parts: having({ packageOf: callable, namesOf: callable }).optional(),
   settings: z.record(text, having({ description: text }), must('an object')).optional(),
   upkeep: callable.optional(),

@@ -1,4 +1,4 @@
-/** Turns an upstream's document into the versions of one package, behind the door (protocol/reading). */
+/** Reads an upstream's packages.json, and the versions of one package, behind the door (protocol/reading). */
 import { RegistryError } from '../../protocol/errors.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { Budget, pastLimit } from '../../protocol/reading/budget.js'
@@ -27,12 +27,35 @@ const WHAT = "The upstream's document"
 /** A short minified document can stand for very long entries. */
 const LIMITS = { versions: 20_000, fields: 1_000_000, 'characters in entries': 64_000_000 }
 const MAX_ENTRY = 1024 * 1024
-
-export const readOffers = reader({
+const ROOT = "The upstream's packages.json"
+const ADDRESSES = ['metadata-url', 'providers-lazy-url', 'providers-url', 'search', 'security-advisories']
+const MAX_SUMMARY = 512 * 1024
+const DOOR = {
   module: new URL('./composer-metadata.reader.js', import.meta.url),
-  what: WHAT,
   mostBytes: 64 * 1024 * 1024,
   inPlaceBytes: 16 * 1024,
+}
+
+/** Reduces packages.json to its addresses and the names of the packages that it has itself. */
+export const summarizeRoot = reader({
+  ...DOOR,
+  what: ROOT,
+  read(bytes: Buffer, _: undefined): Uint8Array {
+    const root = parseJson(bytes, ROOT)
+    if (!isObject(root)) throw new RegistryError('invalid', `${ROOT} is no object`)
+    const summary = JSON.stringify({
+      ...Object.fromEntries(ADDRESSES.map((key) => [key, root[key]])),
+      packages: root.packages && Object.keys(isObject(root.packages) ? root.packages : {}),
+      includes: Boolean(root.includes),
+    })
+    if (summary.length > MAX_SUMMARY) throw pastLimit(ROOT, MAX_SUMMARY, 'characters in names and addresses')
+    return Buffer.from(summary)
+  },
+})
+
+export const readOffers = reader({
+  ...DOOR,
+  what: WHAT,
   read: (bytes: Buffer, { name, url }: { name: string; url: string }) => offersIn(parseJson(bytes, WHAT), name, url),
 })
 
@@ -75,17 +98,20 @@ function offerOf(entry: JsonObject, name: string, version: string, address: stri
   // Without a commit or a checksum, only the address and the time tell that a branch has moved.
   if (dist && isBranch(version) && !isCommit(dist.reference) && dist.shasum === '')
     dist.reference = sha256(address + dist.reference + stringIn(entry.time))
+  // The server's date for a branch may be older than the commit.
+  const publishedAt = isBranch(version) ? '' : (isoTime(entry['published-time']) ?? '')
+  // The author of a commit chooses its time, which can therefore show that a tag has moved, but never that it is old.
+  const committedAt = isoTime(entry.time) ?? ''
   const files: UpstreamFile[] = dist
     ? [
         {
           path: archivePath(name, version, dist),
           offered: true,
+          ...(publishedAt !== '' && committedAt > publishedAt && { publishedAt: committedAt }),
           ...(dist.shasum && { promised: { sha1: dist.shasum } }),
         },
       ]
     : []
-  // `time` is that of a commit, which its author chooses. The server's date for a branch may be older than the commit.
-  const publishedAt = isBranch(version) ? '' : (isoTime(entry['published-time']) ?? '')
   return {
     version: recordedVersion(version, dist),
     publishedAt,

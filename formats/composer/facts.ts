@@ -1,8 +1,9 @@
-/** What the entry of a version says about it. */
+/** What the entry or the archive of a version says about it. */
+import type { ArrivedUpstreamFile } from '../../protocol/format/arrived-file.js'
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, linksOf, objectsIn, personOf, textOr, textsIn } from '../text/facts.js'
-import { isObject, type JsonObject, stringIn } from '../text/json.js'
+import { isObject, type JsonObject, parseLongJson, stringIn } from '../text/json.js'
 
 export function facts({ meta }: Manifest): VersionFacts {
   const entry = fieldsIn(meta)
@@ -21,6 +22,14 @@ export function facts({ meta }: Manifest): VersionFacts {
     deprecated: successor ? `Use ${successor} instead` : entry.abandoned === true ? '' : undefined,
     labels: [`type=${textOr(entry.type, 100) ?? 'library'}`],
   })
+}
+
+/** Lock files name builds that the upstream no longer lists, and blocks by licence must hold for those, too. */
+export async function factsIn({ entry }: ArrivedUpstreamFile): Promise<VersionFacts> {
+  const bytes = (await entry(/^(?:\.\/)?composer\.json$/)) ?? (await entry(/^(?:\.\/)?[^/]+\/composer\.json$/))
+  const manifest = bytes && (await parseLongJson(bytes, 'composer.json'))
+  const licence = isObject(manifest) ? licenceOf(manifest) : undefined
+  return licence === undefined ? {} : { licence }
 }
 
 /** Several licences are alternatives. */

@@ -40,9 +40,15 @@ export async function readPackage(call: RouteCall<{ vendor: string; document: st
 }
 
 /** The releases and the newest build of each branch, by version without a reference. */
-export async function currentVersions(repository: Repository, name: string): Promise<Map<string, VersionRecord>> {
+export function currentVersions(repository: Repository, name: string): Promise<Map<string, VersionRecord>> {
+  return currentAmong(repository.versions(name))
+}
+
+export async function currentAmong(
+  records: AsyncIterable<VersionRecord> | Iterable<VersionRecord>,
+): Promise<Map<string, VersionRecord>> {
   const current = new Map<string, VersionRecord>()
-  for await (const record of repository.versions(name)) {
+  for await (const record of records) {
     const version = withoutReference(record.version)
     if (record.publishedAt >= (current.get(version)?.publishedAt ?? '')) current.set(version, record)
   }
@@ -90,7 +96,7 @@ async function* documentOf(
 }
 
 /** undefined: the version could be installed only from its source, or its archive is withheld. */
-function listedEntry(
+export function listedEntry(
   base: string,
   { package: name, meta, files, publishedAt, seenAt }: VersionRecord,
 ): JsonObject | undefined {

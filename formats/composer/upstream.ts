@@ -9,10 +9,12 @@ import type {
   UpstreamListing,
   UpstreamProtocol,
 } from '../../protocol/format/upstream.js'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
-import { isObject, type JsonObject, parseLongJson, stringIn } from '../text/json.js'
+import { isObject, type JsonObject, stringIn, stringsIn } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
-import { readOffers } from './composer-metadata.reader.js'
+import { readOffers, summarizeRoot } from './composer-metadata.reader.js'
+import { factsIn } from './facts.js'
 import { isCommit, isName, parseArchivePath } from './path.js'
 
 export const ROOT = 'packages.json'
@@ -23,18 +25,32 @@ export const upstream: UpstreamProtocol = {
   whereToFind: '“composer config --global repositories” prints it',
   entry: ROOT,
   listing: {
-    locate: async ({ base, read }) => {
-      const document = await read(ROOT, ROOT_SECONDS)
-      if (!document) throw new RegistryError('upstream', `The upstream has no ${ROOT}, or wants credentials for it`)
-      return templateIn(await parseLongJson(document, ROOT), base) ?? new URL(ROOT, base)
-    },
+    locate,
     ask: (name, template) => (isName(name) ? requestFor(template, name) : undefined),
     askMore: (name, template) => (template.href.includes('%package%') ? [requestFor(template, `${name}~dev`)] : []),
     parse,
     packageOf: (path) => parseArchivePath(path)?.name,
+    hasMovableTags: true,
   },
+  factsIn,
   // This includes branches with a checksum, whose archives cannot be found again once the branch has moved.
   mayBeGenerated: (path) => isCommit(parseArchivePath(path)?.stem ?? ''),
+}
+
+/** Like Composer, Cairn takes a package from packages.json itself if it is there. */
+async function locate({ base, read }: Pick<DocumentSource, 'base' | 'read'>, name = ''): Promise<URL> {
+  const summary = await read(ROOT, ROOT_SECONDS, summaryOf)
+  if (!summary) throw new RegistryError('upstream', `The upstream has no ${ROOT}, or wants credentials for it`)
+  const root = jsonIn(summary)
+  const isInRoot = isObject(root) && stringsIn(root.packages).includes(name)
+  return (!isInRoot && templateIn(root, base)) || new URL(ROOT, base)
+}
+
+function summaryOf(root: Uint8Array): Promise<Uint8Array> {
+  return summarizeRoot(root, undefined, { client: 'upstreams' }).catch((cause: unknown) => {
+    const isUnreadable = cause instanceof RegistryError && ['invalid', 'too_large'].includes(cause.kind)
+    throw isUnreadable ? new RegistryError('upstream', cause.message, { cause }) : cause
+  })
 }
 
 /** The address of the documents of packages, with `%package%` in it. undefined: packages.json has them itself. Throws `upstream`. */
@@ -53,7 +69,9 @@ export function requestFor(template: URL, document: string): DocumentRequest {
 
 /** For searches and audits, whose addresses it tells. */
 export async function askRoot(ask: AskUpstream): Promise<JsonObject> {
-  const root = await parseAnswer(await ask({ path: ROOT }))
+  const answer = await ask({ path: ROOT })
+  const body = answer.status === 200 ? await summaryOf(answer.body) : answer.body
+  const root = await parseAnswer({ ...answer, body })
   return isObject(root) ? root : {}
 }
 

@@ -7,6 +7,8 @@ export interface ExportLayout {
   place?(path: string): string
   /** Indexes and checksums that tools expect beside the files of a package. */
   documents?(exported: ExportedPackage): AsyncIterable<LayoutDocument> | Iterable<LayoutDocument>
+  /** The document at the top of the folder that leads to the others. `places`: those of all exported `documents`. */
+  root?(places: readonly string[]): LayoutDocument
 }
 
 export interface ExportedPackage {

@@ -57,6 +57,8 @@ export interface UpstreamProtocol {
     datedBy?(version: VersionKey): readonly string[]
     /** Whether publishers may write the listing's dates themselves. A later Last-Modified of a file then counts instead. Default: no. */
     readonly hasDeclaredDates?: boolean
+    /** Whether a version may get another file and keep its date. That file then ages from when it was first listed. Default: no. */
+    readonly hasMovableTags?: boolean
     /** Whether an upstream may withdraw a package including all files held here (`UpstreamListing.withdrawn`). Default: never. */
     readonly withdraws?: boolean
     /**
@@ -237,6 +239,8 @@ export interface LargeUpstreamListing extends Omit<PackageListing, 'versions'> {
 type DocumentPart = readonly [name: string, part: Uint8Array]
 type MaybePromise<T> = T | Promise<T>
 
+export type SummarizeDocument = (document: Uint8Array) => Promise<Uint8Array>
+
 /** The upstream that a document came from. */
 export interface DocumentSource {
   /** The upstream's URL, with a trailing slash. */
@@ -245,9 +249,9 @@ export interface DocumentSource {
   readonly url: string
   /**
    * Reads another small document of this upstream; undefined: it does not exist. A cached copy younger than `maxAgeSeconds` is good
-   * enough.
+   * enough. With `summarize`, the document may be large, and only its summary is cached and returned.
    */
-  read(path: string, maxAgeSeconds: number): Promise<Uint8Array | undefined>
+  read(path: string, maxAgeSeconds: number, summarize?: SummarizeDocument): Promise<Uint8Array | undefined>
   /** Headers of the reply that contained the document; names in lowercase. */
   readonly headers: ReadonlyMap<string, string>
   /** The pages that follow the document (Link with rel="next", RFC 8288). */

@@ -196,6 +196,11 @@ export class ScreenedRepository implements SingleRepository {
     // A block may name the digest of any file of the version, or one that is known only now.
     const whole = { ...judged, files: [...judged.files, file] }
     this.#refuse(this.#needsLicence(whole) ? await this.withLicence(whole, file) : whole)
+    // After a tag has moved, the entry describes another file, which may have another licence.
+    if (version.files.length > 0 && !version.files.some((one) => one.path === path)) {
+      const unlisted = { ...whole, meta: '' }
+      if (this.#needsLicence(unlisted)) this.#refuse(await this.withLicence(unlisted, file))
+    }
     return file
   }
 

@@ -3,12 +3,13 @@
  * them, and is refused blocked ones. A scripted index and a scripted forge stand in for the public ones.
  */
 import assert from 'node:assert/strict'
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { clients, environment } from '../../formats/composer/clients.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
+import { cairn } from '../deploy/scripted.js'
 import { type ComposerUpstream, composerUpstream, composerZip } from '../support/composer-package.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { built, type Client, fails, missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
@@ -174,6 +175,19 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
       await succeeds(client, ['update', 'mirrors'], at)
       assert.equal(await textOf(at, 'vendor/far/lib/code.txt'), 'commit 1')
       assert.ok(!(await textOf(at, 'composer.lock')).includes(upstream.forge.url))
+    }
+  })
+
+  it('Composer installs the newest build of a branch from an exported folder', async () => {
+    const options = { folder: fleet.dir, environment: { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: token } }
+    const { code, err } = await cairn(['export', 'exported', 'own'], options)
+    assert.equal(code, 0, err)
+    for (const client of [OLD, NEW]) {
+      const repositories = [{ type: 'composer', url: `file://${fleet.dir}/exported/own` }, { packagist: false }]
+      const at = await project({ repositories, require: { 'acme/log': '^2@dev' } })
+      await symlink(join(fleet.dir, 'exported/own'), join(at.cwd, '../own'))
+      await succeeds(client, ['update'], at)
+      assert.equal(await textOf(at, 'vendor/acme/log/code.txt'), NEW.name)
     }
   })
 

@@ -199,6 +199,56 @@ describe('Composer repositories', () => {
     assert.equal((await listed(NAME)).length, 2)
   })
 
+  it('the commit of a moved tag waits for the minimum age, also after the tag has moved on', async () => {
+    const old = { 'published-time': '2020-01-01T00:00:00+00:00' }
+    const statusOf = async (digit: string) => (await get(`far/${archive('1.0.0', digit)}`)).status
+    for (const digit of ['1', '2']) {
+      offer('', entry('1.0.0', digit, old))
+      assert.match(await text(`far/${archive('1.0.0', digit)}`), /^PK/)
+    }
+    await remote({ cooldownDays: 7 })
+    const moved = [entry('1.0.0', '3', old), entry('0.9.0', '4', { ...old, time: '2999-01-01T00:00:00+00:00' })]
+    offer('', ...moved)
+    assert.deepEqual(await listed(NAME), [])
+    fleet.nowMs += 4 * 86_400_000
+    offer('', ...moved, entry('0.8.0', '5', old))
+    assert.deepEqual(await listed(NAME), [archive('0.8.0', '5')])
+    assert.deepEqual([await statusOf('1'), await statusOf('2'), await statusOf('3')], [200, 403, 403])
+    fleet.nowMs += 4 * 86_400_000
+    assert.equal((await listed(NAME)).length, 3)
+  })
+
+  it('a release whose checksum changes waits for the minimum age again', async () => {
+    await remote({ cooldownDays: 7 })
+    for (const [digit, count] of Object.entries({ a: 1, b: 0 })) {
+      const dist = { type: 'zip', url: '/lib.zip', shasum: digit.repeat(40) }
+      offer('', { version: '1.0.0', dist, 'published-time': '2020-01-01T00:00:00+00:00' })
+      assert.equal((await listed(NAME)).length, count)
+    }
+  })
+
+  for (const [version, suffix] of Object.entries({ 'dev-main': '~dev', '1.0.0': '' }))
+    it(`a block by licence holds for a stored commit that ${version} has moved away from`, async () => {
+      for (const [digit, license] of Object.entries({ 1: 'GPL-3.0-only', 2: 'MIT', 3: 'MIT' })) {
+        offer(suffix, entry(version, digit, { license }))
+        upstream.forge.answer(`/far/lib/zipball/${digit}`, bytes(composerZip({ license }, digit, 'top/')))
+        assert.match(await text(`all/${archive(version, digit)}`), /^PK/)
+      }
+      await remote({ blocked: [{ licence: 'GPL*', reason: 'Copyleft' }] })
+      assert.match(await text(`all/${archive(version, '1')}`), /Copyleft/)
+      assert.match(await text(`all/${archive(version, '2')}`), /^PK/)
+    })
+
+  for (const more of [{}, { 'metadata-url': '/p2/%package%.json' }])
+    it(`the packages in a large packages.json are read, ${'metadata-url' in more ? 'with' : 'without'} a metadata-url`, async () => {
+      const other = { '1.0.0': { version: '1.0.0', description: 'x'.repeat(600_000) } }
+      upstream.serve('/packages.json', {
+        ...more,
+        packages: { 'far/other': other, [NAME]: { '1.0.0': entry('1.0.0', '1') } },
+      })
+      assert.deepEqual(await listed(NAME), [archive('1.0.0', '1')])
+    })
+
   it('an upstream with all packages in included files is read, and its checksums are verified', async () => {
     const dist = { type: 'tar', url: '/dist/%package%-%prettyVersion%.%type%', shasum: 'a'.repeat(40) }
     upstream.serve('/packages.json', { packages: [], includes: { 'include/all.json': {} } })

@@ -80,6 +80,8 @@ class RepositoryExport {
   readonly #record: RepositoryRecord
   readonly #format: Format
   readonly #repository: RepositoryMember['repository']
+  /** The places of the exported documents, if the layout has a root that names them. */
+  readonly #places: string[] = []
 
   constructor(parts: ExportParts, order: ExportOrder, record: RepositoryRecord) {
     const format = parts.formats.find(({ name }) => name === record.format)
@@ -105,6 +107,8 @@ class RepositoryExport {
         if (isIndexSet(one.name) || (name !== one.name) !== wantsParts) continue
         if (globs.length === 0 || matchesAny(globs, name)) yield* this.#linesOf(one, wantsParts ? name : undefined)
       }
+    const root = this.#places.length > 0 && this.#format.layout?.root?.(this.#places)
+    if (root) yield { kind: 'document', repository: this.#record.key, ...root }
   }
 
   async *#linesOf(known: Package, whole: string | undefined): AsyncGenerator<ExportLine, void, undefined> {
@@ -135,8 +139,11 @@ class RepositoryExport {
     if (versions.length === 0) return
     const named = Object.fromEntries(Object.entries(tags).flatMap(([tag, one]) => (one === null ? [] : [[tag, one]])))
     const documents = this.#format.layout?.documents?.({ repository: this.#repository, name, versions, tags: named })
-    for await (const document of documents ?? [])
-      if (this.#mayReadPath(document.place)) yield { kind: 'document', repository: key, ...document }
+    for await (const document of documents ?? []) {
+      if (!this.#mayReadPath(document.place)) continue
+      if (this.#format.layout?.root) this.#places.push(document.place)
+      yield { kind: 'document', repository: key, ...document }
+    }
   }
 
   #describe(version: VersionRecord, known: Package): Omit<ExportedVersion, 'kind' | 'repository' | 'package'> {

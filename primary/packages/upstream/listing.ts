@@ -18,6 +18,7 @@ import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import type { Documents, UpstreamDocument } from './documents.js'
 import { CompressedDocument, readLarge } from './large-document.js'
+import { withMovedTagsDated } from './moved-tags.js'
 import type { ReplacedFiles } from './replaced-files.js'
 import { blamingUpstream, conditionalHeaders, GONE, lastModifiedOf, requireFound, validators } from './reply.js'
 
@@ -115,8 +116,13 @@ export async function recordListing(
 ): Promise<void> {
   const { repository, name } = check
   const { scope } = repository
+  let { versions } = parsed
+  if (check.listing.hasMovableTags) {
+    const previous = before && (await parts.listings.read(name, before, () => parts.blobs.open(before, scope)))
+    versions = await withMovedTagsDated(versions, previous, lastModifiedOf(reply, parts.now()) ?? parts.now())
+  }
   const blob = await blamingUpstream(reply.url, () =>
-    storeListing(name, parsed, firstSightings(check, reply, before, parts), parts),
+    storeListing(name, { ...parsed, versions }, firstSightings(check, reply, before, parts), parts),
   )
   if (before && blob.digest !== before.digest) await parts.replaced.compareListing(repository, name, blob)
   if (blob.digest !== before?.digest)

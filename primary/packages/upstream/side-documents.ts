@@ -3,7 +3,7 @@
  * remembered, and the further pages of a long document.
  */
 import { LRUCache } from 'lru-cache'
-import type { DocumentSource, LookupSource } from '../../../protocol/format/upstream.js'
+import type { DocumentSource, LookupSource, SummarizeDocument } from '../../../protocol/format/upstream.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply, readDocument } from './document.js'
@@ -36,7 +36,8 @@ export class SideDocuments {
     const base = this.#parts.requests.baseOf(repository)
     return {
       base: base.href,
-      read: (path, maxAgeSeconds) => this.#recent(repository, name, new URL(path, base), maxAgeSeconds * 1000),
+      read: (path, maxAgeSeconds, summarize) =>
+        this.#recent(repository, name, new URL(path, base), maxAgeSeconds * 1000, summarize),
     }
   }
 
@@ -59,7 +60,12 @@ export class SideDocuments {
   }
 
   /** undefined: there is no such document. */
-  async read(repository: RepositoryRecord, name: string, url: URL): Promise<Uint8Array | undefined> {
+  async read(
+    repository: RepositoryRecord,
+    name: string,
+    url: URL,
+    summarize?: SummarizeDocument,
+  ): Promise<Uint8Array | undefined> {
     const headers = { 'accept-encoding': 'gzip' }
     const reply = await this.#parts.requests.get(repository, { subject: name, url, headers })
     if (GONE.has(reply.status)) {
@@ -67,7 +73,9 @@ export class SideDocuments {
       return undefined
     }
     requireFound(reply)
-    return readDocument(reply, MAX_BYTES)
+    return summarize
+      ? summarize(await readDocument(reply, this.#parts.maxDocumentBytes))
+      : readDocument(reply, MAX_BYTES)
   }
 
   /** Drops the remembered documents of a repository, because one of them may be what could not be understood. */
@@ -80,12 +88,13 @@ export class SideDocuments {
     name: string,
     url: URL,
     maxAgeMs: number,
+    summarize: SummarizeDocument | undefined,
   ): Promise<Uint8Array | undefined> {
-    const key = `${repository.scope}\0${url.href}`
+    const key = `${repository.scope}\0${url.href}${summarize ? ' summary' : ''}`
     const nowMs = this.#parts.nowMs()
     const known = this.#known.get(key)
     if (known && nowMs - known.atMs < maxAgeMs) return known.document
-    const document = this.read(repository, name, url)
+    const document = this.read(repository, name, url, summarize)
     this.#known.set(key, { atMs: nowMs, document })
     document.catch(() => this.#known.delete(key))
     return document

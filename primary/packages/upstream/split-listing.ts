@@ -25,7 +25,7 @@ const ABSENT = '"absent"'
 export async function checkSplitListing(check: ListingCheck, parts: ListingParts): Promise<OriginCheck> {
   const { repository, listing, name, base, source } = check
   const { documents, metadata, now } = parts
-  const located = (await blamingUpstream(base, () => listing.locate?.(source))) ?? base
+  const located = (await blamingUpstream(base, () => listing.locate?.(source, name))) ?? base
   const first = listing.ask(name, located)
   if (!first) return { known: false, stale: false }
   const { blob: before } = (await metadata.listing(repository.scope, name)) ?? {}

@@ -1,0 +1,29 @@
+/** Dates the file that a version gets when its tag moves (`listing.hasMovableTags`), so that it waits for a minimum age like a new version. */
+import { earliest } from '../../../protocol/kinds/dates.js'
+import type { OfferedVersion, ReadableListing } from '../../../protocol/kinds/listing.js'
+import { pace } from '../../../protocol/reading/pace.js'
+import type { UpstreamFile } from '../../../protocol/records/files.js'
+
+/** `before`: the previous listing. `seen`: the date of the new one. Undated versions are left to `firstSightings`. */
+export async function withMovedTagsDated(
+  offers: Iterable<OfferedVersion> | AsyncIterable<OfferedVersion>,
+  before: ReadableListing | undefined,
+  seen: string,
+): Promise<OfferedVersion[]> {
+  const dateOf = async (offer: OfferedVersion, { path, promised, publishedAt }: UpstreamFile) => {
+    const listed = before?.owner(path)?.file
+    if (listed && JSON.stringify(listed.promised) === JSON.stringify(promised)) return listed.publishedAt
+    return (await before?.version(offer.version)) ? seen : publishedAt && earliest(seen, publishedAt)
+  }
+  const dated: OfferedVersion[] = []
+  for await (const offer of offers) {
+    if (pace.isDue) await pace.rest()
+    const withDate = async (file: UpstreamFile): Promise<UpstreamFile> => {
+      const { publishedAt: _, ...undated } = file
+      const publishedAt = await dateOf(offer, file)
+      return publishedAt && publishedAt > offer.publishedAt ? { ...undated, publishedAt } : undated
+    }
+    dated.push(offer.publishedAt === '' ? offer : { ...offer, files: await Promise.all(offer.files.map(withDate)) })
+  }
+  return dated
+}
