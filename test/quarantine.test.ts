@@ -222,6 +222,30 @@ describe('a repository that quarantines every new version', () => {
     assert.deepEqual(await statuses('read:own', 'audit:own'), [200, true, 200])
   })
 
+  it('a reviewer sees the files of a model by their names, with their true size', async () => {
+    await run('repo', 'create', 'models', '--format', 'huggingface', '--quarantine')
+    const get = async (path: string) => JSON.stringify(await fleet.api('GET', `/api/v1/repositories/models/${path}`))
+    const commit = async (body: string): Promise<string> => {
+      const init = { method: 'PUT', headers: { authorization: fleet.admin }, body }
+      return JSON.parse(
+        await (await fetch(`${fleet.primaryUrl}/repository/models/a/b/resolve/main/run.py`, init)).text(),
+      ).commitOid
+    }
+    const [first, second] = [await commit('old'), await commit('newer')]
+    await run('quarantine', 'approve', 'models', `a/b@${first}`)
+    const asked = `package=a/b&version=${second}`
+    const {
+      items: [change],
+      tree,
+      version,
+    } = JSON.parse(await get(`quarantine/changes?${asked}`))
+    assert.deepEqual([change.name, change.change, tree[0].name, version.bytes], ['run.py', 'changed', 'run.py', 5])
+    assert.match(await get(`quarantine/contents?${asked}&side=from&path=${change.from.path}`), /"old"/)
+    await run('quarantine', 'approve', 'models', `a/b@${second}`)
+    assert.deepEqual(JSON.parse(await get(`compare?package=a/b&from=${first}&to=${second}`)).items, [change])
+    assert.match(await get(`version?${asked}`), /"bytes":5,.*"names":\["run.py"\]/)
+  })
+
   it('holding and leases exclude each other', async () => {
     assert.match(
       (await program('lease', 'create', 'own', 'a*', '--node', 'node-1')).err,

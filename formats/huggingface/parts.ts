@@ -12,7 +12,7 @@ import type { PackageRecords, Repository } from '../../protocol/repository.js'
 import { eachVersion } from '../../protocol/retention.js'
 import { DAY_MS } from '../../protocol/rules/minimum-age.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { blobIds, decodeEntry } from './entry.js'
+import { blobId, blobIds, decodeEntry } from './entry.js'
 import { blobPath, blobsOf, modelOf } from './name.js'
 import { gitTagsOf } from './notes.js'
 
@@ -25,6 +25,12 @@ export const parts: NonNullable<Format['parts']> = {
       return { contains: [], uses: blobIds(entry), parent: entry.log?.parent, subject: undefined, isUsable: true }
     },
     subjectOf: () => undefined,
+    treeOf: (commit) =>
+      decodeEntry(commit.meta).files.map((file) => ({
+        name: file.path,
+        path: blobPath(commit.package, blobId(file)),
+        size: file.size,
+      })),
   },
 }
 

@@ -8,6 +8,8 @@ import { refuseStale } from '../access/refusal.js'
 import type { ShownVersion } from '../catalogue/reader.js'
 import { CatalogueView } from '../catalogue/view.js'
 import type { ArchiveEntry, ArchiveListing } from '../format/archives.js'
+import type { NamedPart } from '../format/composition.js'
+import { fileTreeOf } from '../format/file-tree.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import { clientOf } from '../reading/reader.js'
@@ -94,6 +96,7 @@ async function compare(reads: ReadOptions, reader: Reader, from: ShownVersion, t
   const sideOf = async (one: ShownVersion): Promise<ComparedVersion> => ({
     label: one.label,
     files: await filesOf(reader.view, one),
+    tree: fileTreeOf(reader.view.format, one.record),
   })
   const [before, after] = await Promise.all([sideOf(from), sideOf(to)])
   return compareFiles(before, after, (...files) => listBoth(reads, reader, ...files))
@@ -102,6 +105,7 @@ async function compare(reads: ReadOptions, reader: Reader, from: ShownVersion, t
 export interface ComparedVersion {
   label: string
   files: readonly PackageFile[]
+  tree?: readonly NamedPart[] | undefined
 }
 
 /** `list`: the entries of two files with their sums; undefined: the files are compared as wholes. */
@@ -110,6 +114,7 @@ export async function compareFiles(
   to: ComparedVersion,
   list: (old: RecordedFile, recent: RecordedFile) => Promise<[ArchiveListing, ArchiveListing] | undefined>,
 ): Promise<Changes> {
+  if (from.tree && to.tree) return compareTrees(from.tree, to.tree)
   const changes: Changes = { items: [], unchanged: 0, is_complete: true }
   const named = ({ label, files }: ComparedVersion) => ({
     version: label,
@@ -135,6 +140,19 @@ export async function compareFiles(
       file ? { path: file.path, entry: '', size: 'digest' in file ? file.size : null } : null
     const change = old ? (recent ? 'changed' : 'removed') : 'added'
     changes.items.push({ name: (recent ?? old)?.path ?? '', change, from: placeOf(old), to: placeOf(recent) })
+  }
+  return changes
+}
+
+function compareTrees(...trees: [readonly NamedPart[], readonly NamedPart[]]): Changes {
+  const [before, after] = trees.map(
+    (tree) => new Map(tree.map(({ name, ...place }) => [name, { ...place, entry: '' }])),
+  )
+  const changes: Changes = { items: [], unchanged: 0, is_complete: true }
+  for (const name of new Set(trees.flat().map((part) => part.name))) {
+    const [from = null, to = null] = [before?.get(name), after?.get(name)]
+    if (from?.path === to?.path) changes.unchanged++
+    else changes.items.push({ name, change: from ? (to ? 'changed' : 'removed') : 'added', from, to })
   }
   return changes
 }

@@ -8,6 +8,7 @@ import { inFull, type ShownVersion } from '../catalogue/reader.js'
 import { CatalogueView, ignoreRefusal, type KnownPackage } from '../catalogue/view.js'
 import { RegistryError } from '../errors.js'
 import type { GuideTarget } from '../format/client-guide.js'
+import { fileTreeOf, treeBytes, withNames } from '../format/file-tree.js'
 import { installsOf } from '../format/guide-text.js'
 import { encodePath } from '../http/path.js'
 import { siteUrl } from '../http/request.js'
@@ -185,7 +186,10 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
           properties: readProperties(version.record.meta),
           facts: factsJson(facts),
           provenance: await provenanceOf(view, version.record, files),
-          files: files.map((file) => fileJson(file, repository.key, siteUrl(request))),
+          files: withNames(
+            files.map((file) => fileJson(file, repository.key, siteUrl(request))),
+            fileTreeOf(view.format, version.record),
+          ),
           parts: await Promise.all(parts.map((part) => partOf(view, entry, part))),
           installs: version.refusal ? [] : installs(view, version, targetOf(source, principal, request)),
           installs_from: source.key,
@@ -260,7 +264,9 @@ async function rowOf(
     tags: [...named],
     published_at: record.publishedAt || null,
     ...(record.seenAt !== undefined && { first_seen_at: record.seenAt }),
-    bytes: files.every(isRecorded) ? files.reduce((sum, { size }) => sum + size, 0) : null,
+    bytes:
+      treeBytes(view.format, record) ??
+      (files.every(isRecorded) ? files.reduce((sum, { size }) => sum + size, 0) : null),
     deprecated,
     withdrawn,
     platforms: [...platforms],

@@ -6,6 +6,15 @@ export interface Composition {
   linksOf(version: Manifest): VersionLinks
   /** The version that a tag says something about, as the tag of a signature does; undefined for the tags that people use. */
   subjectOf(tag: string): string | undefined
+  /** The parts of a version as people know them. It never throws. Default: they have no names. */
+  treeOf?(version: Manifest): NamedPart[]
+}
+
+export interface NamedPart {
+  name: string
+  /** The recorded path, which changes with the bytes. */
+  path: string
+  size: number
 }
 
 /** The links lead to records of the same package, or of the packages that hold its parts (`Format.parts`). */

@@ -9,9 +9,9 @@ import type { OpenPackage } from './head.js'
 const SIGNATURE = /\.(?:asc|sig|prov|sigstore|sigstore\.json|intoto\.jsonl|attestation)$/
 
 export function filesTab(_: PageContext, { version: { repository, files } }: OpenPackage): Html {
-  const rows = files.map(({ path, size, checksums, held }) =>
+  const rows = files.map(({ path, names = [path], size, checksums, held }) =>
     row(
-      held ? html`<a class="path" href="${address.files(repository, path)}">${path}</a>` : path,
+      held ? html`<a class="path" href="${address.files(repository, path)}">${names.join(', ')}</a>` : path,
       SIGNATURE.test(path) ? 'signature' : size === null ? '—' : bytes(size),
       html`<code class="sum">${checksums.sha256 ?? checksums.sha512 ?? checksums.sha1 ?? '—'}</code>`,
       held

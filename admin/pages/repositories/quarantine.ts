@@ -38,7 +38,7 @@ const quarantine: AdminPage = {
         html`${chosen?.box(boxOf(one), one.label)} <a href="${address.review(key, one)}">${shortened(one.label)}</a>`,
         reasonsOf(one),
         badges[i],
-        fileList(path, one),
+        one.bytes === undefined ? fileList(path, one) : bytes(one.bytes),
         one.by,
         ago(one.since, nowMs),
       ),

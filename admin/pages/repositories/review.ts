@@ -39,8 +39,13 @@ export async function reviewView(
     limit: PER_PAGE,
   })
   const { version, from, to } = found
-  const files = version.files.map(({ path: file, size }) =>
-    row(html`<a class="subject" href="${address.review(key, version, { file })}">${file}</a>`, bytes(size)),
+  const stored = new Set(version.files.map((file) => file.path))
+  const named = found.tree ?? version.files.map((file) => ({ ...file, name: file.path }))
+  const files = named.map(({ name, path: file, size }) =>
+    row(
+      stored.has(file) ? html`<a class="subject" href="${address.review(key, version, { file })}">${name}</a>` : name,
+      bytes(size),
+    ),
   )
   const licence =
     from && from.licence !== to.licence

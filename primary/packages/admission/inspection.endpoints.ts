@@ -14,6 +14,7 @@ import { API } from '../../../protocol/api/reads.js'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
 import { quarantineChanges } from '../../../protocol/api/shapes/quarantine.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { fileTreeOf } from '../../../protocol/format/file-tree.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
@@ -40,6 +41,17 @@ const PATH = `${API}/repositories/{key}/quarantine` as const
 export function inspectionEndpoints({ gate, admission, open }: InspectionParts): ApiEndpoint[] {
   const previousOf = (context: AdmissionContext, principal: Principal, version: ReviewedVersion) =>
     previousVersion(context, open(context.repository, principal).held(), version)
+  const earlierFiles = async (
+    context: AdmissionContext,
+    principal: Principal,
+    version: ReviewedVersion,
+    path: string,
+  ) => {
+    const old = await previousOf(context, principal, version)
+    const isPart = old && fileTreeOf(context.format, old)?.some((part) => part.path === path)
+    const part = isPart && (await open(context.repository, principal).held().file(path))
+    return part ? [part] : storedFiles(old?.files ?? [])
+  }
   return [
     endpoint({
       name: 'quarantine.contents',
@@ -64,7 +76,7 @@ export function inspectionEndpoints({ gate, admission, open }: InspectionParts):
         const files =
           query.side === 'to'
             ? [...(await filesWithParts(context, version)), ...version.review.arrived]
-            : storedFiles((await previousOf(context, principal, version))?.files ?? [])
+            : await earlierFiles(context, principal, version, query.path)
         const file = files.findLast(({ path }) => path === query.path)
         if (!file) throw new RegistryError('missing', `${labelOf(query)} has no file ${query.path}`)
         if (!(await context.blobs.has(file.digest)))
@@ -96,7 +108,11 @@ export function inspectionEndpoints({ gate, admission, open }: InspectionParts):
                 .list(archiveOf(file, repository, reading), request.signal, { withSums: true })
                 .catch(unlessBroken)
             : undefined
-        const compared = (one: Manifest) => ({ label: shownAs(format, one).version, files: one.files })
+        const compared = (one: Manifest) => ({
+          label: shownAs(format, one).version,
+          files: one.files,
+          tree: fileTreeOf(format, one),
+        })
         const changes = old
           ? await compareFiles(compared(old), compared(recent), async (...files) => {
               const [first, second] = [await listOf(files[0]), await listOf(files[1])]
@@ -114,6 +130,7 @@ export function inspectionEndpoints({ gate, admission, open }: InspectionParts):
             query,
           ),
           version: json,
+          tree: fileTreeOf(format, version),
           from: old ? await sideOf(context, old) : null,
           to: await sideOf(context, recent),
         }

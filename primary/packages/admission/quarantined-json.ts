@@ -1,6 +1,7 @@
 /** Describes a quarantined or rejected version as REST shows it. */
 import type { z } from 'zod'
 import type { quarantinedShape } from '../../../protocol/api/shapes/quarantine.js'
+import { treeBytes } from '../../../protocol/format/file-tree.js'
 import type { Format } from '../../../protocol/format.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { wordingOf } from '../../../protocol/rules/review.js'
@@ -25,6 +26,7 @@ export function quarantinedJson(format: Format, reviewed: ReviewedVersion): z.in
       sha256: file.digest,
       is_new: includesFile(arrived, file),
     })),
+    bytes: treeBytes(format, reviewed),
     fingerprint: fingerprintOf(reviewed),
   }
 }

@@ -113,6 +113,7 @@ export const versionRowShape = z
 
 export const versionFileShape = z.object({
   path: z.string(),
+  names: z.array(z.string()).optional().meta({ description: 'Its names in a model, whose paths are hashes' }),
   size: z.number().nullable(),
   checksums: z.object({
     sha256: z.string().optional(),

@@ -17,6 +17,7 @@ export const quarantinedShape = z
     by: z.string().meta({ description: 'The account that published it, or that rejected it' }),
     tags: z.array(z.string()).meta({ description: 'Tags that name it when it is approved' }),
     files: z.array(z.object({ path: z.string(), size: z.number(), sha256: z.string(), is_new: z.boolean() })),
+    bytes: z.number().optional().meta({ description: 'The size of all files of a model' }),
     fingerprint: z.string().meta({ description: 'Changes when the version gets other files' }),
   })
   // Clients that are generated from OpenAPI know the schema by this name.
@@ -41,6 +42,10 @@ export const quarantineChanges = comparisonShape
   .pick({ items: true, next: true, unchanged: true, is_complete: true })
   .extend({
     version: quarantinedShape,
+    tree: z
+      .array(z.object({ name: z.string(), path: z.string(), size: z.number() }))
+      .optional()
+      .meta({ description: 'The files of a model by their names' }),
     to: reviewedSide,
     from: reviewedSide
       .nullable()

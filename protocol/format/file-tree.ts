@@ -1,0 +1,27 @@
+/** For versions whose parts are recorded under hashes, although people know them by names (`Composition.treeOf`). */
+import type { Format } from '../format.js'
+import type { Manifest } from '../records/packages.js'
+import type { NamedPart } from './composition.js'
+
+/** undefined: the format's files are known by their paths. */
+export function fileTreeOf(format: Format | undefined, version: Manifest): NamedPart[] | undefined {
+  return format?.parts?.composition?.treeOf?.(version)
+}
+
+/** The size of a whole download, also while the files are quarantined or have not been fetched. */
+export function treeBytes(format: Format | undefined, version: Manifest): number | undefined {
+  return fileTreeOf(format, version)?.reduce((sum, { size }) => sum + size, 0)
+}
+
+/** Adds their names to recorded files. Files with equal bytes share one record. */
+export function withNames<T extends { path: string }>(
+  files: readonly T[],
+  tree: readonly NamedPart[] = [],
+): (T & { names?: string[] })[] {
+  const known = new Map(tree.map(({ path }): [string, string[]] => [path, []]))
+  for (const { path, name } of tree) known.get(path)?.push(name)
+  return files.map((file) => {
+    const names = known.get(file.path)
+    return names ? { ...file, names } : file
+  })
+}
