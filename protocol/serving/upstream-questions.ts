@@ -49,7 +49,8 @@ export type WithholdingReason = 'own' | 'elsewhere' | 'private'
 
 /**
  * Asks one upstream. `names`: those of the given names that this upstream may be told. `mayRead` tells which packages of its
- * answer the client may see. `withheld` has the rest of the given names.
+ * answer the client may see. `withheld` has the rest of the given names, as far as the client may know them: it never depends on a
+ * repository that the client cannot read.
  */
 export type Consult<T> = (
   ask: AskUpstream,
@@ -122,10 +123,15 @@ async function consultAll<T>(
   for (const { scope, name } of recorded) holders.set(name, [...(holders.get(name) ?? []), scope])
   const own = new Set(members.filter(({ record }) => record.type === 'local').map(({ record }) => sourceScope(record)))
   const upstreams = remotes.map(({ record }) => sourceScope(record))
+  const held = new Set(recorded.map(({ scope }) => scope))
+  const readable = locals
+    .filter((record) => held.has(sourceScope(record)))
+    .map((record) => ({ scope: sourceScope(record), mayRead: readableIn(record) }))
+  const isVisible = (scope: string, name: string): boolean =>
+    upstreams.includes(scope) || readable.some((one) => one.scope === scope && one.mayRead?.(name))
   return Promise.all(
     remotes.map(({ record, repository, mayRead }, place) => {
-      const whyWithheld = (name: string): WithholdingReason | undefined => {
-        const holding = holders.get(name) ?? []
+      const whyWithheld = (name: string, holding: readonly string[] = []): WithholdingReason | undefined => {
         const isOwn = holding.some((scope) => own.has(scope))
         if (isOwn && !merges(name)) return 'own'
         if (!mayRead(name) || repository.reserves?.(name)) return 'private'
@@ -137,10 +143,13 @@ async function consultAll<T>(
       }
       const withheld = new Map<string, WithholdingReason>()
       for (const name of names) {
-        const reason = whyWithheld(name)
+        const reason = whyWithheld(
+          name,
+          holders.get(name)?.filter((scope) => isVisible(scope, name)),
+        )
         if (reason) withheld.set(name, reason)
       }
-      const told = names.filter((name) => !withheld.has(name))
+      const told = names.filter((name) => !whyWithheld(name, holders.get(name)))
       return consult((question) => gateway.ask(record, question, signal), told, mayRead, withheld)
     }),
   )

@@ -127,6 +127,16 @@ describe('queries that only an upstream can answer', () => {
     }
   })
 
+  it('an audit does not tell a stranger which names a private repository has', async () => {
+    await publishOwn('left')
+    await fleet.repository('own', 'npm', { public: false })
+    upstream.answer(BULK, replying({}))
+    const request = { method: 'POST', body: JSON.stringify({ left: ['1.0.0'], right: ['1.0.0'] }) }
+    const reply = await fleet.client('primary')(`/repository/remote${BULK}`, request)
+    assert.deepEqual([reply.status, reply.headers.get('npm-notice')], [200, null])
+    assert.deepEqual(told, [{ right: ['1.0.0'] }])
+  })
+
   it("one upstream's empty report does not clear a package of another upstream that it was not told", async () => {
     await fleet.repository('quiet', 'npm', { type: 'remote', upstream: `${upstream.url}quiet/` })
     await fleet.repository('first', 'npm', { type: 'virtual', members: ['quiet', 'remote'] })
