@@ -51,9 +51,10 @@ export interface RouteCall<P = Record<string, string>> {
   ): Promise<Reply>
   /**
    * A piece of an index over many packages, from the cache of rendered indexes. All repositories of the format and all principals share it,
-   * so `key` must name everything that the bytes depend on, as the stamps of an outline do.
+   * so `key` must name everything that the bytes depend on, as the stamps of an outline do. `isBulk`: the piece is only read together with
+   * very many others, so a large one is cached on disk alone.
    */
-  piece(key: string, render: () => Promise<Uint8Array>): Promise<Uint8Array>
+  piece(key: string, render: () => Promise<Uint8Array>, options?: { isBulk: boolean }): Promise<Uint8Array>
   /** The reply for a recorded file, with length, ETag, Last-Modified, digest headers, immutable caching and ranges. */
   file(file: FileRecord, headers?: Record<string, string>): Promise<Reply>
   /** The reply for a path: a recorded file, or one that is still arriving from an upstream. undefined: there is no such file. */

@@ -10,6 +10,8 @@ import { type PreparedReply, preparedOf } from './prepared.js'
 
 /** In bytes. Larger indexes are streamed, and rendered for each request. */
 const LARGEST_BYTES = 8 * 1024 * 1024
+/** In bytes. A smaller bulk entry stays in memory, where it costs little and saves a read. */
+const BULKY_BYTES = 16 * 1024
 const GIVE_BACK_MS = 1000
 
 export class IndexCache {
@@ -48,11 +50,19 @@ export class IndexCache {
     void this.#file?.write(key, prepared)
   }
 
-  /** Returns the cached index, or else renders it. An error reaches all waiting requests. Neither an error nor `undefined` is cached. */
-  async once(key: string, render: () => Promise<PreparedReply | undefined>): Promise<PreparedReply | undefined> {
+  /**
+   * Returns the cached index, or else renders it. An error reaches all waiting requests. Neither an error nor `undefined` is cached.
+   * `isBulk`: the entry is one of many that are read in a row, and would evict all others. It takes memory only if the file has no room.
+   */
+  async once(
+    key: string,
+    render: () => Promise<PreparedReply | undefined>,
+    isBulk = false,
+  ): Promise<PreparedReply | undefined> {
     const kept = this.#kept.get(key)
     if (kept !== undefined) return kept
-    const flight = this.#flights.get(key) ?? this.#readOrRender(key, render).finally(() => this.#flights.delete(key))
+    const flight =
+      this.#flights.get(key) ?? this.#readOrRender(key, render, isBulk).finally(() => this.#flights.delete(key))
     this.#flights.set(key, flight)
     return await flight
   }
@@ -60,11 +70,19 @@ export class IndexCache {
   async #readOrRender(
     key: string,
     render: () => Promise<PreparedReply | undefined>,
+    isBulk: boolean,
   ): Promise<PreparedReply | undefined> {
-    const read = this.#offered(key, await this.#file?.read(key))
-    if (read) return read
+    const isBulky = ({ size }: PreparedReply) => isBulk && size > BULKY_BYTES
+    const read = await this.#file?.read(key)
+    if (read) return isBulky(read) ? read : this.#offered(key, read)
     const prepared = await render()
-    if (prepared !== undefined) this.set(key, prepared)
+    if (prepared === undefined) return undefined
+    // A file that has lost the entry may be too small for the whole row.
+    if (isBulky(prepared) && this.#file?.has(key) === false) {
+      await this.#file.write(key, prepared)
+      if (this.#file.has(key)) return prepared
+    }
+    this.set(key, prepared)
     return prepared
   }
 

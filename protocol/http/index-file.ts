@@ -81,6 +81,11 @@ export class IndexFile {
     }
   }
 
+  /** Whether a record was written for the key. It may have been overwritten since. */
+  has(key: string): boolean {
+    return this.#places.has(crc32(key) | 0)
+  }
+
   async read(key: string): Promise<PreparedReply | undefined> {
     const place = this.#places.get(crc32(key) | 0)
     if (place === undefined) return undefined

@@ -281,10 +281,13 @@ export class RepositoryCall implements RouteCall {
     return this.#aged(reply, name, reference)
   }
 
-  async piece(key: string, render: () => Promise<Uint8Array>): Promise<Uint8Array> {
+  async piece(key: string, render: () => Promise<Uint8Array>, options?: { isBulk: boolean }): Promise<Uint8Array> {
     // The copy keeps no larger buffer alive.
     const prepare = async () => preparedOf({}, new Uint8Array(await render()), undefined)
-    return (await this.#parts.indexes.once(`\0${this.#format.name}\0${key}`, prepare))?.reply.body ?? render()
+    return (
+      (await this.#parts.indexes.once(`\0${this.#format.name}\0${key}`, prepare, options?.isBulk))?.reply.body ??
+      render()
+    )
   }
 
   #prepared(prepared: PreparedReply): Reply {

@@ -106,3 +106,14 @@ test('the cache of indexes borrows unused memory, and gives it back although nob
   t.mock.timers.tick(1000)
   assert.deepEqual(kept(), names.slice(-3))
 })
+
+test('large bulk entries of the cache of indexes take memory only if the file has no room for them', async (t) => {
+  for (const hasRoom of [true, false]) {
+    const { file } = await opened(t, hasRoom ? 1_000_000 : 1000)
+    const cache = new IndexCache(1_000_000, file)
+    await cache.once('stone', async () => indexOf('stone', 50_000), true)
+    assert.deepEqual(await cache.once('stone', () => assert.fail('rendered'), true), indexOf('stone', 50_000))
+    await file.close()
+    assert.equal(cache.get('stone') === undefined, hasRoom)
+  }
+})
