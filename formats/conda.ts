@@ -12,6 +12,7 @@ import { lock } from './conda/lock.js'
 import { channelPath, ownPath, parseFileName, SUBDIR } from './conda/name.js'
 import { upstream } from './conda/upstream.js'
 import { admitsVersion, compareVersions } from './conda/version.js'
+import { redirectIfLate } from './conda/waiting.js'
 
 const INDEX = {
   lists: true,
@@ -32,9 +33,17 @@ export const conda: Format = {
   hashes: ['md5'],
   ownPath,
   routes: [
-    read('/:subdir/repodata_shards.msgpack.zst', async (call) => (await shards()).readShardIndex(call), INDEX),
-    read('/:subdir/shards/:shard', async (call) => (await shards()).readShard(call), INDEX),
-    read('/:subdir/:index', async (call) => (await repodata()).readRepodata(call), INDEX),
+    read(
+      '/:subdir/repodata_shards.msgpack.zst',
+      async (call) => redirectIfLate(call.request, (await shards()).readShardIndex(call)),
+      INDEX,
+    ),
+    read(
+      '/:subdir/shards/:shard',
+      async (call) => redirectIfLate(call.request, (await shards()).readShard(call)),
+      INDEX,
+    ),
+    read('/:subdir/:index', async (call) => redirectIfLate(call.request, (await repodata()).readRepodata(call)), INDEX),
     write('PUT', '/:name/:subdir/:file', async (call) => (await changes()).publish(call), OF_PATH),
     write('PUT', '/:file', async (call) => (await changes()).publish(call), OF_FILE),
     write('DELETE', '/:name/:subdir/:file', async (call) => (await changes()).remove(call), {

@@ -6,6 +6,7 @@ import { isIndexSet } from '../../protocol/format/index-set.js'
 import { ageHeaders } from '../../protocol/http/age.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import type { Arrival } from '../../protocol/kinds/arrival.js'
+import { UNANSWERED } from '../../protocol/kinds/silence.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
@@ -101,7 +102,7 @@ async function openArrival(
 async function withinUpstreamTimeout<T>(answer: Promise<T> | T): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_, reject) => {
-    const error = new RegistryError('unavailable', 'The upstream has not answered yet', {
+    const error = new RegistryError('unavailable', UNANSWERED, {
       retryAfter: 2,
       code: 'upstream_hangs',
     })

@@ -10,6 +10,8 @@ import { AWAY, unlessLate } from './checks.js'
 export const SILENT_MS = 5_000
 const LOOK_MS = 250
 const CODE = 'upstream_silent'
+/** The message of a wait that has ended while the request to the upstream goes on. */
+export const UNANSWERED = 'The upstream has not answered yet'
 
 /** Throws `unavailable` once the member's upstream is silent about the index `name`. The request goes on. */
 export async function unlessSilent<T>(member: Repository, name: string, answer: Promise<T>): Promise<T> {
@@ -18,8 +20,13 @@ export async function unlessSilent<T>(member: Repository, name: string, answer: 
     const first = await unlessLate(answer, LOOK_MS)
     if (first !== AWAY) return first
     if (await Promise.race([answer.then(() => false), member.isSilent(name)]))
-      throw new RegistryError('unavailable', 'The upstream has not answered yet', { retryAfter: 2, code: CODE })
+      throw new RegistryError('unavailable', UNANSWERED, { retryAfter: 2, code: CODE })
   }
+}
+
+/** Compares the message, because a node does not take over the codes of the primary's errors. */
+export function isUnanswered(error: unknown): boolean {
+  return error instanceof RegistryError && error.kind === 'unavailable' && error.message === UNANSWERED
 }
 
 export function isSilence(error: RegistryError | undefined): boolean {

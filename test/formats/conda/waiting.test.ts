@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { redirectIfLate } from '../../../formats/conda/waiting.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { UNANSWERED } from '../../../protocol/kinds/silence.js'
+
+it('a client that waits for a conda index is redirected to the same address within 30 seconds', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const reply = redirectIfLate({ query: 'a=b' }, new Promise(() => undefined))
+  t.mock.timers.tick(29_000)
+  const { status, headers } = await reply
+  assert.deepEqual([status, headers.location, headers['cache-control']], [307, '?a=b&waited=1', 'no-store'])
+})
+
+it('a node redirects a conda client nine times while the primary reads an index, and never in an outage', async () => {
+  const failing = (query: string, message: string) =>
+    redirectIfLate({ query }, Promise.reject(new RegistryError('unavailable', message)))
+  assert.equal((await failing('waited=8', UNANSWERED)).headers.location, '?waited=9')
+  await assert.rejects(failing('waited=9', UNANSWERED), { kind: 'unavailable', message: /still being read/ })
+  await assert.rejects(failing('', 'The primary cannot be reached'), /cannot be reached/)
+})
