@@ -1,6 +1,6 @@
 /**
  * Reads the repodata.json of another channel. Channels correct dependencies there after publication, so records are passed on as they are,
- * except for addresses that would lead clients past Cairn, and empty values that strict clients refuse.
+ * except for what clients must not get (upstream-record.ts).
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { SectionReader } from '../../protocol/format/sections.js'
@@ -13,6 +13,8 @@ import { rowsOf } from '../text/json-tables.js'
 import { type CondaBuild, TABLES } from './entry.js'
 import { type CondaFileName, parseFileName, recordedPath } from './name.js'
 import { packShard } from './shard.js'
+import { cleanRecord, withoutLoneSurrogates } from './upstream-record.js'
+import { hasHugeNumber, isVersion } from './version.js'
 
 export interface IndexedBuild extends CondaBuild {
   named: CondaFileName
@@ -22,7 +24,6 @@ export interface IndexedBuild extends CondaBuild {
 }
 
 const MOST_ENTRY_BYTES = 256 * 1024
-const ADDRESSES: ReadonlySet<string> = new Set(['url', 'urls', 'channel', 'fn'])
 const QUOTE = 0x22
 /** The end of the year 9999. conda takes smaller timestamps for seconds, and larger ones for milliseconds. */
 const LAST_SECOND = 253_402_300_799
@@ -44,7 +45,7 @@ export const indexReader: SectionReader = {
     for (const entry of entries) {
       if (pace.isDue) await pace.rest()
       const build = readBuild(entry)
-      if (build) builds.set(build.file, build)
+      if (build && isReadable(build)) builds.set(build.file, build)
     }
     const grouped = new Map<string, IndexedBuild[]>()
     for (const build of builds.values()) {
@@ -66,10 +67,12 @@ export function readBuild(entry: Buffer): IndexedBuild | undefined {
   const [named, record] = [parseFileName(keyOf(entry)), valueIn(entry)]
   if (!named || !isObject(record)) return undefined
   if (stringIn(record.name).toLowerCase() !== named.name || record.version !== named.version) return undefined
-  for (const field in record)
-    if (record[field] === null || record[field] === '' || ADDRESSES.has(field)) delete record[field]
-  record.depends ??= []
   return { file: named.file, named, record, promised: promisedBy(record), publishedAt: dateOf(record) }
+}
+
+/** Whether clients can read the record once it is cleaned, which happens in place. */
+function isReadable({ named: { version, build }, record }: IndexedBuild): boolean {
+  return isVersion(version) && !hasHugeNumber(version) && cleanRecord(record, build)
 }
 
 export function keyOf(row: Buffer): string {
@@ -83,7 +86,7 @@ export function keyOf(row: Buffer): string {
 /** The size and the depth of a row are limited already. */
 function valueIn(row: Buffer): unknown {
   try {
-    return JSON.parse(row.toString('utf8', row.indexOf(':', row.indexOf(QUOTE, 1)) + 1))
+    return JSON.parse(withoutLoneSurrogates(row.toString('utf8', row.indexOf(':', row.indexOf(QUOTE, 1)) + 1)))
   } catch (cause) {
     throw new RegistryError('invalid', 'An entry of the index is not JSON', { cause, code: 'invalid_json' })
   }
@@ -104,13 +107,13 @@ function offerOf(version: string, builds: readonly IndexedBuild[], subdir: strin
 }
 
 function promisedBy(record: JsonObject): PromisedHashes {
-  if (typeof record.sha256 === 'string') return { sha256: record.sha256.toLowerCase() }
-  return typeof record.md5 === 'string' ? { md5: record.md5.toLowerCase() } : {}
+  if (record.sha256 && typeof record.sha256 === 'string') return { sha256: record.sha256.toLowerCase() }
+  return record.md5 && typeof record.md5 === 'string' ? { md5: record.md5.toLowerCase() } : {}
 }
 
 /** Newer channels also tell when they got the file. */
 function dateOf({ indexed_timestamp, timestamp }: JsonObject): string {
-  const time = indexed_timestamp ?? timestamp
+  const time = indexed_timestamp || timestamp
   if (typeof time !== 'number' || time <= 0) return ''
   return new Date(Math.min(time > LAST_SECOND ? time : time * 1000, LAST_SECOND * 1000)).toISOString()
 }

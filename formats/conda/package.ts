@@ -16,7 +16,7 @@ import { readEntry, unpackOne } from '../archive/zip-content.js'
 import { unpackZstd } from '../archive/zstd.js'
 import { factsOf, fieldsIn, linksOf, textOr, textsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
-import { isVersion } from './version.js'
+import { hasHugeNumber, isVersion } from './version.js'
 
 const [INDEX, ABOUT] = ['info/index.json', 'info/about.json']
 const [KIB, MIB] = [1024, 1024 * 1024]
@@ -39,7 +39,7 @@ const indexShape = z.object({
   name: text.regex(/^[a-z\d_][a-z\d_.-]*$/, 'must consist of small letters, digits, "_", "." and "-"'),
   version: text
     .refine(isVersion, 'is no version of conda')
-    .refine((version) => !/\d{20}/.test(version), 'has a number of more than 19 digits'),
+    .refine((version) => !hasHugeNumber(version), 'has a number of more than 19 digits'),
   build: text,
   build_number: z.int().nonnegative().default(0),
   subdir: text.optional(),

@@ -10,6 +10,11 @@ export function isVersion(text: string): boolean {
   return VERSION.test(text.toLowerCase())
 }
 
+/** Clients keep the numbers of a version in 64 bits. */
+export function hasHugeNumber(version: string): boolean {
+  return /\d{20}/.test(version)
+}
+
 export function compareVersions(a: string, b: string): number | undefined {
   const [one, other] = [a, b].map(partsOf)
   const byRuns = padded<VersionRun>(0, compareRuns)

@@ -1,7 +1,7 @@
 /**
  * For ecosystems whose clients read an index of all packages for one section of a repository, such as a platform. An upstream's index of a
  * section may have hundreds of megabytes, so it is never in memory, and the format renders its own from an outline, piece by piece.
- * The name of a section ends with a slash.
+ * The name of a section ends with a slash, and the files of a package lie in a folder with its name.
  */
 import type { OfferedVersion } from '../kinds/listing.js'
 import type { VersionRecord } from '../records/packages.js'

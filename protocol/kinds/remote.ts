@@ -120,8 +120,9 @@ export class RemoteRepository extends RecordedRepository {
   override async outline(section: string): Promise<Outline> {
     if (!this.#index.sections) return super.outline(section)
     await this.#index.refreshIfOld(section)
-    const offered = await this.#index.sections.outline(section)
-    return hasReviews(this.record) ? withReviewsIn(offered, await super.outline(section)) : offered
+    const recorded = await super.outline(section)
+    const offered = await this.#index.sections.outline(section, recorded)
+    return hasReviews(this.record) ? withReviewsIn(offered, recorded) : offered
   }
 
   override async package(name: string): Promise<Package | undefined> {

@@ -6,6 +6,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { lock } from '../../formats/conda/lock.js'
 import { compareVersions } from '../../formats/conda/version.js'
 import { rowsOf } from '../../formats/text/json-tables.js'
+import { RecordedOutline } from '../../protocol/kinds/outlines/recorded.js'
 import { shelfName, shelfOf } from '../../protocol/kinds/outlines/stored-section.js'
 import { type LockContent, readersFor } from '../../protocol/lock-files/lock-file.js'
 import { DAY_MS } from '../../protocol/rules/minimum-age.js'
@@ -77,6 +78,41 @@ describe('a mirror of a conda channel', () => {
     assert.deepEqual(await files('far'), [fern.file])
     const statuses = [cached, uncached, moss].map(async ({ path }) => (await at('far')(`/${path}`)).status)
     assert.deepEqual(await Promise.all(statuses), [403, 403, 200])
+  })
+
+  it('leaves out conda builds and fields that clients could not read, and keeps the rest of their package', async (t) => {
+    const { offer, tables } = await openChannels(t)
+    const changed = (fields: object, version: string | number) => {
+      const built = condaOf({ name: 'moss', version: String(version) })
+      return { ...built, record: { ...built.record, ...fields } }
+    }
+    const broken = [{ depends: 'fern' }, { constrains: [1] }, { build_number: -1 }, { sha256: 'abc' }, { noarch: 'x' }]
+    const odd = changed({ license: '\ud800 \u{1f33f} \\ud800', timestamp: 1e30, arch: 64, build: undefined }, '1.0.0')
+    offer([odd, ...broken.map(changed), ...['9'.repeat(20), '1..2', '1!2!3'].map((one) => changed({}, one))])
+    assert.deepEqual((await tables('far'))['packages.conda'], {
+      [moss.file]: { ...moss.record, license: '\ufffd \u{1f33f} \\ud800' },
+    })
+  })
+
+  it('shows and explains stored conda builds that the upstream does not list, and keeps them out of the indexes', async (t) => {
+    const { fleet, offer, files, setRules, at } = await openChannels(t)
+    const [reed, rebuilt] = [
+      condaOf({ name: 'reed', index: { license: 'GPL-3.0' } }),
+      condaOf({ name: 'moss', build: '1' }),
+    ]
+    const download = async (path: string) => (await at('far')(`/${path}`)).arrayBuffer()
+    const get = restOver(fleet)
+    const builds = async (name: string) =>
+      (await get(`/repositories/far/version?package=${name}&version=1.0.0`)).files.length
+    const explained = () => get('/repositories/far/explain?package=reed&version=1.0.0')
+    offer([reed, moss, rebuilt])
+    for (const { path } of [reed, moss]) await download(path)
+    offer([moss])
+    assert.deepEqual([await files('far'), await builds('reed'), await builds('moss')], [[moss.file], 1, 1])
+    await download(rebuilt.path)
+    assert.deepEqual([await files('far'), await builds('moss'), (await explained()).allowed], [[moss.file], 2, true])
+    await setRules('far', { blocked: [{ licence: 'GPL*', reason: 'Licence' }] })
+    assert.equal((await explained()).rule, 'blocked')
   })
 
   it('records nothing for an unchanged conda index, and one shelf for a patched record', async (t) => {
@@ -204,6 +240,34 @@ describe('a virtual conda channel', () => {
     }
   })
 
+  it('the conda indexes list exactly the builds that can be downloaded, however the members are merged', async (t) => {
+    const { fleet, offer, publish, files, setRules, at } = await openChannels(t)
+    const second = await scriptedUpstream()
+    t.after(() => second.close())
+    const builds = (version: string, ...names: string[]) => names.map((name) => condaOf({ name, version }))
+    const [early, late] = [builds('2', 'moss', 'fern'), builds('3', 'moss', 'fern', 'reed', 'rush')]
+    second.answer('/noarch/repodata.json', bytes(repodataOf(late)))
+    for (const one of late) second.answer(`/${one.path}`, bytes(one.bytes))
+    await fleet.repository('second', 'conda', { type: 'remote', upstream: second.url })
+    await publish(moss)
+    const dropped = condaOf({ name: 'rush' })
+    offer([dropped])
+    await (await at('far')(`/${dropped.path}`)).arrayBuffer()
+    offer(early)
+    for (const [merging, mergedNames, count] of [
+      [{}, [], 3],
+      [{}, ['moss'], 5],
+      [{ mergesUpstreams: true }, [], 5],
+    ] as const) {
+      await fleet.repository('all', 'conda', { type: 'virtual', members: ['far', 'own', 'second'], ...merging })
+      await setRules('all', { mergedNames: [...mergedNames] })
+      const listed = await files('all')
+      assert.equal(listed.length, count)
+      for (const { file, path } of [moss, ...early, ...late])
+        assert.equal((await at('all')(`/${path}`)).status, listed.includes(file) ? 200 : 404, file)
+    }
+  })
+
   it('a reader of one conda package gets indexes with only that, and no other shard by its digest', async (t) => {
     const { fleet, publish, at } = await openChannels(t)
     await publish(moss, fern)
@@ -216,6 +280,16 @@ describe('a virtual conda channel', () => {
       assert.match((await at(key, bob)(SHARDS)).headers.get('cache-control') ?? '', /^private/)
     }
   })
+})
+
+it('an outline does not show later publishes, which would be cached under its stamps for other readers', async (t) => {
+  const { fleet, publish } = await openChannels(t)
+  const { state } = fleet.ledger
+  const outlines = new RecordedOutline(state, state.repository('own')?.scope ?? '')
+  await publish(fern)
+  const earlier = await outlines.current()
+  await publish(moss)
+  assert.deepEqual([(await outlines.current()).claims('moss'), earlier.claims('moss')], [true, false])
 })
 
 it('a conda package is refused if clients could not read its record', async (t) => {

@@ -1,6 +1,7 @@
 /** Divides the entries of a huge index among numbered piles on disk, so that each pile can be read alone, whatever the order of the index. */
 import type { FileHandle } from 'node:fs/promises'
 import { pastLimit } from '../../../protocol/reading/budget.js'
+import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 
 interface EntryPile {
   /** The entries that are not in the file yet, each after its length. */
@@ -13,6 +14,7 @@ interface EntryPile {
 const OPEN_BYTES = 32 * 1024
 const MOST_PILE_BYTES = 32 * 1024 * 1024
 const PREFIX = 4
+const READS_AT_ONCE = 8
 
 export class EntryPiles {
   readonly #file: FileHandle
@@ -45,7 +47,14 @@ export class EntryPiles {
     const { open, filled, written = [], bytes = 0 } = this.#piles.get(number) ?? {}
     const all = Buffer.alloc(bytes)
     let at = 0
-    for (const { position, length } of written) at += (await this.#file.read(all, at, length, position)).bytesRead
+    const reads = new ParallelQueue(READS_AT_ONCE)
+    await Promise.all(
+      written.map(({ position, length }) => {
+        const start = at
+        at += length
+        return reads.run(() => this.#file.read(all, start, length, position))
+      }),
+    )
     open?.copy(all, at, 0, filled)
     return all
   }

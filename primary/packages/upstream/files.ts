@@ -41,7 +41,7 @@ import { isLabelledAsPage, isNamedAsPage, WebPageError, watchedForPage } from '.
 export interface UpstreamFilesParts {
   requests: UpstreamRequests
   sideDocuments: Pick<SideDocuments, 'read' | 'sourceOf'>
-  sections: Pick<UpstreamSections, 'urlOf' | 'noteUse'>
+  sections: Pick<UpstreamSections, 'urlOf' | 'noteUse' | 'noteChange'>
   documents: Documents
   metadata: Metadata
   ledger: Ledger
@@ -245,6 +245,9 @@ export class UpstreamFiles {
     const redeploy = wanted.isReplaced || isMutable(repository, format, path) ? { redeploy: true } : {}
     try {
       await ledger.commit({ scope, steps: [step], by, ...redeploy })
+      // A file that no section lists adds to the versions of its package.
+      if (format.upstream?.listing?.sections && !wanted.promised)
+        await this.#parts.sections.noteChange(repository, name)
     } catch (error) {
       // Another request may have stored the same bytes a moment ago.
       const isTaken = error instanceof RegistryError && error.kind === 'conflict'

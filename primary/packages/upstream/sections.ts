@@ -34,7 +34,7 @@ import type { ListingParts } from './listing.js'
 import type { ReplacedFiles } from './replaced-files.js'
 import { blamingUpstream, conditionalHeaders, GONE, requireFound, validators } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
-import { shelve } from './shelving.js'
+import { SHELVING_REVISION, shelve } from './shelving.js'
 
 export interface UpstreamSectionsParts extends Omit<ListingParts, 'replaced'> {
   requests: UpstreamRequests
@@ -45,7 +45,7 @@ interface AskedSection {
   repository: RepositoryRecord
   support: SectionSupport
   section: string
-  /** The section is recorded, and none of its blobs was lost. */
+  /** The section was recorded by this revision of the code, and none of its blobs was lost. */
   isHeld: boolean
 }
 
@@ -96,9 +96,14 @@ export class UpstreamSections {
     return fileUrl(folderOf(folder.href), path.slice(path.lastIndexOf('/') + 1))
   }
 
-  async noteUse({ scope, snapshot }: RepositoryRecord, name: string): Promise<void> {
-    const { metadata, ledger, by } = this.#parts
-    if (snapshot || (await metadata.listing(scope, name))) return
+  async noteUse(repository: RepositoryRecord, name: string): Promise<void> {
+    if (!(await this.#parts.metadata.listing(repository.scope, name))) await this.noteChange(repository, name)
+  }
+
+  /** Moves the stamp of a package, which recording a file does not do. */
+  async noteChange({ scope, snapshot }: RepositoryRecord, name: string): Promise<void> {
+    const { ledger, by } = this.#parts
+    if (snapshot) return
     const blob = await this.#store(Buffer.from(NO_VERSIONS))
     await ledger.commit({ scope, steps: [{ kind: 'listing', package: name, blob }], by })
   }
@@ -107,7 +112,8 @@ export class UpstreamSections {
     const { blobs } = this.#parts
     if (!(await blobs.has(directory.digest))) return false
     if (this.#whole.has(directory.digest)) return true
-    const { shelves } = await readSectionDirectory(await blobs.open(directory, scope))
+    const { shelves, revision } = await readSectionDirectory(await blobs.open(directory, scope))
+    if (revision !== SHELVING_REVISION) return false
     for (const { blob } of Object.values(shelves)) if (!(await blobs.has(blob.digest))) return false
     this.#whole.set(directory.digest, true)
     return true
@@ -163,9 +169,12 @@ export class UpstreamSections {
       if (!URL.canParse(url, upstream)) throw new RegistryError('invalid', 'The index names a folder that is no URL')
       urls[section] = url
     })
-    const shelves = await shelve(entries, { section, reader, blobs, before: before?.shelves ?? {}, onChanged })
+    const reusable = before?.revision === SHELVING_REVISION ? before.shelves : {}
+    const shelves = await shelve(entries, { section, reader, blobs, before: reusable, onChanged })
     await documents.put(scope, section, { upstream, etag: undefined, modified: undefined, urls })
-    await this.#commits.run(() => this.#commit(scope, section, { source, shelves }, changed))
+    await this.#commits.run(() =>
+      this.#commit(scope, section, { revision: SHELVING_REVISION, source, shelves }, changed),
+    )
   }
 
   /** `changed`: packages with records of their own, whose stamps must move. */

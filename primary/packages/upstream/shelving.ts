@@ -1,6 +1,6 @@
 /**
  * Turns the index of an upstream's section into shelves (protocol/kinds/outlines/stored-section.ts). The index is first cut into entries
- * without being parsed. Only shelves whose entries have changed are then made again, one at a time.
+ * without being parsed. Only shelves whose entries have changed are then made again.
  */
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import type { SectionReader } from '../../../protocol/format/sections.js'
@@ -28,6 +28,10 @@ export interface ShelvingJob {
   onChanged: (name: string, listing: string) => Promise<void>
 }
 
+/** Raise this number when the same index gives other shelves. Recorded sections are then read again at their next check. */
+export const SHELVING_REVISION = 2
+/** One shelf is parsed while the other waits for the compressor or the blob store. */
+const SHELVES_AT_ONCE = 2
 const LIMITS = { entries: 5_000_000, packages: 100_000 }
 
 /** Throws `invalid` and `too_large`. */
@@ -49,11 +53,17 @@ export async function shelve(
       if (pace.isDue) await pace.rest()
     }
     const shelves: SectionDirectory['shelves'] = {}
-    for (const number of piles.numbers) {
-      const shelf = await shelfFrom(await piles.read(number), job.before[number], job)
-      budget.spend('packages', shelf.packages.length)
-      if (shelf.packages.length > 0) shelves[number] = shelf
+    const numbers = [...piles.numbers]
+    const work = async (): Promise<void> => {
+      for (let number = numbers.shift(); number !== undefined; number = numbers.shift()) {
+        const shelf = await shelfFrom(await piles.read(number), job.before[number], job)
+        budget.spend('packages', shelf.packages.length)
+        if (shelf.packages.length > 0) shelves[number] = shelf
+      }
     }
+    // After a failure, no further shelf is begun, and the file stays open for those that are under way.
+    const workers = Array.from({ length: SHELVES_AT_ONCE }, () => work().finally(() => numbers.splice(0)))
+    await Promise.all(workers).finally(() => Promise.allSettled(workers))
     return shelves
   } finally {
     await file.close()

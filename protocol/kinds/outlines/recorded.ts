@@ -9,8 +9,8 @@ export class RecordedOutline {
   readonly #metadata: Metadata
   readonly #scope: string
   readonly #turn = new SerialQueue()
-  /** `Package.last` by name. */
-  #packages = new Map<string, number>()
+  /** `Package.last` by name. The map is replaced and never changed, since earlier outlines must go on agreeing with their stamps. */
+  #packages: ReadonlyMap<string, number> = new Map<string, number>()
   /** The revisions of the scope at which the packages were last read, and at which they had last changed. */
   #readAt = Number.NEGATIVE_INFINITY
   #changedAt = 0
@@ -43,17 +43,17 @@ export class RecordedOutline {
     const [metadata, scope] = [this.#metadata, this.#scope]
     const revision = metadata.revision(scope)
     const names = metadata.changedSince(scope, this.#readAt)?.filter((name) => name !== '' && !isIndexSet(name))
-    for (const name of names ?? []) {
-      const last = await metadata.stamp(scope, name)
-      if (last === 0) this.#packages.delete(name)
-      else this.#packages.set(name, last)
-    }
-    if (!names) {
-      const packages = new Map<string, number>()
-      for await (const { name, last } of metadata.allPackages(scope)) packages.set(name, last)
+    if (names?.length !== 0) {
+      const packages = new Map(names && this.#packages)
+      for (const name of names ?? []) {
+        const last = await metadata.stamp(scope, name)
+        if (last === 0) packages.delete(name)
+        else packages.set(name, last)
+      }
+      if (!names) for await (const { name, last } of metadata.allPackages(scope)) packages.set(name, last)
       this.#packages = packages
+      this.#changedAt = revision
     }
-    if (names?.length !== 0) this.#changedAt = revision
     this.#readAt = revision
   }
 }

@@ -1,11 +1,13 @@
 /** Reads the recorded sections of an upstream (stored-section.ts): as outlines, and as one listing for each package. It asks no origin. */
 import { LRUCache } from 'lru-cache'
 import type { Bytes } from '../../blobs/store.js'
+import { isIndexSet } from '../../format/index-set.js'
 import type { Outline } from '../../format/sections.js'
 import type { Metadata } from '../../ports.js'
 import type { Digest, StoredBlob } from '../../records/files.js'
-import type { VersionRecord } from '../../records/packages.js'
+import type { FileRecord, VersionRecord } from '../../records/packages.js'
 import { collect } from '../../runtime/chunks.js'
+import { Memo } from '../../runtime/memo.js'
 import { sha256 } from '../../runtime/sha256.js'
 import { ignoreOutage } from '../checks.js'
 import { ALL_PACKAGES, encodeListing, Listing, type OfferedVersion, type ReadableListing } from '../listing.js'
@@ -19,6 +21,7 @@ import {
   shelfName,
   unpackText,
 } from './stored-section.js'
+import { unlistedFiles, withUnlisted } from './unlisted.js'
 
 type PlacedPackage = ShelvedPackage & { shelf: StoredBlob }
 type SectionPackages = ReadonlyMap<string, PlacedPackage>
@@ -38,6 +41,9 @@ class SectionCaches {
   })
 }
 
+/** In bytes: the memory for the record of a file. */
+const FILE_BYTES = 600
+
 const cachesOf = new WeakMap<Metadata, SectionCaches>()
 
 export class RemoteSections {
@@ -50,6 +56,9 @@ export class RemoteSections {
   #rows: { stamp: string; of: SectionRows } | undefined
   /** The directory of each section whose shelves were last reported as read. */
   readonly #followed = new Map<string, string | undefined>()
+  readonly #unlisted = new Memo<{ stamp: string; files: FileRecord[] }>(({ files }) => FILE_BYTES * (files.length + 1))
+  /** Identifies the fetched packages that no section has, as of the stamp. */
+  #dropped: { stamp: string; digest: string } | undefined
 
   constructor(scope: string, metadata: Metadata, blobs: ReadableBlobs, parts: RemoteParts) {
     const caches = cachesOf.get(metadata) ?? new SectionCaches()
@@ -62,16 +71,22 @@ export class RemoteSections {
     this.#parts = parts
   }
 
-  async outline(section: string): Promise<Outline> {
+  /** `fetched`: the packages of which a file was fetched. Their names stay with this upstream when it no longer lists them. */
+  async outline(section: string, fetched: Outline): Promise<Outline> {
     const rows = await this.#currentRows()
     this.#follow(section, rows.get(section)?.blob)
     const own = await this.#packages(section, rows)
     // The other sections only tell which names belong to this upstream, so a node that is cut off does without them.
     const all = await Promise.all([...rows.keys()].map((one) => this.#packages(one, rows).catch(ignoreOutage)))
+    const isListed = (name: string) => all.some((packages) => packages?.has(name))
+    const listed = [...rows.values()].map((row, at) => all[at] && row?.blob.digest).join()
+    const stamp = `${listed} ${fetched.stamp}`
+    if (this.#dropped?.stamp !== stamp)
+      this.#dropped = { stamp, digest: sha256([...fetched.names()].filter((name) => !isListed(name)).join()) }
     return {
-      stamp: sha256([...rows.values()].map((row, at) => all[at] && row?.blob.digest).join()),
+      stamp: sha256(`${listed} ${this.#dropped.digest}`),
       names: () => own.keys(),
-      claims: (name) => all.some((packages) => packages?.has(name)),
+      claims: (name) => isListed(name) || fetched.claims(name),
       package: (name) => {
         const offer = own.get(name)
         return offer && { stamp: offer.digest, offer, versions: () => this.#versions(offer) }
@@ -87,15 +102,33 @@ export class RemoteSections {
 
   async listing(name: string): Promise<{ listing: ReadableListing; at: string } | undefined> {
     const places = await this.#placesOf(name)
-    if (places.length === 0) return undefined
+    const last = await this.#metadata.stamp(this.#scope, name)
+    if (places.length === 0 && (last === 0 || isIndexSet(name))) return undefined
     const at =
       [...(await this.#currentRows()).values()]
         .map((row) => row?.at ?? '')
         .sort()
         .at(-1) ?? ''
-    const text = async () => joinedListing((await Promise.all(places.map((one) => this.#versions(one)))).flat(), at)
-    // The cache needs only an upper bound for the size. Joining adds nothing but two dates.
-    const size = places.reduce((sum, one) => sum + one.size, 100)
+    const listing = await this.#joined(name, places, [], at)
+    if (last === 0) return { listing, at }
+    const stamp = `${this.#metadata.head.epoch}.${last} ${digestOf(places)}`
+    const known = this.#unlisted.get(name)
+    const files = known?.stamp === stamp ? known.files : await unlistedFiles(this.#metadata, this.#scope, name, listing)
+    this.#unlisted.set(name, { stamp, files })
+    return { listing: files.length === 0 ? listing : await this.#joined(name, places, files, at), at }
+  }
+
+  async #joined(
+    name: string,
+    places: readonly PlacedPackage[],
+    unlisted: readonly FileRecord[],
+    at: string,
+  ): Promise<ReadableListing> {
+    const text = async () =>
+      joinedListing((await Promise.all(places.map((one) => this.#versions(one)))).flat(), unlisted, at)
+    const records = JSON.stringify(unlisted)
+    // The cache needs only an upper bound for the size. Joining adds two dates, and an offer is not twice as long as a file's record.
+    const size = places.reduce((sum, one) => sum + one.size, 100 + 2 * records.length)
     const bytes: Bytes = {
       size,
       source: 'cache',
@@ -103,8 +136,8 @@ export class RemoteSections {
         yield Buffer.from(await text()).subarray(range?.start, range?.end)
       },
     }
-    const blob = { digest: digestOf(places), size, root: '', hashes: {} }
-    return { listing: await this.#parts.listings.read(name, blob, async () => bytes), at }
+    const blob = { digest: sha256(digestOf(places) + records) as Digest, size, root: '', hashes: {} }
+    return this.#parts.listings.read(name, blob, async () => bytes)
   }
 
   async #placesOf(name: string): Promise<PlacedPackage[]> {
@@ -176,12 +209,12 @@ class SharedReads<T extends object> {
   }
 }
 
-function digestOf(places: readonly PlacedPackage[]): Digest {
-  return sha256(places.map(({ digest }) => digest).join()) as Digest
+function digestOf(places: readonly PlacedPackage[]): string {
+  return sha256(places.map(({ digest }) => digest).join())
 }
 
 /** A version is as old as its oldest file in any section, and each file keeps its own date. */
-function joinedListing(parts: VersionRecord[], at: string): string {
+function joinedListing(parts: VersionRecord[], unlisted: readonly FileRecord[], at: string): string {
   const joined = new Map<string, OfferedVersion>()
   for (const part of parts.sort((a, b) => a.publishedAt.localeCompare(b.publishedAt))) {
     const files = part.files.filter((file) => 'offered' in file)
@@ -195,5 +228,11 @@ function joinedListing(parts: VersionRecord[], at: string): string {
   }
   const created = parts.find(({ publishedAt }) => publishedAt !== '')?.publishedAt ?? at
   const modified = parts.at(-1)?.publishedAt ?? ''
-  return encodeListing({ created, modified, meta: '', tags: {}, versions: [...joined.values()] })
+  return encodeListing({
+    created,
+    modified,
+    meta: '',
+    tags: {},
+    versions: withUnlisted([...joined.values()], unlisted),
+  })
 }

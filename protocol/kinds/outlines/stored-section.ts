@@ -18,8 +18,12 @@ import { ALL_PACKAGES } from '../listing.js'
 export const SHELVES = 256
 /** Most listings are so short that handing them to a thread costs more than the work. */
 const IN_PLACE = { text: 32 * 1024, packed: 8 * 1024 }
+/** Each chunk of a result costs a trip to the thread pool. */
+const IN_THREAD = { chunkSize: 96 * 1024 }
 
 export interface SectionDirectory {
+  /** The revision of the code that made the shelves. The first one is not recorded. */
+  revision?: number
   /** The SHA-256 of the upstream's document. */
   source: string
   /** The shelves by number. An empty shelf is absent. */
@@ -62,9 +66,13 @@ export async function readSectionDirectory(bytes: Bytes): Promise<SectionDirecto
 }
 
 export async function packText(text: string): Promise<Buffer> {
-  return (text.length < IN_PLACE.text ? deflateRawSync : promisify(deflateRaw))(text, { level: 1 })
+  return text.length < IN_PLACE.text
+    ? deflateRawSync(text, { level: 1 })
+    : promisify(deflateRaw)(text, { level: 1, ...IN_THREAD })
 }
 
 export async function unpackText(packed: Uint8Array): Promise<string> {
-  return (packed.length < IN_PLACE.packed ? inflateRawSync(packed) : await promisify(inflateRaw)(packed)).toString()
+  return (
+    packed.length < IN_PLACE.packed ? inflateRawSync(packed) : await promisify(inflateRaw)(packed, IN_THREAD)
+  ).toString()
 }
