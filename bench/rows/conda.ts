@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { condaOf, shardPaths } from '../../test/support/conda-package.js'
+import { condaOf, unpackedBody } from '../../test/support/conda-package.js'
 import type { Bench, Context, Row } from '../bench.js'
 import { runs } from '../projects/project.js'
 import { type Cairn, startCairn } from '../rig/cairn.js'
@@ -167,7 +167,8 @@ async function publish({ rig, quick, say }: Context): Promise<Row[]> {
   return [{ what, value: median(raw.ms), unit: 'ms', must: { be: 'at most', value: 1000 }, raw, notes }]
 }
 
+/** Searches the indexes, because parsing them here would take longer than the node takes to render them. */
 async function isListed(channel: string, name: string): Promise<boolean> {
-  const shards = await shardPaths((path) => fetch(channel + path), 'noarch')
-  return name in shards && (await get(`${channel}/noarch/repodata.json`)).body.includes(`"${name}"`)
+  const shards = await unpackedBody(await fetch(`${channel}/noarch/${SHARDED}`))
+  return shards.includes(name) && (await get(`${channel}/noarch/repodata.json`)).body.includes(`"${name}"`)
 }

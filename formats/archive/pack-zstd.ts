@@ -33,8 +33,8 @@ function withFastCopies(loaded: Zstd): Zstd {
 }
 
 /** Equal content gives equal bytes on every machine. The frame tells its size. */
-export async function packZstd(content: Uint8Array): Promise<Uint8Array> {
-  return (await zstd()).compress(content, LEVEL)
+export async function packZstd(content: Uint8Array, level: 1 | typeof LEVEL = LEVEL): Promise<Uint8Array> {
+  return (await zstd()).compress(content, level)
 }
 
 /** Only for results of `packZstd`, since there is no limit. */

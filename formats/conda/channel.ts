@@ -3,8 +3,8 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import type { Outline, OutlinedPackage } from '../../protocol/format/sections.js'
 import { ageHeaders } from '../../protocol/http/age.js'
 import { SHELVES, shelfOf } from '../../protocol/kinds/outlines/stored-section.js'
-import { pace } from '../../protocol/reading/pace.js'
-import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { FEW_ROWS, pace } from '../../protocol/reading/pace.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 
 export type SubdirCall<P = unknown> = RouteCall<{ subdir: string } & P>
@@ -12,11 +12,13 @@ export type SubdirCall<P = unknown> = RouteCall<{ subdir: string } & P>
 export interface PackageGroup {
   /** Identifies the subdir, the packages and their state. */
   key: string
-  /** Works on a few packages at a time, and returns the results in order of their names. */
-  map<T>(work: (found: OutlinedPackage, name: string) => Promise<T>): Promise<T[]>
+  /** In order of their names. */
+  packages(): Promise<NamedPackage[]>
 }
 
-const AT_ONCE = 4
+export type NamedPackage = readonly [name: string, found: OutlinedPackage]
+
+const AT_ONCE = 8
 
 export function outlineOf({ repository, params }: SubdirCall): Promise<Outline> {
   return repository.outline(`${params.subdir}/`)
@@ -24,26 +26,49 @@ export function outlineOf({ repository, params }: SubdirCall): Promise<Outline> 
 
 /** The groups are those in which an upstream's packages are stored, so each needs one blob. */
 export async function groupsOf(call: SubdirCall, outline: Outline): Promise<PackageGroup[]> {
-  const readsAll = call.may('read')
-  const shelves = Array.from({ length: SHELVES }, (): string[] => [])
-  for (const name of outline.names()) {
-    if (pace.isDue) await pace.rest()
-    if (readsAll || call.may('read', name)) shelves[shelfOf(name)]?.push(name)
+  let shelves: Promise<string[][]> | undefined
+  const packagesOn = async (shelf: number): Promise<NamedPackage[]> => {
+    shelves ??= readableNames(call, outline)
+    const packages: NamedPackage[] = []
+    for (const name of (await shelves)[shelf]?.sort() ?? []) {
+      const found = outline.package(name)
+      if (found) packages.push([name, found])
+    }
+    return packages
   }
-  const groups: PackageGroup[] = []
-  for (const names of shelves) {
-    if (pace.isDue) await pace.rest()
-    const stamps = packagesIn(outline, names.sort()).map(([name, { stamp }]) => `${name} ${stamp}`)
-    if (stamps.length === 0) continue
-    groups.push({
-      key: sha256([call.params.subdir, ...stamps].join('\n')),
-      map: (work) => {
-        const queue = new ParallelQueue(AT_ONCE)
-        return Promise.all(packagesIn(outline, names).map(([name, found]) => queue.run(() => work(found, name))))
-      },
-    })
-  }
-  return groups
+  const joinedKeys = await pieceOfOutline(call, outline, 'groups', async () => {
+    const keys: string[] = []
+    for (let shelf = 0; shelf < SHELVES; shelf++) {
+      if (pace.isDue) await pace.rest()
+      const stamps = (await packagesOn(shelf)).map(([name, { stamp }]) => `${name} ${stamp}`).join('\n')
+      keys.push(stamps && sha256(`${call.params.subdir}\n${stamps}`))
+    }
+    return Buffer.from(keys.join())
+  })
+  const keys = Buffer.from(joinedKeys).toString().split(',')
+  return keys.flatMap((key, shelf) => (key === '' ? [] : { key, packages: () => packagesOn(shelf) }))
+}
+
+/** A piece that depends on all packages. It is cached only for clients that may read all of them. */
+export function pieceOfOutline(
+  call: SubdirCall,
+  { stamp }: Outline,
+  kind: string,
+  render: () => Promise<Uint8Array>,
+): Promise<Uint8Array> {
+  return call.may('read') ? call.piece(`${kind} ${call.params.subdir} ${stamp}`, render) : render()
+}
+
+/** Reads a few packages at a time. */
+export async function* versionsOfEach(
+  packages: readonly NamedPackage[],
+): AsyncGenerator<[name: string, versions: VersionRecord[]], void, undefined> {
+  for (let at = 0; at < packages.length; at += AT_ONCE)
+    yield* await Promise.all(
+      packages
+        .slice(at, at + AT_ONCE)
+        .map(async ([name, found]): Promise<[string, VersionRecord[]]> => [name, await found.versions()]),
+    )
 }
 
 /** conda and mamba ask again only after `max-age`, and know no `no-cache`. The registry makes the reply private where it must be. */
@@ -57,9 +82,14 @@ export function indexHeaders({ repository, params }: SubdirCall, etag: string): 
   }
 }
 
-function packagesIn(outline: Outline, names: readonly string[]): (readonly [string, OutlinedPackage])[] {
-  return names.flatMap((name) => {
-    const found = outline.package(name)
-    return found ? [[name, found] as const] : []
-  })
+/** The names on each shelf. */
+async function readableNames(call: SubdirCall, outline: Outline): Promise<string[][]> {
+  const readsAll = call.may('read')
+  const shelves = Array.from({ length: SHELVES }, (): string[] => [])
+  let count = 0
+  for (const name of outline.names()) {
+    if (++count % FEW_ROWS === 0 && pace.isDue) await pace.rest()
+    if (readsAll || call.may('read', name)) shelves[shelfOf(name)]?.push(name)
+  }
+  return shelves
 }

@@ -3,7 +3,6 @@
  *
  *     {"linux-64/moss-1.0-py312_0.conda": {"name": "moss", "depends": […], …}, "osx-arm64/…": {…}, "about": {…}}
  */
-import { pace } from '../../protocol/reading/pace.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import type { JsonObject } from '../text/json.js'
 import { channelPath } from './name.js'
@@ -15,8 +14,9 @@ export interface CondaBuild {
 
 /** Indexes list the two kinds of file apart. */
 export const TABLES = ['packages', 'packages.conda'] as const
+export type CondaTable = (typeof TABLES)[number]
 
-export function tableOf({ file }: CondaBuild): (typeof TABLES)[number] {
+export function tableOf({ file }: CondaBuild): CondaTable {
   return file.endsWith('.conda') ? 'packages.conda' : 'packages'
 }
 
@@ -25,17 +25,20 @@ export function readEntry(meta: string): Record<string, JsonObject> {
   return JSON.parse(meta || '{}') as Record<string, JsonObject>
 }
 
-/** The builds whose files the versions have, since rules and rights take only the files away. The first one of each name counts. */
-export async function buildsIn(versions: readonly Manifest[], subdir: string): Promise<CondaBuild[]> {
-  const builds = new Map<string, CondaBuild>()
+/**
+ * The builds whose files the versions have, since rules and rights take only the files away. The first one of each name counts. Entries are
+ * parsed one at a time, because a package may have ten thousand builds.
+ */
+export function* buildsIn(versions: readonly Manifest[], subdir: string): Generator<CondaBuild, void, undefined> {
+  const seen = new Set<string>()
   for (const { files, meta } of versions) {
-    if (pace.isDue) await pace.rest()
     const places = files.map(({ path }) => channelPath(path)).filter((place) => place.startsWith(`${subdir}/`))
     const entry = places.length > 0 ? readEntry(meta) : {}
     for (const place of places) {
       const record = entry[place]
-      if (record && !builds.has(place)) builds.set(place, { file: place.slice(subdir.length + 1), record })
+      if (!record || seen.has(place)) continue
+      seen.add(place)
+      yield { file: place.slice(subdir.length + 1), record }
     }
   }
-  return [...builds.values()]
 }

@@ -1,37 +1,47 @@
-/** The full index of a subdir, plain or with zstd. It is streamed from compressed pieces, which are kept for each group of packages. */
+/** The full index of a subdir, plain, with gzip or with zstd. It is streamed from compressed pieces, which are kept for each group of packages. */
 import { decode, encode } from '@msgpack/msgpack'
-import { compressedStream, gzipHeaders, identityHeaders, wantsGzip } from '../../protocol/http/compress.js'
+import { gzipHeaders, identityHeaders, wantsGzip } from '../../protocol/http/compress.js'
 import { gather } from '../../protocol/http/gather.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { pace } from '../../protocol/reading/pace.js'
+import { joinedChunks } from '../../protocol/runtime/chunks.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
+import { asOneMember, packGzipPiece } from '../archive/join-gzip.js'
 import { asOneFrame, packZstd, unpackOwnZstd } from '../archive/pack-zstd.js'
-import { groupsOf, indexHeaders, outlineOf, type PackageGroup, type SubdirCall } from './channel.js'
-import { buildsIn, type CondaBuild, TABLES, tableOf } from './entry.js'
+import { groupsOf, indexHeaders, outlineOf, type PackageGroup, type SubdirCall, versionsOfEach } from './channel.js'
+import { buildsIn, type CondaTable, TABLES, tableOf } from './entry.js'
 
-/** Text, or a zstd frame with some members of a table. */
+/** Text, or some members of a table in compressed form. */
 type RepodataPiece = string | Uint8Array
+/** The compressed pieces of a group, for each table. */
+type GroupPieces = Uint8Array[][]
 
 const PIECE_CHARACTERS = 256 * 1024
+/** Each chunk of a reply costs a write here, and a call of the decoder at the client. */
+const CHUNK_BYTES = 48 * 1024
 /** This much is rendered before the reply begins, so that a small index has a length, and most failures have a status. */
 const AHEAD_BYTES = 64 * 1024
 
 export async function readRepodata(call: SubdirCall<{ index: string }>): Promise<Reply> {
   const groups = await groupsOf(call, await outlineOf(call))
   const headers = indexHeaders(call, `W/"${sha256(groups.map(({ key }) => key).join())}"`)
-  const isPacked = call.params.index.endsWith('.zst')
-  const gathered = await gather((isPacked ? asOneFrame : asText)(piecesOf(call, groups)), AHEAD_BYTES)
-  if (!isPacked) headers['content-type'] = 'application/json'
-  if ('whole' in gathered) return { status: 200, headers, body: gathered.whole }
-  if (isPacked) return { status: 200, headers, body: gathered.stream }
+  const pieces = (read: typeof zstdPieces) => piecesOf(call, groups, read)
+  if (call.params.index.endsWith('.zst')) return replyOf(headers, asOneFrame(pieces(zstdPieces)))
+  headers['content-type'] = 'application/json'
   return wantsGzip(call.request)
-    ? { status: 200, headers: gzipHeaders(headers), body: withGzip(gathered.stream) }
-    : { status: 200, headers: identityHeaders(headers), body: gathered.stream }
+    ? replyOf(gzipHeaders(headers), asOneMember(pieces(gzipPieces)))
+    : replyOf(identityHeaders(headers), asText(pieces(zstdPieces)))
+}
+
+async function replyOf(headers: Reply['headers'], body: AsyncIterable<Uint8Array>): Promise<Reply> {
+  const gathered = await gather(joinedChunks(body, CHUNK_BYTES), AHEAD_BYTES)
+  return { status: 200, headers, body: 'whole' in gathered ? gathered.whole : gathered.stream }
 }
 
 async function* piecesOf(
   call: SubdirCall,
   groups: readonly PackageGroup[],
+  read: typeof zstdPieces,
 ): AsyncGenerator<RepodataPiece, void, undefined> {
   const { subdir } = call.params
   yield `{"info":{"subdir":"${subdir}"},`
@@ -39,13 +49,10 @@ async function* piecesOf(
     yield `"${table}":{`
     let count = 0
     for (const group of groups) {
-      const frames = decode(
-        await call.piece(`repodata ${group.key}`, () => renderGroup(group, subdir)),
-      ) as Uint8Array[][]
-      for (const frame of frames[place] ?? []) {
+      for (const piece of (await read(call, group))[place] ?? []) {
         if (pace.isDue) await pace.rest()
         if (count++ > 0) yield ','
-        yield frame
+        yield piece
       }
     }
     yield '},'
@@ -53,30 +60,41 @@ async function* piecesOf(
   yield '"removed":[],"repodata_version":1}'
 }
 
-/** A list of frames for each table. */
-async function renderGroup(group: PackageGroup, subdir: string): Promise<Uint8Array> {
-  const builds = (await group.map(async (found) => buildsIn(await found.versions(), subdir))).flat()
-  return encode(await Promise.all(TABLES.map((table) => framesOf(builds.filter((one) => tableOf(one) === table)))))
+function zstdPieces(call: SubdirCall, group: PackageGroup): Promise<GroupPieces> {
+  return cached(call, `zstd ${group.key}`, () => renderGroup(group, call.params.subdir))
 }
 
-async function framesOf(builds: readonly CondaBuild[]): Promise<Uint8Array[]> {
-  const frames: Uint8Array[] = []
-  let text = ''
-  for (const [at, { file, record }] of builds.entries()) {
-    if (pace.isDue) await pace.rest()
-    text += `${text && ','}"${file}":${JSON.stringify(record)}`
-    if (text.length < PIECE_CHARACTERS && at < builds.length - 1) continue
-    frames.push(await packZstd(Buffer.from(text)))
-    text = ''
+function gzipPieces(call: SubdirCall, group: PackageGroup): Promise<GroupPieces> {
+  return cached(call, `gzip ${group.key}`, async () => {
+    const tables = await zstdPieces(call, group)
+    for (const pieces of tables)
+      for (const [at, frame] of pieces.entries()) pieces[at] = await packGzipPiece(await unpackOwnZstd(frame))
+    return tables
+  })
+}
+
+async function cached(call: SubdirCall, key: string, render: () => Promise<GroupPieces>): Promise<GroupPieces> {
+  return decode(await call.piece(key, async () => encode(await render()), { isBulk: true })) as GroupPieces
+}
+
+async function renderGroup(group: PackageGroup, subdir: string): Promise<GroupPieces> {
+  const frames: Record<CondaTable, Uint8Array[]> = { packages: [], 'packages.conda': [] }
+  const texts: Record<CondaTable, string> = { packages: '', 'packages.conda': '' }
+  const pack = async (table: CondaTable): Promise<void> => {
+    if (texts[table] !== '') frames[table].push(await packZstd(Buffer.from(texts[table])))
+    texts[table] = ''
   }
-  return frames
+  for await (const [, versions] of versionsOfEach(await group.packages()))
+    for (const build of buildsIn(versions, subdir)) {
+      if (pace.isDue) await pace.rest()
+      const table = tableOf(build)
+      texts[table] += `${texts[table] && ','}"${build.file}":${JSON.stringify(build.record)}`
+      if (texts[table].length >= PIECE_CHARACTERS) await pack(table)
+    }
+  for (const table of TABLES) await pack(table)
+  return TABLES.map((table) => frames[table])
 }
 
 async function* asText(pieces: AsyncIterable<RepodataPiece>): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const piece of pieces) yield typeof piece === 'string' ? Buffer.from(piece) : await unpackOwnZstd(piece)
-}
-
-/** Compresses nothing for a HEAD or a 304, which never read the body. */
-async function* withGzip(text: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
-  yield* compressedStream(text, () => undefined)
 }

@@ -4,16 +4,22 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import type { Outline, OutlinedPackage } from '../../protocol/format/sections.js'
+import type { Outline } from '../../protocol/format/sections.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
-import { groupsOf, indexHeaders, outlineOf, type PackageGroup, type SubdirCall } from './channel.js'
+import {
+  groupsOf,
+  indexHeaders,
+  outlineOf,
+  type PackageGroup,
+  pieceOfOutline,
+  type SubdirCall,
+  versionsOfEach,
+} from './channel.js'
 import { buildsIn } from './entry.js'
-import { packShard, packShardIndex } from './shard.js'
-
-type ListedShard = [name: string, digest: string]
+import { encodeDigests, nameOfDigest, packShard, packShardIndex } from './shard.js'
 
 /** The packages of the shards that this process has listed, also in earlier indexes, by the beginning of their digests. */
 const listedNames = lru<string>(300_000)
@@ -22,7 +28,7 @@ export async function readShardIndex(call: SubdirCall): Promise<Reply> {
   const outline = await outlineOf(call)
   const { subdir } = call.params
   const render = async () => packShardIndex(subdir, await listShards(call, outline))
-  const body = await (call.may('read') ? call.piece(`index ${subdir} ${outline.stamp}`, render) : render())
+  const body = await pieceOfOutline(call, outline, 'index', render)
   return { status: 200, headers: indexHeaders(call, `"${sha256(body)}"`), body }
 }
 
@@ -35,39 +41,39 @@ export async function readShard(call: SubdirCall<{ shard: string }>): Promise<Re
   const [digest = ''] = shard.split('.')
   const outline = await outlineOf(call)
   // The client may have its index from another machine.
-  if (!listedNames.has(keyOf(digest))) await listShards(call, outline)
-  const name = listedNames.get(keyOf(digest))
+  const name =
+    listedNames.get(keyOf(digest)) ??
+    (await listShards(call, outline)).map((part) => nameOfDigest(part, digest)).find(Boolean)
   const found = name !== undefined && call.may('read', name) ? outline.package(name) : undefined
   if (!found)
     throw new RegistryError('missing', `There is no such shard in ${call.repository.key}; read its index again`)
-  const render = async () => packShard(await buildsIn(await found.versions(), subdir))
+  const render = async () => packShard(buildsIn(await found.versions(), subdir))
   const body = await call.piece(`shard ${subdir} ${name} ${found.stamp}`, render)
   const control = sha256(body) === digest ? 'public, max-age=31536000, immutable' : 'no-store'
   return { status: 200, headers: { 'content-type': 'application/zstd', 'cache-control': control }, body }
 }
 
-async function listShards(call: SubdirCall, outline: Outline): Promise<ListedShard[]> {
-  const shards: ListedShard[] = []
+/** The part of the index for each group. */
+async function listShards(call: SubdirCall, outline: Outline): Promise<Buffer[]> {
+  const parts: Buffer[] = []
   for (const group of await groupsOf(call, outline)) {
     if (pace.isDue) await pace.rest()
-    for (const [name, digest] of await shardsOf(call, group)) {
-      listedNames.set(keyOf(digest), name)
-      shards.push([name, digest])
-    }
+    const part = await call.piece(`digests ${group.key}`, () => renderDigests(group, call.params.subdir))
+    parts.push(Buffer.from(part.buffer, part.byteOffset, part.length))
   }
-  return shards
+  return parts
 }
 
-async function shardsOf(call: SubdirCall, group: PackageGroup): Promise<ListedShard[]> {
-  const list = async (found: OutlinedPackage, name: string): Promise<ListedShard[]> => {
-    if (found.offer) return [[name, found.offer.digest]]
-    const builds = await buildsIn(await found.versions(), call.params.subdir)
-    return builds.length === 0 ? [] : [[name, sha256(await packShard(builds))]]
+async function renderDigests(group: PackageGroup, subdir: string): Promise<Buffer> {
+  const packages = await group.packages()
+  const digests = new Map(packages.map(([name, { offer }]) => [name, offer?.digest ?? '']))
+  for await (const [name, versions] of versionsOfEach(packages.filter(([, { offer }]) => !offer))) {
+    const [first] = buildsIn(versions, subdir)
+    if (first) digests.set(name, sha256(await packShard(buildsIn(versions, subdir))))
+    else digests.delete(name)
   }
-  const piece = await call.piece(`digests ${group.key}`, async () =>
-    Buffer.from(JSON.stringify((await group.map(list)).flat())),
-  )
-  return JSON.parse(Buffer.from(piece).toString()) as ListedShard[]
+  for (const [name, digest] of digests) listedNames.set(keyOf(digest), name)
+  return encodeDigests(digests)
 }
 
 /** The first 96 bits, in a string that does not keep the whole digest in memory. */

@@ -1,41 +1,58 @@
 /** A shard (CEP 16): the builds of one package in one subdir, as compressed MessagePack. Equal builds give equal bytes. */
-import { Encoder } from '@msgpack/msgpack'
+import { decodeMulti, Encoder } from '@msgpack/msgpack'
 import { pace } from '../../protocol/reading/pace.js'
 import { packZstd } from '../archive/pack-zstd.js'
-import { type CondaBuild, TABLES, tableOf } from './entry.js'
+import { type CondaBuild, type CondaTable, TABLES, tableOf } from './entry.js'
 
 const [MAP_32, MAP_OF_THREE] = [0xdf, 0x83]
+const MAP_HEAD_BYTES = 5
 const encoder = new Encoder({ ignoreUndefined: true })
 
-export async function packShard(builds: readonly CondaBuild[]): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [Buffer.of(MAP_OF_THREE)]
-  for (const table of TABLES) {
-    const listed = builds.filter((build) => tableOf(build) === table)
-    parts.push(encoded(table), mapHead(listed.length))
-    for (const { file, record } of listed) {
-      if (pace.isDue) await pace.rest()
-      parts.push(encoded(file), encoded({ ...record, sha256: binary(record.sha256), md5: binary(record.md5) }))
-    }
+export async function packShard(builds: Iterable<CondaBuild>): Promise<Uint8Array> {
+  const tables: Record<CondaTable, Buffer[]> = { packages: [], 'packages.conda': [] }
+  for (const build of builds) {
+    if (pace.isDue) await pace.rest()
+    const { file, record } = build
+    tables[tableOf(build)].push(
+      encoded(file),
+      encoded({ ...record, sha256: binary(record.sha256), md5: binary(record.md5) }),
+    )
   }
-  return packZstd(Buffer.concat([...parts, encoded('removed'), encoded([])]))
+  const parts = TABLES.flatMap((table) => [
+    encoded(table),
+    mapHead(tables[table].length / 2),
+    Buffer.concat(tables[table]),
+  ])
+  return packZstd(Buffer.concat([Buffer.of(MAP_OF_THREE), ...parts, encoded('removed'), encoded([])]))
 }
 
-/** The addresses are relative, so one index serves all names of a registry. */
-export async function packShardIndex(
-  subdir: string,
-  shards: readonly (readonly [name: string, digest: string])[],
-): Promise<Uint8Array> {
+/** A part of the sharded index: a MessagePack map from the names of packages to the digests of their shards. */
+export function encodeDigests(digests: ReadonlyMap<string, string>): Buffer {
+  const members = [...digests].flatMap(([name, digest]) => [encoded(name), encoded(binary(digest))])
+  return Buffer.concat([mapHead(digests.size), ...members])
+}
+
+/** Looks for a digest in a result of `encodeDigests`. */
+export function nameOfDigest(part: Buffer, digest: string): string | undefined {
+  const wanted = Buffer.from(digest, 'hex')
+  const items = part.includes(wanted) ? [...decodeMulti(part.subarray(MAP_HEAD_BYTES))] : []
+  const at = items.findIndex((item) => item instanceof Uint8Array && wanted.equals(item))
+  return at < 0 ? undefined : String(items[at - 1])
+}
+
+/** Joins results of `encodeDigests`. The addresses are relative, so one index serves all names of a registry. */
+export function packShardIndex(subdir: string, parts: readonly Buffer[]): Promise<Uint8Array> {
   const info = { subdir, base_url: '', shards_base_url: './shards/' }
-  const parts = [
-    Buffer.of(MAP_OF_THREE),
-    ...['version', 1, 'info', info, 'shards'].map(encoded),
-    mapHead(shards.length),
-  ]
-  for (const [name, digest] of shards) {
-    if (pace.isDue) await pace.rest()
-    parts.push(encoded(name), encoded(binary(digest)))
-  }
-  return packZstd(Buffer.concat(parts))
+  return packZstd(
+    Buffer.concat([
+      Buffer.of(MAP_OF_THREE),
+      ...['version', 1, 'info', info, 'shards'].map(encoded),
+      mapHead(parts.reduce((sum, part) => sum + part.readUInt32BE(1), 0)),
+      ...parts.map((part) => part.subarray(MAP_HEAD_BYTES)),
+    ]),
+    // Digests cannot be compressed, so a higher level would only take longer.
+    1,
+  )
 }
 
 /** Long maps are written member by member, so that other requests pass in between. */

@@ -47,3 +47,19 @@ export async function* hashed(
     yield chunk
   }
 }
+
+/** Joins small chunks until they have at least this many bytes. The chunks must stay valid after the next one is requested. */
+export async function* joinedChunks(
+  chunks: AsyncIterable<Uint8Array>,
+  bytes: number,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let [collected, size]: [Uint8Array[], number] = [[], 0]
+  for await (const chunk of chunks) {
+    collected.push(chunk)
+    size += chunk.length
+    if (size < bytes) continue
+    yield collected.length === 1 ? chunk : Buffer.concat(collected)
+    ;[collected, size] = [[], 0]
+  }
+  if (size > 0) yield Buffer.concat(collected)
+}
