@@ -68,7 +68,10 @@ async function find(
   const sums = locked.files.flatMap((file) => file.sums)
   const all = await archivesWithSums(repository, version)
   const { archives, unmatched } = platform ? byPlatform(all, platform) : await byHashes(repository, version, all, sums)
-  const descriptions = leading.sha256 === undefined ? new Set([leading, ...archives].map(descriptionOf)) : []
+  // Only `h1:` hashes are locked through the network mirror, which reads no other description than the leading one.
+  const isOfMirror = sums.length > 0 && sums.every((sum) => sum.startsWith('h1:'))
+  const described = isOfMirror ? [leading] : [leading, ...archives]
+  const descriptions = leading.sha256 === undefined ? new Set(described.map(descriptionOf)) : []
   return [
     ...archives.map(({ path }) => ({ name: lastSegment(path), path, sums })),
     ...unmatched.map((name) => ({ name, path: undefined, sums })),

@@ -315,6 +315,17 @@ describe('Terraform repositories', () => {
     await json('ahead/v1/providers/big/locked/1.0.0/download/plan9/arm')
   })
 
+  it('a lock file from the network mirror needs only the files that its client has requested', async () => {
+    upstream.provider('big/netted')
+    const record = await remote('netted')
+    const { archives } = await json('netted/providers/one.example/big/netted/1.0.0.json')
+    await download(archives.plan9_arm.url)
+    const locked = { package: 'big/netted', version: '1.0.0', files: [{ sums: ['h1:any'] }] }
+    const needed = await lock.find(fleet.primary.recorded(record), locked, parsePlatform('plan9/arm'))
+    assert.equal(needed?.length, 2)
+    for (const { path = '' } of needed) assert.ok(await fleet.ledger.state.file(record.scope, path), path)
+  })
+
   it("a module's dependencies are read past templates and comments, and what was not read is noted", async () => {
     const main = `/* module "no" { */ locals { a = "\${join("}", ["x"])} $\${" }
       variable "b" {\n description = <<-EOT\n module "no" {\n EOT\n }
