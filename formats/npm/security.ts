@@ -95,7 +95,8 @@ function requestReports(
         body: await compress(await body(told)),
       }),
     )
-    if (report !== undefined && !isObject(report))
+    if (report === undefined) return undefined
+    if (!isObject(report) || (path === BULK && !Object.values(report).every(Array.isArray)))
       throw new RegistryError('upstream', 'The upstream answered with something that is not an audit report')
     return report
   })

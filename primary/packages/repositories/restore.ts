@@ -31,7 +31,7 @@ export async function restoreVersion(
   const removed = await metadata.removed(record.scope, path)
   if (!removed) throw new RegistryError('missing', `${key} has no removed file ${path}`, { code: 'artifact_missing' })
   if (nowMs() - Date.parse(removed.removedAt) > restoreDays * DAY_MS)
-    throw new RegistryError('conflict', `It was removed more than ${restoreDays} days ago and cannot be restored`, {
+    throw new RegistryError('conflict', `It cannot be restored any more: removed files are kept for at most ${restoreDays} days`, {
       code: 'restore_window_over',
     })
   const format = formats.find(({ name }) => name === record.format)

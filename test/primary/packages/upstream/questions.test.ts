@@ -127,6 +127,11 @@ describe('queries that only an upstream can answer', () => {
     }
   })
 
+  it('an error that an upstream sends with the status 200 is no clean report', async () => {
+    upstream.answer(BULK, replying({ error: 'Try later' }))
+    assert.equal((await post(BULK, { left: ['1.0.0'] })).status, 502)
+  })
+
   it('an audit does not tell a stranger which names a private repository has', async () => {
     await publishOwn('left')
     await fleet.repository('own', 'npm', { public: false })
