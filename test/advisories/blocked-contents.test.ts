@@ -110,6 +110,14 @@ describe('blocks and dependencies in the assessment of a version', () => {
     assert.match(await admin.refused('advisory list --repository thawed --exit-code'), /^9 .*leaves out snapshots/s)
   })
 
+  it('a block of a virtual repository counts when a version is assessed there', async () => {
+    await create('behind', 'npm')
+    await create('front', 'npm', { repo_type: 'virtual', members: ['behind'] })
+    await staged.npm('behind', 'shunned', '1.0.0')
+    await addBlock({ name: 'shunned', repository: 'front' })
+    assert.deepEqual([await outcomeOf('front', 'shunned'), await outcomeOf('behind', 'shunned')], ['found', 'clean'])
+  })
+
   it('a chart in a repository of images is not clean because of a harmless package inside', async () => {
     const layer = layerWith('harmless', '1.0.0')
     const manifest = imageOf([layer]).replace('vnd.oci.image.config', 'vnd.cncf.helm.config')

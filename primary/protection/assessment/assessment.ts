@@ -16,6 +16,8 @@ export interface AssessedVersion {
   shown: VersionKey
   /** The repository that a promotion brings it to. Its exceptions count instead of those of `repository`, and its blocks count as well. */
   target?: RepositoryRecord
+  /** The repository that was asked about it, which may be a virtual one. Its blocks count as well. */
+  asked?: RepositoryRecord
 }
 
 /**

@@ -46,9 +46,15 @@ export class ComponentBlocks {
   }
 
   /** The block with which the version's repository refuses the version, or one image of its index. */
-  ofRecord({ repository }: AssessedVersion, format: Format, judged: JudgedVersion): MatchingBlock | undefined {
+  ofRecord(
+    { repository, asked = repository }: AssessedVersion,
+    format: Format,
+    judged: JudgedVersion,
+  ): MatchingBlock | undefined {
     const grammar = format.grammar ?? {}
-    const index = this.#index(`own ${repository.scope}`, format, () => enforcedBlocks(repository.rules))
+    const index = this.#index(`own ${repository.scope} ${asked.scope}`, format, () =>
+      [...new Set([repository, asked])].flatMap(({ rules }) => enforcedBlocks(rules)),
+    )
     const block = candidatesIn(index, format, judged.package).find((one) => {
       const refusal = blockJudge(repository.key, one, grammar)(judged, 0)
       return refusal !== undefined && refusal !== UNDECIDED
@@ -57,12 +63,12 @@ export class ComponentBlocks {
   }
 
   ofComponent(
-    { repository, target = repository }: AssessedVersion,
+    { repository, target = repository, asked = repository }: AssessedVersion,
     component: AdvisedComponent,
   ): MatchingBlock | undefined {
     const { ecosystem: format, package: name, version, relation, isUncertain } = component
-    const place = `${repository.scope} ${target.scope} ${format.name}`
-    const index = this.#index(place, format, () => this.#blocksFor([repository, target], format))
+    const place = `${repository.scope} ${target.scope} ${asked.scope} ${format.name}`
+    const index = this.#index(place, format, () => this.#blocksFor([...new Set([repository, target, asked])], format))
     if (index.byName.size + index.patterns.length === 0) return undefined
     const key = JSON.stringify([place, name, version, relation === 'needs', isUncertain])
     if (!this.#matches.has(key)) this.#matches.set(key, this.#match(index, component))

@@ -51,7 +51,7 @@ export function listedFindings(parts: ListedParts): ListedFindings {
 export async function assessedVersion(view: CatalogueView, version: ShownVersion): Promise<AssessedVersion> {
   const { record, label } = await inFull(view.repository, version)
   const shown = view.format?.grammar?.release?.(record.package) ?? { package: record.package, version: label }
-  return { repository: await holderOf(view, record), record, shown }
+  return { repository: await holderOf(view, record), record, shown, asked: view.repository.record }
 }
 
 async function versionInUse(
