@@ -77,6 +77,12 @@ export async function unlock(call: RouteCall<{ locks: string; id: string }>): Pr
 }
 
 export async function listLocks(call: LocksCall): Promise<Reply> {
+  // The client asks `lfs.url` for this list, and `lfs.pushurl` for everything else about locks.
+  if (call.repository.record.type === 'remote')
+    throw new RegistryError(
+      'unsupported',
+      'A mirror does not know the locks. With lfs.pushurl set to the Git server, list them with `git lfs locks --verify`, and release one with `git lfs unlock --id ID`',
+    )
   const { path = '', id = '', cursor, limit = 0 } = Object.fromEntries(new URLSearchParams(call.request.query))
   if (path || id) {
     const found = await findLock(call, { path, id })

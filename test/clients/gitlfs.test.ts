@@ -77,6 +77,20 @@ describe('git-lfs', missing(GIT_LFS), () => {
 
   it('git clone gets the objects of a private upstream through a remote repository', () => assertClones('far', 'far'))
 
+  it('with a mirror, pushes and locks go to lfs.pushurl, and the mirror tells how to release a lock', async () => {
+    await shell('artist', [
+      'cd far',
+      `git config lfs.pushurl ${server('own')}/forge`,
+      'git lfs lock large.bin',
+      'echo mirrored > large.bin',
+      'git commit -am Change',
+      'git push origin HEAD:refs/heads/mirrored',
+    ])
+    assert.match(await shell('artist', ['cd far', 'git lfs unlock large.bin'], fails), /git lfs unlock --id ID/)
+    const [, id] = /ID:(\w+)/.exec(await shell('artist', ['cd far', 'git lfs locks --verify'])) ?? []
+    await shell('artist', ['cd far', `git lfs unlock --id ${id}`])
+  })
+
   it('git lfs pull resumes a download that was interrupted', async () => {
     await shell('artist', ['GIT_LFS_SKIP_SMUDGE=1 git clone "$ORIGIN" resumed'])
     const folder = join(homes.artist, 'resumed/.git/lfs/incomplete')
