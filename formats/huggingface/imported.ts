@@ -1,13 +1,17 @@
-/** Files from another registry arrive as blobs, and one commit then names those of a revision. Sources name a file by its download address. */
+/**
+ * Files from another registry arrive as blobs, and one commit then names those of a revision. Sources name a file by its download address,
+ * with `~` for each slash in the branch.
+ */
 import { RegistryError } from '../../protocol/errors.js'
 import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
+import { blobId, fileAt } from './entry.js'
 import { apiPath, blobPath, checkFilePath, checkNewRef, PARAMS } from './name.js'
+import { commitOf } from './revision.js'
 
 const REVISION = new RegExp(`^(${PARAMS.name.source})/resolve/([^/]+)/`)
 
 export const imports: ImportSupport = {
-  makesCommits: true,
   place: ({ path }) => ({ group: addressOf(path).name }),
   requests(file) {
     const { folder, name, branch } = addressOf(file.item.path)
@@ -28,10 +32,30 @@ export const imports: ImportSupport = {
       const body = lines.map((line) => JSON.stringify(line)).join('\n')
       return sendText('POST', `/${apiPath(name)}/commit/${encodeURIComponent(branch)}`, body)
     },
+    async servedFile(repository, path) {
+      const { folder, name, branch } = addressOf(path)
+      const file = fileAt((await commitOf(repository, name, branch)).entry, path.slice(folder.length))
+      return file && repository.file(blobPath(name, blobId(file)))
+    },
+    async *servedPaths(repository, name) {
+      for (const branch of Object.keys((await repository.tags(name).catch(ignoreUnserved)) ?? {})) {
+        const commit = await commitOf(repository, name, branch).catch(ignoreUnserved)
+        for (const { path } of commit?.entry.files ?? []) yield `${name}/resolve/${branch.replaceAll('/', '~')}/${path}`
+      }
+    },
+    normalize(path) {
+      const { name } = addressOf(path)
+      return name + path.slice(name.length)
+    },
   },
 }
 
 function addressOf(path: string): { folder: string; name: string; branch: string } {
   const [folder = '', name = '', branch = ''] = REVISION.exec(path) ?? []
-  return { folder, name: name.toLowerCase(), branch }
+  return { folder, name: name.toLowerCase(), branch: branch.replaceAll('~', '/') }
+}
+
+/** Any other error must show as a gap in the verification. */
+function ignoreUnserved(error: unknown): undefined {
+  if (!(error instanceof RegistryError) || !['missing', 'forbidden'].includes(error.kind)) throw error
 }

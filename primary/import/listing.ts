@@ -18,6 +18,8 @@ export interface ListingParts {
   signal: AbortSignal
 }
 
+/** The journal is searched for this option to find the files whose deletion is not confirmed yet. */
+export const FORCE_DELETIONS = '--force-deletions'
 const BATCH = 500
 /**
  * If a source seems to have lost more than half of its files, and more than this many, the import's account has probably lost the right to
@@ -76,9 +78,15 @@ async function list(parts: ListingParts, input: RoundInput): Promise<string | un
   return mark
 }
 
-async function whyKept({ journal, deletions }: ListingParts, input: RoundInput): Promise<string | undefined> {
+async function whyKept(
+  { repository, journal, deletions }: ListingParts,
+  input: RoundInput,
+): Promise<string | undefined> {
   if (!deletions) return 'The source has deleted it, and the plan does not follow deletions'
+  if (input.force_deletions) return undefined
+  const command = `cairn import round ${input.name} ${FORCE_DELETIONS}`
+  if (repository.isCache) return `The cache no longer has it. To remove it here too: ${command}`
   const { unlisted, all } = await journal.countUnlisted(input.round)
-  if (input.force_deletions || unlisted <= Math.max(FEW_DELETIONS, all / 2)) return undefined
-  return `The source no longer lists most of this repository. If that is right: cairn import round ${input.name} --force-deletions`
+  if (unlisted <= Math.max(FEW_DELETIONS, all / 2)) return undefined
+  return `The source no longer lists most of this repository. If that is right: ${command}`
 }

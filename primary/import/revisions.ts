@@ -6,12 +6,15 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RevisionSupport } from '../../protocol/format/imported-file.js'
 import type { Destination } from './destination.js'
 import { IS_OPEN, type ItemState, type Journal } from './journal.js'
+import { FORCE_DELETIONS } from './listing.js'
 import type { ImportParts } from './parts.js'
 import type { SourceItem } from './source.js'
 
 /** The journal is searched for this sentence, so its wording must stay. */
 export const AWAITS_COMMIT = 'It waits for the other files of its revision'
 const IS_CHANGED = `(state = 'gone' or state = 'done' and reason like '%${AWAITS_COMMIT}%')`
+/** Such a file holds up its revision, since a commit would mix it with the files of a newer one. */
+const MAY_BE_DELETED = `(state = 'kept' and reason like '%${FORCE_DELETIONS}')`
 
 interface RevisionRow {
   id: string
@@ -40,7 +43,7 @@ export async function commitRevisions(parts: RevisionParts): Promise<number> {
   for (const { item_group: group } of groups) {
     const { rows } = await pool.query<RevisionRow>(
       `select id, path, state, item, recorded, ${IS_CHANGED} as is_changed from import_item
-       where repository = $1 and item_group = $2 and state not in ('refused', 'kept') order by turn`,
+       where repository = $1 and item_group = $2 and (state not in ('refused', 'kept') or ${MAY_BE_DELETED}) order by turn`,
       [journal.head.id, group],
     )
     const folders = new Set(rows.filter((row) => row.is_changed).map(({ path }) => revisions.folderOf(path)))
@@ -101,6 +104,7 @@ async function requireListing({ pool, journal }: RevisionParts): Promise<void> {
 
 async function digestOf({ repository, target }: Destination, row: RevisionRow): Promise<string> {
   const { path, state, recorded, is_changed: isChanged } = row
+  if (state === 'kept') throw new RegistryError('missing', `the source no longer lists ${path}`)
   if (state === 'done' && recorded !== null) {
     // In a round that takes days, upkeep removes the bytes that wait. The commit brings them back.
     const file = (await repository.file(recorded)) ?? (isChanged && (await target.restorable(recorded)))

@@ -85,6 +85,8 @@ export interface SourceRepository {
   refusal?: string | undefined
   /** One sentence for each setting of the repository that is not imported, such as a cleanup policy. */
   losses?: string[] | undefined
+  /** It has only the files that somebody has downloaded, so a file that it loses may still belong to its package. */
+  isCache?: boolean | undefined
   /** For an export that is one of a series: its number and time, and those of the one that must have come before it. */
   series?: { name: string; number: number; at: string; follows: { number: number; at: string } | undefined } | undefined
 }

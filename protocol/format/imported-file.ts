@@ -7,6 +7,7 @@ import type { Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
 import type { FileRecord } from '../records/packages.js'
+import type { Repository } from '../repository.js'
 import { singleChunk } from '../runtime/chunks.js'
 import type { BareFile, ClientRequest } from './bare-file.js'
 
@@ -48,6 +49,12 @@ export interface RevisionSupport {
   folderOf(path: string): string
   /** `files`: the SHA-256 of each file. All paths are relative to the folder. Sending the request again must change nothing. */
   commit(folder: string, files: ReadonlyMap<string, string>, deleted: readonly string[]): ClientRequest
+  /** The file that clients get for a path of the source. Throws `missing` or `forbidden` if they do not get its revision. */
+  servedFile(repository: Repository, path: string): Promise<FileRecord | undefined>
+  /** The files that clients get in all branches and tags of a package, with the paths that a source would give them. */
+  servedPaths(repository: Repository, name: string): AsyncIterable<string>
+  /** A path of the source in the spelling of `servedPaths`. */
+  normalize(path: string): string
 }
 
 export interface ImportSupport {
@@ -67,8 +74,6 @@ export interface ImportSupport {
   readonly revisions?: RevisionSupport
 
   // The rest lets `cairn import verify` find and read indexes, where `Format.upstream` and `Format.inventory` do not tell enough.
-  /** Files become part of commits that are made here, so the recorded files do not show which ones only Cairn has. */
-  readonly makesCommits?: true
   /** The folder of a repository that `UpstreamProtocol.listing` takes as its address, with a slash at the end. Default: its top. */
   readonly listingFolder?: string
   /** The package whose listing may have this path. Default: the subject of the route. */

@@ -3,7 +3,7 @@
  * and Nexus are stand-ins, and Gitea is real.
  */
 import assert from 'node:assert/strict'
-import { cp, symlink } from 'node:fs/promises'
+import { cp, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { apkOf } from '../support/apk-package.js'
@@ -15,7 +15,7 @@ import { lfsPath, pointerOf, storePath } from '../support/lfs-object.js'
 import { type OciRegistry, ociRegistry } from '../support/oci-registry.js'
 import { providerZip } from '../support/terraform.js'
 import { zip } from '../support/zip-writer.js'
-import { importAll, writeFiles } from './command.js'
+import { cairn, importAll, writeFiles } from './command.js'
 import { basic } from './people-world.js'
 import { artifactoryAnswers, local } from './products/artifactory.js'
 import { BOSS, GITEA, type RunningGitea, startGitea } from './products/gitea.js'
@@ -200,6 +200,55 @@ describe("importing other products' layouts", () => {
     })
     assert.equal(await commitsOf('disk-huggingface'), 1)
     assertFindings(await verified(fleet, 'disk'), 0)
+  })
+
+  /** Imports a cache in which all models have the same two files. Returns its folder. */
+  const importCache = async (name: string, models: string[], branch: string) => {
+    const root = join(fleet.dir, 'primary', 'import', name)
+    const files = { [`refs/${branch}`]: 'a', 'snapshots/a/config': 'first', 'snapshots/a/weights': 'weights' }
+    for (const model of models) await writeFiles(join(root, `models--acme--${model}`), files)
+    await importAll(fleet, name, [name])
+    return root
+  }
+
+  it('verification compares the files of each branch, although Cairn has the same bytes elsewhere', async () => {
+    const root = await importCache('twins', ['Moss', 'fern', 'reed'], 'release/1.0')
+    assertFindings(await verified(fleet, 'twins'), 0)
+    const base = '/repository/twins-huggingface'
+    await fleet.api('DELETE', `${base}/api/repos/delete`, { organization: 'acme', name: 'fern' })
+    for (const file of ['config', 'extra'])
+      await fleet.api('PUT', `${base}/acme/moss/resolve/release%2F1.0/${file}`, {})
+    await writeFiles(root, { 'models--acme--Moss/snapshots/a/new': 'weights' })
+    const { sha } = JSON.parse(await visitorOf(fleet).text(`${base}/api/models/acme/reed/revision/release%2F1.0`))
+    await fleet.api('POST', '/api/v1/rules/blocks', {
+      format: 'huggingface',
+      name: 'acme/reed',
+      versions: sha,
+      reason: 'Unsafe',
+    })
+    assertFindings(await verified(fleet, 'twins'), 8, [
+      /^only_source \S+\/fern\//,
+      /^only_source \S+\/reed\//,
+      /^only_source \S+\/Moss\/resolve\/release~1\.0\/new:/,
+      /^bytes \S+\/Moss\/\S+\/config:/,
+      /^only_cairn \S+\/moss\/\S+\/extra:/,
+    ])
+  })
+
+  it('a branch that loses files in a cache stays whole until they are back or their deletion is forced', async () => {
+    const root = await importCache('cleaned', ['moss', 'fern'], 'main')
+    const job = new TestImport(fleet, 'cleaned')
+    const branch = (model: string) => `cleaned-huggingface/acme/${model}/resolve/main/`
+    await writeFiles(join(root, 'models--acme--moss'), { 'refs/main': 'b', 'snapshots/b/config': 'second' })
+    await rm(join(root, 'models--acme--fern'), { recursive: true })
+    await job.round()
+    assert.match(await reportOf(job), /moss\S+weights: The cache no longer has it/)
+    for (const model of ['moss', 'fern']) await assertServed(branch(model), { config: 'first', weights: 'weights' })
+    await writeFiles(root, { 'models--acme--moss/snapshots/b/weights': 'retrained' })
+    await job.round()
+    await assertServed(branch('moss'), { config: 'second', weights: 'retrained' })
+    await cairn(fleet, ['import', 'round', 'cleaned', '--force-deletions'])
+    assert.equal(await visitorOf(fleet).status(`${branch('fern')}weights`), 404)
   })
 
   const skip = !GITEA.command && 'gitea is not installed; .ci/registries installs it'

@@ -52,7 +52,12 @@ class FolderSource implements Source {
     if (lost > MAX_NAMED) losses.push(`And ${lost - MAX_NAMED} more`)
     const refusal = `Entries that belong to no repository: ${lost}. The option rest=${PLAIN} takes the readable ones as they are`
     const other = { name: `${this.#name}-other`, type: 'local', format: PLAIN, refusal, losses } as const
-    const known = [...formats].sort().map((format) => ({ name: `${this.#name}-${format}`, type: other.type, format }))
+    const known = [...formats].sort().map((format) => ({
+      name: `${this.#name}-${format}`,
+      type: other.type,
+      format,
+      ...(format === 'huggingface' && { isCache: true }),
+    }))
     return lost === 0 ? known : [...known, other]
   }
 

@@ -3,18 +3,21 @@
  * Cairn's bytes are read from its storage, so neither the journal nor a recorded digest is taken on trust.
  */
 
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { RevisionSupport } from '../../../protocol/format/imported-file.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { encodePath } from '../../../protocol/http/path.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
+import type { Repository } from '../../../protocol/repository.js'
 import type { Fingerprints } from '../../../protocol/runtime/fingerprints.js'
 import { urlOf } from '../connect.js'
 import { fileNameOf, placeItem } from '../placed-item.js'
 import type { Source, SourceItem, SourceRepository } from '../source.js'
 import { bytesQuestion, digestOf, filesWith, followsIndex, reportBytes, type ServedBytes } from './bytes.js'
 import type { FindingPlace } from './findings.js'
-import { fileRequest, isPublishable, packageNamed, type RepositoryPair } from './pair.js'
+import { fileRequest, isPublishable, packageNamed, packagesOf, type RepositoryPair } from './pair.js'
 import { askEveryone } from './question.js'
 import { allPages, forEach, type VerifyRun } from './run.js'
 
@@ -31,6 +34,7 @@ export interface ComparedFiles {
 
 /** Marks in `seen` that the source has listed a file whose path at Cairn could not be found out. */
 const UNIDENTIFIED = '\0'
+const ONLY_CAIRN = 'Cairn has the file, and the source does not'
 
 /** Compares what the source lists. Returns false if only a sample was compared. */
 export function compareListed(files: ComparedFiles): Promise<boolean> {
@@ -46,8 +50,7 @@ export function compareListed(files: ComparedFiles): Promise<boolean> {
 /** Finds the files that only Cairn has. Every repository of the source that goes into this one must have been listed completely. */
 export async function compareUnlisted(files: ComparedFiles): Promise<void> {
   const { run, pair, seen } = files
-  if (pair.support.makesCommits)
-    return run.findings.note('In these repositories, files that only Cairn has were not looked for', pair.record.key)
+  if (pair.support.revisions) return compareUnlistedInRevisions(files, pair.support.revisions)
   const recorded = run.parts.registry.recorded(pair.record)
   const all = allPages(
     (page) => recorded.files(page),
@@ -66,10 +69,25 @@ export async function compareUnlisted(files: ComparedFiles): Promise<void> {
   })
 }
 
+/** The recorded files include those of earlier commits, so only the branches tell what clients get. */
+async function compareUnlistedInRevisions(files: ComparedFiles, revisions: RevisionSupport): Promise<void> {
+  const { run, pair, seen } = files
+  for await (const name of packagesOf(run, pair))
+    await run.findings.attempt({ ...pair.place, path: name }, async () => {
+      for await (const path of revisions.servedPaths(servedRepository(files), name))
+        if (!seen.has(path)) await run.findings.difference('only_cairn', { ...pair.place, path }, ONLY_CAIRN)
+    })
+}
+
+function servedRepository({ run, pair }: ComparedFiles): Repository {
+  return run.parts.registry.repository(pair.record, run.administrator.principal)
+}
+
 async function compareItem(files: ComparedFiles, item: SourceItem): Promise<void> {
   const { run, pair, source, repository } = files
   const { findings } = run
   noteIndexSet(files, item)
+  if (pair.support.revisions) files.seen.add(pair.support.revisions.normalize(item.path))
   const named = markSeen(files, await fileByPath(files, item))
   const unreadable = (error: unknown): never => {
     if (!named && !pair.format.isPlain) files.seen.add(UNIDENTIFIED)
@@ -121,13 +139,15 @@ async function compareServed(
 
 async function fileByPath(files: ComparedFiles, item: SourceItem): Promise<FileRecord | undefined> {
   const { run, pair } = files
+  const { revisions } = pair.support
+  if (revisions) return revisions.servedFile(servedRepository(files), item.path).catch(ignoreRefusal)
   const url = addressOf(files, item, pair)
   const target = url && run.resolve(url)
   const at = (path: string) => (path.includes('\0') ? undefined : run.parts.metadata.file(pair.record.scope, path))
   return (target?.record.key === pair.record.key && (await at(target.path.slice(1)))) || at(item.path)
 }
 
-/** For formats that choose a file's path by its contents. Plain files and the parts of images may have twins under other names. */
+/** For formats that choose a file's path by its contents. Plain files, files of revisions and parts of images may have twins elsewhere. */
 async function fileByDigest(
   { run, pair }: ComparedFiles,
   item: SourceItem,
@@ -139,7 +159,7 @@ async function fileByDigest(
     const wanted = ownPath?.(`/${item.path}`, pair.record).slice(1) ?? item.path
     return (await filesWith(run, pair, digest)).find(({ path }) => layout.place?.(path) === wanted)
   }
-  if (isPlain || item.path.includes(digest)) return undefined
+  if (isPlain || pair.support.revisions || item.path.includes(digest)) return undefined
   const same = await filesWith(run, pair, digest)
   const whole = same.filter((file) => packageNamed(pair, file.package) === file.package)
   return same.find(({ path }) => fileNameOf(path) === fileNameOf(item.path)) ?? whole[0] ?? same[0]
@@ -152,18 +172,18 @@ function markSeen({ seen }: ComparedFiles, file: FileRecord | undefined): FileRe
 
 /** For files that cannot be asked for at an old address. Returns whether the bytes agree. */
 async function compareStored(
-  { run, pair }: ComparedFiles,
+  files: ComparedFiles,
   place: FindingPlace,
   digest: Digest,
   recorded: FileRecord | undefined,
 ): Promise<boolean> {
-  const { parts, findings, administrator, signal } = run
-  const repository = parts.registry.repository(pair.record, administrator.principal)
+  const { findings, signal } = files.run
+  const repository = servedRepository(files)
   try {
     const file = recorded && (await repository.file(recorded.path))
     if (!file) throw new RegistryError('missing', 'Cairn does not have it')
     const stored = await digestOf((await repository.open(file)).read(undefined, signal), findings.counts)
-    if (stored !== digest) await reportBytes(run, place, digest, stored)
+    if (stored !== digest) await reportBytes(files.run, place, digest, stored)
     return stored === digest
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error
@@ -181,7 +201,7 @@ async function reportUnlisted({ run, pair, seen }: ComparedFiles, { path, digest
   const place = { ...pair.place, path }
   if (seen.has(UNIDENTIFIED))
     return run.findings.gap(place, 'The source lacks this file, unless it is among those that could not be read there')
-  await run.findings.difference('only_cairn', place, 'Cairn has the file, and the source does not')
+  await run.findings.difference('only_cairn', place, ONLY_CAIRN)
 }
 
 /** The old address of the item in its own repository, or in a virtual one. undefined: it has none. */

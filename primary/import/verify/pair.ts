@@ -1,14 +1,16 @@
 /** A repository of the source together with the one that replaces it, and the addresses at which each is asked. */
 import type { ImportSupport } from '../../../protocol/format/imported-file.js'
+import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Inventory } from '../../../protocol/format/inventory.js'
 import type { Format } from '../../../protocol/format.js'
 import { withNestedMembers } from '../../../protocol/kinds/nested.js'
+import type { Package } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { Fingerprints } from '../../../protocol/runtime/fingerprints.js'
 import { baseAddress } from '../../packages/upstream/addresses.js'
 import { type PlannedRepository, wantedIn } from '../plan.js'
 import type { FindingPlace } from './findings.js'
-import type { VerifyRun } from './run.js'
+import { allPages, type VerifyRun } from './run.js'
 import type { SideRequest } from './sides.js'
 
 export interface RepositoryPair {
@@ -83,4 +85,15 @@ export function isPublishable({ format, support }: RepositoryPair, path: string)
 /** The package that people know, for a name that may be that of its parts. */
 export function packageNamed({ format }: RepositoryPair, recorded: string): string {
   return format.parts?.packageOf(recorded) ?? recorded
+}
+
+/** The packages that Cairn has. Those that only the source has are found by their files. */
+export async function* packagesOf({ parts }: VerifyRun, pair: RepositoryPair): AsyncGenerator<string, void, undefined> {
+  const recorded = parts.registry.recorded(pair.record)
+  const withListed = pair.record.type === 'remote'
+  for await (const { name } of allPages(
+    (page) => recorded.packages({ ...page, withListed }),
+    ({ name }: Package) => name,
+  ))
+    if (!isIndexSet(name) && packageNamed(pair, name) === name) yield name
 }

@@ -1,6 +1,4 @@
 /** Walks through the repositories of both registries: whether each exists and is set up alike, then its files, its indexes and its rights. */
-import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Package } from '../../../protocol/records/packages.js'
 import { Fingerprints } from '../../../protocol/runtime/fingerprints.js'
 import { folderOf } from '../../packages/upstream/addresses.js'
 import { urlOf } from '../connect.js'
@@ -9,10 +7,10 @@ import { bytesQuestion } from './bytes.js'
 import { compareListed, compareUnlisted } from './files.js'
 import { compareIndexSet } from './index-sets.js'
 import { ListingComparison } from './listings.js'
-import { packageNamed, type RepositoryPair } from './pair.js'
+import { packagesOf, type RepositoryPair } from './pair.js'
 import { comparePublishing } from './publishing.js'
 import { askEveryone } from './question.js'
-import { allPages, forEach, type VerifyRun } from './run.js'
+import { forEach, type VerifyRun } from './run.js'
 
 /** An upstream cannot be listed, and each question about it may be passed on to it. */
 const REMOTE_SAMPLE = 20
@@ -171,15 +169,4 @@ async function comparePackages(
   }
   for (const folder of pair.setFolders) await compareIndexSet(run, pair, folder)
   return isWhole
-}
-
-/** The packages that Cairn has. Those that only the source has are found by their files. */
-async function* packagesOf({ parts }: VerifyRun, pair: RepositoryPair): AsyncGenerator<string, void, undefined> {
-  const recorded = parts.registry.recorded(pair.record)
-  const withListed = pair.record.type === 'remote'
-  for await (const { name } of allPages(
-    (page) => recorded.packages({ ...page, withListed }),
-    ({ name }: Package) => name,
-  ))
-    if (!isIndexSet(name) && packageNamed(pair, name) === name) yield name
 }

@@ -16,10 +16,12 @@ export function cachedModel({ path, folders }: TreeFolder, top: string): string 
 }
 
 export async function* cachedFiles(tree: Tree, { path, folders }: TreeFolder, model: string): AsyncIterable<FoundFile> {
-  const refs = folders.includes('refs') ? (await tree.list(`${path}refs/`)).files : []
+  const refs = `${path}refs/`
   const commits = new Map<string, string>()
-  for (const ref of refs)
-    if (ref.size <= REF_BYTES) commits.set(ref.name, String(await tree.whole(ref.path, REF_BYTES)).trim())
+  for await (const { files } of folders.includes('refs') ? tree.walk(refs) : [])
+    for (const ref of files)
+      if (ref.size <= REF_BYTES)
+        commits.set(ref.path.slice(refs.length), String(await tree.whole(ref.path, REF_BYTES)).trim())
   const snapshots = await tree.list(`${path}snapshots/`)
   yield* snapshots.unusable
   for (const commit of snapshots.folders) {
