@@ -2,6 +2,8 @@
  * Keeps one kind of list of very large packages, their versions or their tags, in memory for a short time. A page about such a package asks
  * several questions, and each would read thousands of rows. A kept list is used only while the package's row is the same, so it is as
  * current as a list that is read again. A small package costs nothing extra.
+ *
+ * A single version counts as such a list if its entry is very long, like that of a commit with thousands of files.
  */
 import { LRUCache } from 'lru-cache'
 import type { ChangeClock } from './change-clock.js'
@@ -9,6 +11,8 @@ import { type Rows, rowKey } from './rows.js'
 
 /** A list with more rows than this is large. */
 const LARGE_LIST = 1000
+/** In characters. A single version with a longer entry is large, too. */
+const LONG_ENTRY = 256 * 1024
 const KEPT_MS = 60_000
 
 export interface LargeListsParts<List> {
@@ -20,8 +24,11 @@ export interface LargeListsParts<List> {
   mostBytes: number
 }
 
-/** Reads a list. It calls `isStopped` with the number of rows so far, and gives up if that returns true. Its result is then ignored. */
-export type ReadList<List> = (isStopped: (rows: number) => boolean) => Promise<List>
+/** Takes the number of rows so far, and for a single version the length of its entry. */
+export type IsListStopped = (rows: number, characters?: number) => boolean
+
+/** Reads a list, and gives up if `isStopped` returns true. Its result is then ignored. */
+export type ReadList<List> = (isStopped: IsListStopped) => Promise<List>
 
 interface KeptList<List> {
   list: List
@@ -39,14 +46,14 @@ export class LargeLists<List> {
     this.#parts = parts
   }
 
-  /** Callers share the list, and must not change it. */
-  async get(scope: string, name: string, read: ReadList<List>): Promise<List> {
+  /** Callers share the list, and must not change it. `sub` tells several lists of one package apart. */
+  async get(scope: string, name: string, read: ReadList<List>, sub = ''): Promise<List> {
     const { rows, clock, bytesOf, mostBytes } = this.#parts
-    const key = `${scope}\0${name}`
+    const key = `${scope}\0${name}\0${sub}`
     const known = this.#kept?.get(key)
     if (!known) {
       let isLarge = false
-      const list = await read((count) => (isLarge ||= count > LARGE_LIST))
+      const list = await read((count, characters = 0) => (isLarge ||= count > LARGE_LIST || characters > LONG_ENTRY))
       if (!isLarge) return list
     }
     // The row is read before the list, so that what is kept is never older than the row.

@@ -248,9 +248,8 @@ export class MetadataState implements Metadata {
     return found
   }
 
-  async version(scope: string, name: string, version: string): Promise<VersionRecord | undefined> {
-    const row = await this.#rows.get(rowKey('version', scope, name, version))
-    return row && !row.removedAt ? unmarked(row) : undefined
+  version(scope: string, name: string, version: string): Promise<VersionRecord | undefined> {
+    return this.#versionLists.one(scope, name, version)
   }
 
   async removedVersion(scope: string, name: string, version: string): Promise<VersionRecord | undefined> {

@@ -5,7 +5,7 @@
  */
 import { FEW_ROWS, pace } from '../reading/pace.js'
 import type { VersionRecord } from '../records/packages.js'
-import { LargeLists, type LargeListsParts } from './large-lists.js'
+import { type IsListStopped, LargeLists, type LargeListsParts } from './large-lists.js'
 import { unmarked } from './review-mark.js'
 import { type Rows, rowKey } from './rows.js'
 
@@ -15,6 +15,8 @@ const HELD = 16 * 1024 * 1024
 const GROUP = 256 * 1024
 /** In bytes: the lists of large packages that are kept, and a version in them without its entry. */
 const [KEPT_BYTES, VERSION_BYTES] = [40 * 1024 * 1024, 700]
+/** In bytes: the single versions with long entries that are kept. */
+const KEPT_SINGLE_BYTES = 16 * 1024 * 1024
 
 interface ScannedVersion extends Pick<VersionRecord, 'version' | 'first'> {
   characters: number
@@ -32,12 +34,27 @@ export class VersionLists {
   readonly #rows: () => Rows
   readonly #running = new Map<string, RunningScan>()
   readonly #large: LargeLists<ScannedVersion[]>
+  readonly #single: LargeLists<VersionRecord | undefined>
 
   constructor({ rows, clock }: Pick<LargeListsParts<unknown>, 'rows' | 'clock'>) {
     this.#rows = rows
     const bytesOf = (list: ScannedVersion[]) =>
       list.reduce((sum, { record }) => sum + VERSION_BYTES + (record?.meta.length ?? 0), 0)
     this.#large = new LargeLists({ rows, clock, bytesOf, mostBytes: KEPT_BYTES })
+    this.#single = new LargeLists({
+      rows,
+      clock,
+      bytesOf: (one) => VERSION_BYTES + (one?.meta.length ?? 0),
+      mostBytes: KEPT_SINGLE_BYTES,
+    })
+  }
+
+  one(scope: string, name: string, version: string): Promise<VersionRecord | undefined> {
+    const read = async (isStopped: IsListStopped) => {
+      const row = await this.#rows().get(rowKey('version', scope, name, version))
+      return row && !row.removedAt && !isStopped(1, row.meta.length) ? unmarked(row) : undefined
+    }
+    return this.#single.get(scope, name, read, version)
   }
 
   async *read(scope: string, name: string): AsyncGenerator<VersionRecord, void, undefined> {
@@ -78,7 +95,7 @@ export class VersionLists {
     return running.next
   }
 
-  async #scan(scope: string, name: string, isStopped: (rows: number) => boolean): Promise<ScannedVersion[]> {
+  async #scan(scope: string, name: string, isStopped: IsListStopped): Promise<ScannedVersion[]> {
     const found: ScannedVersion[] = []
     let all = 0
     for await (const { value } of this.#rows().scan('version', scope, { name })) {
