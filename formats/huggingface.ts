@@ -9,6 +9,7 @@ import { checkAccess, whoAmI } from './huggingface/account.js'
 import { bareFiles } from './huggingface/bare-file.js'
 import { clients, environment } from './huggingface/clients.js'
 import { postCommit, putFile } from './huggingface/commit.js'
+import { licenceOf } from './huggingface/entry.js'
 import { layout } from './huggingface/export-layout.js'
 import { facts } from './huggingface/facts.js'
 import { errorReply, withWarning } from './huggingface/failure.js'
@@ -16,7 +17,7 @@ import { SETTINGS } from './huggingface/gated.js'
 import { getInfo, listCommits, showCommit } from './huggingface/info.js'
 import { lock } from './huggingface/lock.js'
 import { createModel, removeModel } from './huggingface/model.js'
-import { MAIN, modelOf, nameIn, PARAMS, splitName } from './huggingface/name.js'
+import { MAIN, modelOf, nameIn, PARAMS, splitName, whyNoVersions } from './huggingface/name.js'
 import { parts, promotion, removedWith, restoredWith, retainable, upkeep } from './huggingface/parts.js'
 import { createBranch, createTag, listRefs, removeBranch, removeTag } from './huggingface/refs.js'
 import { getStored, resolve } from './huggingface/resolve.js'
@@ -24,7 +25,6 @@ import { search } from './huggingface/search.js'
 import { describePaths, listTree } from './huggingface/tree.js'
 import { planUpload, postBatch, putBlob, refuseXet, validateCard } from './huggingface/upload.js'
 import { upstream } from './huggingface/upstream.js'
-import { storedLicence } from './text/facts.js'
 
 /** Access is checked for the name of the model. */
 const OF_MODEL = { params: PARAMS, subject: nameIn } satisfies RouteOptions
@@ -72,7 +72,8 @@ export const huggingface: Format = {
     withoutKind: (name) => splitName(name).id,
     // Commits have no order, so only the branch tells which one is the newest.
     newest: { tag: MAIN, of: () => undefined },
-    licence: storedLicence,
+    licence: licenceOf,
+    whyNoVersions,
   },
   facts,
   isVersion: ({ package: name }) => modelOf(name) === name,

@@ -14,7 +14,7 @@ import { receiveBytes, receiveFile, requireBlob } from './blobs.js'
 import { aboutOf, CARD, infoIn, MOST_CARD_BYTES, splitCard } from './card.js'
 import { applyChanges, type CommitDraft, receiveDraft } from './changes.js'
 import { blobId, blobIds, type CommitEntry, encodeEntry, entryOf, gitId, lfsFile, type TreeFile } from './entry.js'
-import { type BranchHead, headOf } from './head.js'
+import { type BranchHead, headOf, inheritsUnapproved } from './head.js'
 import { blobsOf, checkFilePath, commitPath, type ModelCall, nameIn, revisionAndPath } from './name.js'
 import { EMPTY_COMMIT, type ModelCommit } from './revision.js'
 
@@ -59,9 +59,8 @@ async function commit(call: ModelCall, branch: string, draft: CommitDraft): Prom
     if (await call.repository.version(name, id))
       return { steps: [{ kind: 'tag', package: name, tag: branch, version: id }] }
     const present = blobIds(entry).map((version) => ({ package: blobsOf(name), version }))
-    // A reviewer cannot approve files that the commit inherits without approving the parent that brought them.
-    const kept = new Set(entry.files)
-    if (head.unapproved.some((file) => kept.has(file))) present.push({ package: name, version: head.id })
+    // A reviewer cannot approve changes that the commit inherits without approving the parent that brought them.
+    if (inheritsUnapproved(head, entry)) present.push({ package: name, version: head.id })
     return { steps: [{ kind: 'publish', manifest, tags: [branch] }], present }
   })
   return json({ success: true, commitOid: id, commitUrl: `${call.base}/${name}/commit/${id}` })

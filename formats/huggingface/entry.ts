@@ -4,6 +4,7 @@ import type { VersionFacts } from '../../protocol/format/facts.js'
 import { Budget } from '../../protocol/reading/budget.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { Memo } from '../../protocol/runtime/memo.js'
+import { storedLicence } from '../text/facts.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 
 export interface TreeFile {
@@ -62,6 +63,15 @@ export function entryOf({ meta, files: [file] }: Manifest): CommitEntry {
   const known = decoded.get(file.digest) ?? { entry: decodeEntry(meta), bytes: 2 * meta.length }
   decoded.set(file.digest, known)
   return known.entry
+}
+
+const licences = new Memo<string>((licence) => licence.length)
+
+/** Remembers the result, since a block by licence asks for it with each file of the commit. */
+export function licenceOf(meta: string): string | undefined {
+  const licence = licences.get(meta) ?? storedLicence(meta) ?? ''
+  licences.set(meta, licence)
+  return licence || undefined
 }
 
 export function fileAt({ files }: Pick<CommitEntry, 'files'>, path: string): TreeFile | undefined {

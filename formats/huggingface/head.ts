@@ -7,15 +7,15 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { hasReviews, withholds } from '../../protocol/rules/review.js'
-import { entryOf, type TreeFile } from './entry.js'
+import { blobIds, type CommitEntry, entryOf } from './entry.js'
 import { noRevision } from './failure.js'
 import { checkNewRef, MAIN, type ModelCall, writableName } from './name.js'
 import { gitTagsOf } from './notes.js'
 import { EMPTY_COMMIT, type ModelCommit, servedCommit } from './revision.js'
 
 export interface BranchHead extends ModelCommit {
-  /** The files that readers do not get yet, because the commit is quarantined. */
-  unapproved: TreeFile[]
+  /** The entry that readers get. It is another one while the head is quarantined. */
+  approved: CommitEntry | undefined
   /** The newest commit of the branch, if a rule blocks it. */
   blocked: VersionRecord | undefined
 }
@@ -36,14 +36,21 @@ export async function headOf(call: ModelCall, branch: string): Promise<BranchHea
   const allowed = withholds(served?.review) ? undefined : served
   const head = waiting && waiting.first > (allowed?.first ?? 0) ? waiting : allowed
   const entry = head ? entryOf(head) : { name, date: '', info: {}, files: [] }
-  const approved = new Map(allowed && entryOf(allowed).files.map(({ path, oid }) => [path, oid]))
-  const unapproved = entry.files.filter(({ path, oid }) => approved.get(path) !== oid)
   const blocked = tagged && repository.judge?.(tagged) ? tagged : undefined
-  return { name, id: head?.version ?? EMPTY_COMMIT, entry, unapproved, blocked }
+  return { name, id: head?.version ?? EMPTY_COMMIT, entry, approved: allowed && entryOf(allowed), blocked }
+}
+
+/** Whether the next commit keeps a new, changed or deleted file of the head that no reviewer has approved. */
+export function inheritsUnapproved({ approved, entry }: BranchHead, next: CommitEntry): boolean {
+  const byPath = (one?: CommitEntry) => new Map(one?.files.map((file) => [file.path, file]))
+  const [served, waiting, kept] = [byPath(approved), byPath(entry), byPath(next)]
+  return [...served.keys(), ...waiting.keys()].some(
+    (path) => waiting.get(path)?.oid !== served.get(path)?.oid && waiting.get(path) === kept.get(path),
+  )
 }
 
 /** `tagged`: the commit that the branch is recorded with, even if it is refused. `waiting`: its newest one that can still be approved. */
-async function commitsOn(
+export async function commitsOn(
   repository: Repository,
   name: string,
   branch: string,
@@ -53,10 +60,18 @@ async function commitsOn(
   if (tagged?.version === id && !hasReviews(repository.record)) return { tagged }
   let waiting: VersionRecord | undefined
   const acceptable = new Set<string>()
+  // The blobs of each approved commit that is now blocked, by its id and by the ids of the unapproved commits that follow it.
+  const blockedBlobs = new Map<string | undefined, Set<string>>()
   for await (const one of repository.versions(name)) {
     const { state, needs = [], tags = [] } = one.review ?? {}
     if (one.version === id) tagged = one
-    if (state === 'rejected' || repository.judge?.(one) || !needs.every((parent) => acceptable.has(parent))) continue
+    const refusal = repository.judge?.(one)
+    const blobs = withholds(one.review)
+      ? blockedBlobs.size > 0 && blockedBlobs.get(entryOf(one).log?.parent)
+      : refusal && new Set(blobIds(entryOf(one)))
+    if (blobs) blockedBlobs.set(one.version, blobs)
+    if (blobs && blobIds(entryOf(one)).some((blob) => blobs.has(blob))) continue
+    if (state === 'rejected' || refusal || !needs.every((parent) => acceptable.has(parent))) continue
     acceptable.add(one.version)
     if (state === 'held' && (one.version === id || tags.includes(branch))) waiting = one
   }

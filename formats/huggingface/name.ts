@@ -81,6 +81,16 @@ export function isRevision(text: string): boolean {
   return text.length <= MAX_SEGMENT && isFilePath(text) && !/[\s~^:?*[]|\.\./.test(text)
 }
 
+export function shortRef(revision: string): string {
+  return revision.replace(/^refs\/(?:heads|tags)\//, '')
+}
+
+export function whyNoVersions(range: string): string | undefined {
+  const canMatch = (term: string) => term === '' || isCommit(term) || (term.includes('*') && /^[0-9a-f*]+$/.test(term))
+  if (range.split(/[\s,=]+/).every(canMatch)) return undefined
+  return `A block names a commit by its 40 digits in lowercase, not by a branch, a tag or a short id: ${quoted(range)}`
+}
+
 export function checkNewRef(ref: string): string {
   if (isRevision(ref) && !isCommit(ref) && !/^refs(?:\/|$)|^__proto__$/.test(ref)) return ref
   throw new RegistryError('invalid', `${quoted(ref)} cannot be the name of a branch or tag`)

@@ -6,7 +6,8 @@ import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
 import { noRevision } from './failure.js'
-import { checkNewRef, isRevision, MAIN, type ModelCall, nameIn } from './name.js'
+import { commitsOn } from './head.js'
+import { checkNewRef, isRevision, MAIN, type ModelCall, nameIn, shortRef } from './name.js'
 import { gitTagsOf, noting } from './notes.js'
 import { commitOf, EMPTY_COMMIT, recordOf, requireCommit, servedCommit } from './revision.js'
 import { GIT_TAGS } from './upstream.js'
@@ -55,13 +56,21 @@ export function removeTag(call: RefCall): Promise<Reply> {
   return remove(call, 'tag')
 }
 
-async function create(call: RefCall, kind: RefKind, ref: string, from: string): Promise<Reply> {
+async function create(call: RefCall, kind: RefKind, ref: string, start: string): Promise<Reply> {
+  const from = shortRef(start)
   const name = nameIn(call.params)
   call.target()
   await changePackage(call, name, async ({ package: model }) => {
     if (await recordOf(call.repository, name, checkNewRef(ref)))
       throw new RegistryError('conflict', `${name} already has a branch or tag ${ref}`)
     const served = isRevision(from) ? await servedCommit(call, name, from) : undefined
+    const waiting = kind === 'tag' && served && (await commitsOn(call.repository, name, from)).waiting
+    // Clients take a 409 to mean that the tag exists, and may ignore it.
+    if (waiting && waiting.first > served.first)
+      throw new RegistryError(
+        'invalid',
+        `The newest commit of ${from}, ${waiting.version}, is quarantined. Name the commit to tag by its id`,
+      )
     const { id } = await commitOf(call.repository, name, served?.version ?? from)
     if (id !== EMPTY_COMMIT) return { steps: moving(name, gitTagsOf(model), ref, id, kind === 'tag') }
     if (kind === 'tag') throw new RegistryError('invalid', `${name} has no commit to tag`)
@@ -79,6 +88,13 @@ async function remove(call: RefCall, kind: RefKind): Promise<Reply> {
     if (!(await call.repository.tag(name, ref)) || gitTags.includes(ref) !== (kind === 'tag'))
       throw noRevision(name, ref)
     if (ref === MAIN) throw new RegistryError('invalid', `The branch ${MAIN} cannot be deleted`)
+    const { waiting } = await commitsOn(call.repository, name, ref)
+    // The approval would bring the name back.
+    if (waiting)
+      throw new RegistryError(
+        'conflict',
+        `${ref} cannot be deleted until its commit ${waiting.version} is approved or rejected`,
+      )
     return { steps: moving(name, gitTags, ref, null, false) }
   })
   return json({})

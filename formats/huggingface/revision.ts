@@ -7,7 +7,7 @@ import type { Repository } from '../../protocol/repository.js'
 import { type CommitEntry, entryOf } from './entry.js'
 import { noModel, noRevision } from './failure.js'
 import { isGated, requireSharing } from './gated.js'
-import { blobsOf, commitPath, isCommit, isRevision, MAIN, type ModelCall, spellingIn } from './name.js'
+import { blobsOf, commitPath, isCommit, isRevision, MAIN, type ModelCall, shortRef, spellingIn } from './name.js'
 import { spelledReference } from './upstream.js'
 
 export interface ModelCommit {
@@ -45,7 +45,7 @@ export function isRenamed({ name, entry }: ModelCommit): boolean {
 /** Throws `missing`, and `forbidden` for a commit that may not be used. */
 export async function commitOf(repository: Repository, spelled: string, written: string): Promise<ModelCommit> {
   const name = spelled.toLowerCase()
-  const revision = written.replace(/^refs\/(?:heads|tags)\//, '')
+  const revision = shortRef(written)
   if (!isRevision(revision)) throw noRevision(name, revision)
   let record = await recordOf(repository, name, revision)
   if (!record && spelled !== name) {

@@ -76,4 +76,6 @@ export interface Grammar {
   isContentAddressed?(name: string): boolean
   /** A sentence that says why no package can match a glob over names; undefined: one can. */
   whyNoName?(glob: string): string | undefined
+  /** A sentence that says why a term of a range (rules/range.ts) can match no version; undefined: each can. */
+  whyNoVersions?(range: string): string | undefined
 }

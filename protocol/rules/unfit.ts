@@ -45,7 +45,7 @@ function whyUnfitVersions(versions: string, name = 'NAME', format: Format): stri
     return `Tags move, so a block names an image by its digest, not by ${versions}. "cairn who-uses ${name}@${versions}" shows the digest`
   if (FOREIGN_RANGE.test(versions))
     return `${versions} is not a range of rules. Write versions (1.4.5), patterns (1.4.*) or comparisons (>=1.0 <1.4.2)`
-  return undefined
+  return format.grammar?.whyNoVersions?.(versions)
 }
 
 function whyNoLicences({ name, grammar }: Format, type: RepositoryType | undefined): string | undefined {

@@ -8,6 +8,7 @@ import { approve, reject } from '../../primary/packages/admission/decisions.js'
 import { sizeOf } from '../../protocol/http/reply.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { RepositoryRecord, RepositoryRules } from '../../protocol/records/repositories.js'
+import { whyUnfit } from '../../protocol/rules/unfit.js'
 import { commitBody, hashOf, offer, treeOf } from '../support/hub.js'
 import { grant, MemoryFleet, type Send } from '../support/memory-fleet.js'
 import { requestOf } from '../support/request.js'
@@ -330,6 +331,41 @@ describe('Hugging Face', () => {
         assert.deepEqual(await paths('held', name), ['a', 'd'])
       })
 
+    it('no waiting commit brings back the files of one that was blocked after its approval', async () => {
+      const name = 'we/regretted'
+      await decide(approve, name, await commit('held', name, { a: 'a' }))
+      const versions = await commit('held', name, { bad: 'bad' })
+      await decide(approve, name, versions)
+      const heirs = [await commit('held', name, { b: 'b' }), await commit('held', name, { b: 'replaced' })]
+      await block('held', { versions }, { holdsNew: true })
+      for (const heir of heirs)
+        await assert.rejects(decide(approve, name, heir), new RegExp(`${versions}, which is blocked`))
+      await decide(approve, name, await commit('held', name, { c: 'c' }))
+      assert.deepEqual(await paths('held', name), ['a', 'c'])
+    })
+
+    it('a rejected deletion is not approved with the next commit', async () => {
+      const name = 'we/spared'
+      await decide(approve, name, await commit('held', name, { a: 'a', k: 'k' }))
+      const deletion = await commit('held', name, { k: null })
+      const heir = await commit('held', name, { w: 'w' })
+      await decide(reject, name, deletion)
+      await assert.rejects(decide(approve, name, heir), /was rejected/)
+    })
+
+    it('a branch cannot be tagged or deleted while its commit waits', async () => {
+      const [name, api] = ['we/early', 'held/api/models/we/early']
+      await decide(approve, name, await commit('held', name, { a: 'old' }))
+      await post(`${api}/branch/side`, '{}')
+      const { commitOid } = JSON.parse(await (await post(`${api}/commit/side`, commitBody({ a: 'new' }))).text())
+      assert.match(await (await post(`${api}/tag/side`, '{"tag":"v2"}')).text(), /by its id/)
+      assert.equal((await get(`${api}/branch/side`, 'DELETE')).status, 409)
+      await post(`${api}/tag/${commitOid}`, '{"tag":"v2"}')
+      await decide(approve, name, commitOid)
+      assert.equal(await text(`held/${name}/resolve/v2/a`), 'new')
+      assert.equal((await get(`${api}/branch/side`, 'DELETE')).status, 200)
+    })
+
     it('an approval does not release a file that the approved commit has deleted', async () => {
       const first = await commit('held', 'we/undone', { bad: 'bad', a: 'a' })
       const second = await commit('held', 'we/undone', { bad: null })
@@ -337,6 +373,25 @@ describe('Hugging Face', () => {
       await decide(approve, 'we/undone', await commit('held', 'we/undone', { a: 'other' }))
       assert.deepEqual(await outcome(`held/we/undone/resolve/${first}/bad`), [403, null])
     })
+  })
+
+  it('a block cannot name a branch, a short id or an id in capitals', () => {
+    const id = 'ab12'.repeat(10)
+    for (const versions of ['main', 'v1*', id.slice(0, 8), id.toUpperCase(), `${id} main`])
+      assert.match(whyUnfit({ versions }, huggingface) ?? '', /40 digits/, versions)
+    for (const versions of [id, `=${id}, ab12*`, '*']) assert.equal(whyUnfit({ versions }, huggingface), undefined)
+  })
+
+  it('a long commit is not read again for each of its files, until it is removed', async (t) => {
+    const name = 'we/long'
+    const files = Array.from({ length: 1000 }, (_, i) => [`${'f'.repeat(250)}${i}`, 'a'])
+    const version = await commit('own', name, { ...Object.fromEntries(files), a: 'a', b: 'b' })
+    await get(`own/${name}/resolve/main/a`)
+    const reads = t.mock.method(fleet.ledger.rows, 'get')
+    assert.equal(await text(`own/${name}/resolve/main/b`), 'b')
+    assert.ok(!reads.mock.calls.some(({ arguments: [key] }) => key?.sub === version))
+    await recorded('own').target?.commit([{ kind: 'remove', package: name, version }], fleet.gate.anonymous)
+    assert.equal((await get(`own/${name}/resolve/${version}/b`)).status, 404)
   })
 
   it('a branch without an allowed commit starts again without files, and refuses the blocked ones', async () => {

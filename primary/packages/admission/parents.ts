@@ -1,6 +1,7 @@
 /**
  * A version can inherit files from an earlier one that is still quarantined, as the commit of a model does. Its review then needs that
  * parent. Unlike the platform of an image, a parent is a version in its own right, and may have files that the reviewer has not seen.
+ * The version also inherits from its base, the nearest approved ancestor, which may have been blocked since the upload.
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
@@ -16,17 +17,28 @@ export async function parentConflict(
 ): Promise<RegistryError | undefined> {
   const { composition } = format.parts ?? {}
   const { parent: version, uses } = composition?.linksOf(child) ?? {}
-  if (version === undefined || !child.review?.needs?.includes(version)) return undefined
-  const conflict = (fault: string) =>
-    new RegistryError('conflict', `${labelOf(child)} has files of ${labelOf({ ...child, version })}, which ${fault}`)
+  if (version === undefined) return undefined
+  const conflict = (fault: string, id = version) =>
+    new RegistryError('conflict', `${labelOf(child)} builds on ${labelOf({ ...child, version: id })}, which ${fault}`)
   const advice = 'Upload the wanted files again'
-  const parent = await metadata.version(repository.scope, child.package, version)
+  const read = async (id?: string) => (id ? metadata.version(repository.scope, child.package, id) : undefined)
+  const rules = new RuleSet(repository.key, repository.rules ?? NO_RULES, format.grammar)
+  const isBlocked = (one: VersionRecord) =>
+    rules.about(child.package, Number.POSITIVE_INFINITY)?.(one, Date.parse(now()))
+  const seen = new Set(uses)
+  const parent = await read(version)
+  let base = parent
+  // Imported records may name each other as parents.
+  for (const passed = new Set<string>(); base && withholds(base.review) && !passed.has(base.version); ) {
+    passed.add(base.version)
+    base = await read(composition?.linksOf(base).parent)
+  }
+  if (base && isBlocked(base) && composition?.linksOf(base).uses.some((part) => seen.has(part)))
+    return conflict(`is blocked. ${advice}`, base.version)
+  if (!child.review?.needs?.includes(version)) return undefined
   if (!parent) return conflict(`was removed. ${advice}`)
   if (parent.review?.state === 'rejected') return conflict(`was rejected. ${advice}`)
-  const rules = new RuleSet(repository.key, repository.rules ?? NO_RULES, format.grammar)
-  if (rules.about(child.package, Number.POSITIVE_INFINITY)?.(parent, Date.parse(now())))
-    return conflict(`is blocked. ${advice}`)
-  const seen = new Set(uses)
+  if (isBlocked(parent)) return conflict(`is blocked. ${advice}`)
   const hasOthers = withholds(parent.review) && composition?.linksOf(parent).uses.some((part) => !seen.has(part))
   return hasOthers ? conflict('is quarantined and has other files, too. Decide about that first') : undefined
 }
