@@ -15,7 +15,7 @@ import type { SignatureWithKey } from './openpgp/signing-key.js'
 import type { PageRequest, Principal } from './ports.js'
 import type { Position, Step } from './records/changes.js'
 import type { PromisedHashes, RecordedFile, StoredBlob } from './records/files.js'
-import type { FileRecord, Package, RemovedFile, VersionKey, VersionRecord } from './records/packages.js'
+import type { FileRecord, Package, RemovedFile, VersionKey, VersionRecord, VersionReview } from './records/packages.js'
 import type { RepositoryRecord } from './records/repositories.js'
 import type { JudgedVersion, VersionRefusal } from './rules/reason.js'
 
@@ -147,6 +147,8 @@ export interface SingleRepository extends Repository {
   recorded(name: string, version: string): Promise<VersionRecord | undefined>
   /** The version of a stored file, as far as it is known without the upstream's listing. Remote repositories only. */
   withoutListing?(path: string): Promise<JudgedVersion | undefined>
+  /** Whether the file was admitted earlier, and the review of its version is about another one to which the tag has moved. */
+  isExemptFrom?(review: VersionReview, path: string): Promise<boolean>
   /**
    * The dates of an upstream's file, from records alone. `version` is the result of `recorded`. `file` is absent before the file is
    * requested. Remote repositories only.

@@ -19,6 +19,7 @@ import { isCommit, isName, parseArchivePath } from './path.js'
 
 export const ROOT = 'packages.json'
 const ROOT_SECONDS = 600
+const ABSENT_SECONDS = 60
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 
 export const upstream: UpstreamProtocol = {
@@ -28,6 +29,7 @@ export const upstream: UpstreamProtocol = {
     locate,
     ask: (name, template) => (isName(name) ? requestFor(template, name) : undefined),
     askMore: (name, template) => (template.href.includes('%package%') ? [requestFor(template, `${name}~dev`)] : []),
+    lacks,
     parse,
     packageOf: (path) => parseArchivePath(path)?.name,
     hasMovableTags: true,
@@ -44,6 +46,20 @@ async function locate({ base, read }: Pick<DocumentSource, 'base' | 'read'>, nam
   const root = jsonIn(summary)
   const isInRoot = isObject(root) && stringsIn(root.packages).includes(name)
   return (!isInRoot && templateIn(root, base)) || new URL(ROOT, base)
+}
+
+/** Spares the download of a packages.json that has all packages itself. Only such a file is read more often for this. */
+async function lacks(
+  { base, read }: Pick<DocumentSource, 'base' | 'read'>,
+  name: string,
+  maxAgeSeconds = ABSENT_SECONDS,
+): Promise<boolean> {
+  const isAbsent = async (seconds: number) => {
+    const summary = await read(ROOT, seconds, summaryOf)
+    const root = summary && jsonIn(summary)
+    return isObject(root) && !root.includes && !stringsIn(root.packages).includes(name) && !templateIn(root, base)
+  }
+  return (await isAbsent(ROOT_SECONDS)) && isAbsent(Math.min(maxAgeSeconds, ABSENT_SECONDS))
 }
 
 function summaryOf(root: Uint8Array): Promise<Uint8Array> {

@@ -30,6 +30,8 @@ export interface UpstreamProtocol {
     ask(name: string, upstream: URL): DocumentRequest | undefined
     /** Further documents with versions of the package. Any document may then be absent, and `parse` reads each. Default: none. */
     askMore?(name: string, upstream: URL): DocumentRequest[]
+    /** With `askMore`: whether a document of at most that age shows that the upstream lacks the package, so that none is requested. */
+    lacks?(upstream: Pick<DocumentSource, 'base' | 'read'>, name: string, maxAgeSeconds?: number): Promise<boolean>
     /**
      * Throws `upstream` or `invalid` for a malformed document. If the upstream does not tell when a version was published, its
      * `publishedAt` is empty, and its files tell the date (kinds/dates.ts). `urls`: addresses of files by path, as given in the
@@ -57,7 +59,7 @@ export interface UpstreamProtocol {
     datedBy?(version: VersionKey): readonly string[]
     /** Whether publishers may write the listing's dates themselves. A later Last-Modified of a file then counts instead. Default: no. */
     readonly hasDeclaredDates?: boolean
-    /** Whether a version may get another file and keep its date. That file then ages from when it was first listed. Default: no. */
+    /** Whether the only file of a version may give way to another, which then gets its own age and review. Default: no. */
     readonly hasMovableTags?: boolean
     /** Whether an upstream may withdraw a package including all files held here (`UpstreamListing.withdrawn`). Default: never. */
     readonly withdraws?: boolean

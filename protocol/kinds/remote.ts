@@ -10,11 +10,11 @@ import type { Outline } from '../format/sections.js'
 import type { PackageIdentity } from '../format/upstream.js'
 import type { Metadata, PageRequest } from '../ports.js'
 import type { RecordedFile } from '../records/files.js'
-import type { FileRecord, Package, VersionKey, VersionRecord } from '../records/packages.js'
+import type { FileRecord, Package, VersionKey, VersionRecord, VersionReview } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { FileOwner, SingleRepository } from '../repository.js'
 import type { JudgedVersion } from '../rules/reason.js'
-import { hasReviews } from '../rules/review.js'
+import { hasReviews, withholds } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
 import { AWAY, unlessLate } from './checks.js'
@@ -160,14 +160,14 @@ export class RemoteRepository extends RecordedRepository {
     if (!hasReviews(this.record)) return yield* listing.all()
     const reviewed = new Map<string, VersionRecord>()
     for await (const own of super.versions(name)) reviewed.set(own.version, own)
-    for await (const listed of listing.all()) yield withReviewOf(listed, reviewed.get(listed.version))
+    for await (const listed of listing.all()) yield this.#withReview(listed, reviewed.get(listed.version))
   }
 
   override async version(name: string, version: string): Promise<VersionRecord | undefined> {
     if (this.#index.looksUp) await this.#index.refreshIfOld(name, version)
     if (!this.#index.lists) return this.recorded(name, version)
     const listed = await (await this.#index.listing(name))?.version(version)
-    return listed && hasReviews(this.record) ? withReviewOf(listed, await super.version(name, version)) : listed
+    return listed && hasReviews(this.record) ? this.#withReview(listed, await super.version(name, version)) : listed
   }
 
   override async tags(name: string): Promise<Record<string, string>> {
@@ -189,7 +189,20 @@ export class RemoteRepository extends RecordedRepository {
     const listed = await (await this.#index.held(name))?.listing.version(version)
     if (!hasReviews(this.record)) return listed
     const own = await super.recorded(name, version)
-    return listed ? withReviewOf(listed, own) : own
+    return listed ? this.#withReview(listed, own) : own
+  }
+
+  /** A file of an upstream gets its record only when it is admitted. */
+  async isExemptFrom(review: VersionReview, path: string): Promise<boolean> {
+    if (!this.#parts?.upstream.listing?.hasMovableTags || review.arrived.some((one) => one.path === path)) return false
+    return (await super.file(path)) !== undefined
+  }
+
+  /** A version is usable again when its tag has moved back to an admitted file. */
+  async #withReview(listed: VersionRecord, own: VersionRecord | undefined): Promise<VersionRecord> {
+    const [file] = listed.files
+    const isBack = file && withholds(own?.review) && (await this.isExemptFrom(own.review, file.path))
+    return isBack ? listed : withReviewOf(listed, own)
   }
 
   async withoutListing(path: string): Promise<JudgedVersion | undefined> {

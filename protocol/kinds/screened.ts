@@ -379,6 +379,7 @@ export class ScreenedRepository implements SingleRepository {
     const role = this.#grammar.roleOf?.(path)
     const dates = role === 'pointer' ? { publishedAt: AGELESS } : await this.#inner.datesOf?.(version, path, file)
     const judged = { ...version, isDescription: role !== undefined }
+    if (judged.review && (await this.#inner.isExemptFrom?.(judged.review, path))) delete judged.review
     if (!dates) return { ...judged, publishedAt: version.publishedAt || (file?.publishedAt ?? '') }
     const isOwnDate = version.version !== '' && dates.publishedAt !== version.publishedAt
     const datedFile = isOwnDate ? path.slice(path.lastIndexOf('/') + 1) : undefined

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { offersIn } from '../../formats/composer/composer-metadata.reader.js'
 import { composer } from '../../formats/composer.js'
-import { approve } from '../../primary/packages/admission/decisions.js'
+import { approve, reject } from '../../primary/packages/admission/decisions.js'
 import type { RepositoryRules } from '../../protocol/records/repositories.js'
 import { withReviews } from '../../protocol/rules/review.js'
 import { type ComposerUpstream, composerUpstream, composerZip } from '../support/composer-package.js'
@@ -148,6 +148,34 @@ describe('Composer repositories', () => {
       await approve(context, { package: NAME, version: '1.0.0' }, { by: 'ann', reason: '' })
       assert.match(await text(`far/${archive('1.0.0', digit)}`), /^PK/)
     }
+    offer('', { version: '1.0.0', dist: { type: 'zip', url: '/lib.zip' } })
+    upstream.index.answer('/lib.zip', bytes(composerZip({ name: NAME })))
+    assert.match(await text('far/far/lib/1.0.0/far-lib-1.0.0.zip'), /is quarantined/)
+  })
+
+  it('an approved commit stays usable while the commit of a moved tag is quarantined or rejected', async () => {
+    const context = fleet.admission.contextOf(await remote({ ...withReviews(undefined), holdsNew: true }))
+    const key = { package: NAME, version: '1.0.0' }
+    const node = fleet.client('node', `Bearer ${await fleet.token('bob')}`)
+    const download = async (digit: string, send = ann) =>
+      (await send(`/repository/all/${archive('1.0.0', digit)}`)).text()
+    offer('', entry('1.0.0', '1'))
+    await download('1')
+    await approve(context, key, { by: 'ann', reason: '' })
+    await download('1')
+    offer('', entry('1.0.0', '2'))
+    assert.match(await download('2'), /is quarantined/)
+    assert.match(await download('1'), /^PK/)
+    await reject(context, key, { by: 'ann', reason: 'Moved' })
+    for (const send of [ann, node]) {
+      assert.match(await download('1', send), /^PK/)
+      assert.match(await download('2', send), /was rejected/)
+    }
+    assert.deepEqual(await listed(NAME), [])
+    offer('', entry('1.0.0', '1'))
+    assert.deepEqual(await listed(NAME), [archive('1.0.0', '1')])
+    offer('', entry('1.0.0', '2'))
+    assert.match(await download('2'), /was rejected/)
   })
 
   it('the first bytes of a commit stay for lock files when the forge packs it anew and the tag moves', async () => {
@@ -216,6 +244,35 @@ describe('Composer repositories', () => {
     assert.deepEqual([await statusOf('1'), await statusOf('2'), await statusOf('3')], [200, 403, 403])
     fleet.nowMs += 4 * 86_400_000
     assert.equal((await listed(NAME)).length, 3)
+  })
+
+  it('a stored commit keeps its own age when the tag moves back to it', async () => {
+    const moveTo = (digit: string) =>
+      offer('', entry('1.0.0', digit, { 'published-time': '2020-01-01T00:00:00+00:00' }))
+    for (const digit of ['1', '2']) {
+      moveTo(digit)
+      assert.match(await text(`far/${archive('1.0.0', digit)}`), /^PK/)
+    }
+    await remote({ cooldownDays: 7 })
+    moveTo('1')
+    assert.deepEqual(await listed(NAME), [archive('1.0.0', '1')])
+    moveTo('2')
+    assert.deepEqual(await listed(NAME), [])
+  })
+
+  it('a packages.json with all packages is not fetched again for each name that it lacks', async () => {
+    await fleet.repository('satis', 'composer', {
+      type: 'remote',
+      upstream: upstream.index.url,
+      metadataTtlSeconds: 600,
+    })
+    upstream.serve('/packages.json', { packages: {} })
+    for (const name of ['a', 'b']) assert.equal((await get(`satis/p2/far/${name}.json`)).status, 404)
+    assert.equal(upstream.index.asked.length, 1)
+    // Without a time to live, a repository sees a new name at once.
+    assert.equal((await get('far/p2/far/a.json')).status, 404)
+    upstream.serve('/packages.json', { packages: { [NAME]: [entry('1.0.0', '1')] } })
+    assert.equal((await get('far/p2/far/lib.json')).status, 200)
   })
 
   it('a release whose checksum changes waits for the minimum age again', async () => {

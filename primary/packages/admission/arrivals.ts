@@ -114,6 +114,7 @@ async function isSubstitute(
   key: VersionKey,
   { path }: RecordedFile,
 ): Promise<boolean> {
+  if (format.upstream?.listing?.hasMovableTags) return true
   if (!format.upstream?.mayBeGenerated?.(path)) return false
   const listed = await recorded.recorded(key.package, key.version)
   return listed?.files.some((one) => one.path === path) === true

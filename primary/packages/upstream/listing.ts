@@ -119,7 +119,8 @@ export async function recordListing(
   let { versions } = parsed
   if (check.listing.hasMovableTags) {
     const previous = before && (await parts.listings.read(name, before, () => parts.blobs.open(before, scope)))
-    versions = await withMovedTagsDated(versions, previous, lastModifiedOf(reply, parts.now()) ?? parts.now())
+    const seen = lastModifiedOf(reply, parts.now()) ?? parts.now()
+    versions = await withMovedTagsDated(versions, previous, seen, (path) => parts.metadata.file(scope, path))
   }
   const blob = await blamingUpstream(reply.url, () =>
     storeListing(name, { ...parsed, versions }, firstSightings(check, reply, before, parts), parts),

@@ -3,17 +3,25 @@ import { earliest } from '../../../protocol/kinds/dates.js'
 import type { OfferedVersion, ReadableListing } from '../../../protocol/kinds/listing.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { UpstreamFile } from '../../../protocol/records/files.js'
+import type { FileRecord } from '../../../protocol/records/packages.js'
 
 /** `before`: the previous listing. `seen`: the date of the new one. Undated versions are left to `firstSightings`. */
 export async function withMovedTagsDated(
   offers: Iterable<OfferedVersion> | AsyncIterable<OfferedVersion>,
   before: ReadableListing | undefined,
   seen: string,
+  storedAt: (path: string) => Promise<FileRecord | undefined>,
 ): Promise<OfferedVersion[]> {
   const dateOf = async (offer: OfferedVersion, { path, promised, publishedAt }: UpstreamFile) => {
     const listed = before?.owner(path)?.file
     if (listed && JSON.stringify(listed.promised) === JSON.stringify(promised)) return listed.publishedAt
-    return (await before?.version(offer.version)) ? seen : publishedAt && earliest(seen, publishedAt)
+    if (!(await before?.version(offer.version))) return publishedAt && earliest(seen, publishedAt)
+    // A stored file keeps its date when the tag moves back to it.
+    const stored = await storedAt(path)
+    if (!stored) return seen
+    const sums = [stored.digest, ...Object.values(stored.hashes)]
+    const isSame = Object.values(promised ?? {}).every((sum) => sums.includes(sum))
+    return isSame ? stored.upstreamAt || stored.publishedAt : seen
   }
   const dated: OfferedVersion[] = []
   for await (const offer of offers) {

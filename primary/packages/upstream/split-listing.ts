@@ -30,6 +30,8 @@ export async function checkSplitListing(check: ListingCheck, parts: ListingParts
   if (!first) return { known: false, stale: false }
   const { blob: before } = (await metadata.listing(repository.scope, name)) ?? {}
   const unchanged = { known: before !== undefined, stale: false, ageSeconds: 0 }
+  if (!before && (await blamingUpstream(base, () => listing.lacks?.(source, name, repository.metadataTtlSeconds))))
+    return unchanged
   const revalidated = await Promise.all(
     [first, ...(listing.askMore?.(name, located) ?? [])].map(async (request, i) => {
       const key = i === 0 ? name : `${name} #${i}`
