@@ -12,7 +12,7 @@ import { clients } from './gitlfs/clients.js'
 import { fileLists } from './gitlfs/file-list.js'
 import { createLock, listLocks, unlock, verifyLocks } from './gitlfs/locks.js'
 import { getUnsized, putObject } from './gitlfs/objects.js'
-import { LOCKS, OBJECTS, objectAt, ownPath, UNSIZED, whyNoName, withoutSize } from './gitlfs/paths.js'
+import { LOCKS, OBJECTS, ownPath, UNSIZED, whyNoName, withoutSize } from './gitlfs/paths.js'
 import { upstream } from './gitlfs/upstream.js'
 import { lfsReply } from './text/lfs-batch.js'
 
@@ -43,7 +43,7 @@ export const gitlfs: Format = {
   error: ({ message }) => lfsReply({ message }),
   // Only locks are recorded with a version.
   isVersion: ({ version }) => version === '',
-  grammar: { whyNoName, isContentAddressed: (name) => objectAt(name) !== undefined },
+  grammar: { whyNoName },
   layout: { place: withoutSize },
   upstream,
   lock: fileLists,

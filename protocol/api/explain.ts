@@ -146,7 +146,7 @@ async function each(
       ? `${asked.name} is denied to you in another member, so no upstream is asked`
       : decision.reason
     if (!reads(member)) {
-      isHidden ||= isLocal(member) && !grammar?.isContentAddressed?.(asked.name) && (await owns(member, asked))
+      isHidden ||= isLocal(member) && (await owns(member, asked))
       if (over.gate.sees(principal, member.record)) explained.set(member, notAsked(member, reason, 'access'))
       continue
     }

@@ -69,11 +69,6 @@ export interface Grammar {
   licence?(meta: string): string | undefined
   /** Only versions that were published here have a known licence: neither the listings of upstreams nor `factsIn` tell one. */
   readonly upstreamHasNoLicences?: true
-  /**
-   * Whether the name contains the digest of the package's only file. No upstream can replace such a package, so a private copy does not
-   * hide the upstream's from those who may not read it. Default: no name does.
-   */
-  isContentAddressed?(name: string): boolean
   /** A sentence that says why no package can match a glob over names; undefined: one can. */
   whyNoName?(glob: string): string | undefined
   /** A sentence that says why a term of a range (rules/range.ts) can match no version; undefined: each can. */

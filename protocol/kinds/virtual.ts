@@ -443,7 +443,6 @@ export class VirtualRepository implements Repository {
   /** Whether remote members are not asked although no readable member has the name: a hidden one has it, or it lies within a local name. */
   async #isHidden(name: string): Promise<boolean> {
     const { hidden, grammar, merges } = this.#parts
-    if (grammar?.isContentAddressed?.(name)) return false
     for (const { record } of await this.#owning(hidden, name))
       if ((await this.#owning(among(this.#local, [record]), name)).length === 0) return true
     const outer = this.hasRemoteMember ? guardingNames(name, grammar, merges) : []

@@ -207,22 +207,6 @@ describe('Git LFS', () => {
     assert.match(await fetched(lfsPath('c'), at('no address')), /^502 /)
   })
 
-  it("an object in a private member does not hide the upstream's copy from other readers", async (t) => {
-    const host = await scriptedUpstream(bytes(Buffer.from('sedge')))
-    t.after(() => host.close())
-    host.answer(
-      '/objects/batch',
-      bytes(Buffer.from(JSON.stringify({ objects: [{ actions: { download: { href: host.url } } }] }))),
-    )
-    await fleet.repository('public', 'gitlfs', { type: 'remote', upstream: host.url })
-    await fleet.repository('mixed', 'gitlfs', { type: 'virtual', members: ['closed', 'public'], publishTo: 'closed' })
-    for (const content of ['sedge', 'private']) await push('mixed', content)
-    for (const send of [bob, cy])
-      assert.equal(await (await send(`/repository/mixed/${lfsPath('sedge')}`)).text(), 'sedge')
-    host.answer('/objects/batch', bytes(Buffer.from('{"objects":[{"error":{"code":404}}]}')))
-    assert.equal((await bob(`/repository/mixed/${lfsPath('private')}`)).status, 404)
-  })
-
   it('a rule that can match no object of Git LFS is refused', () => {
     const { oid } = pointerOf('a')
     for (const name of ['game', 'team/game/', 'team/2026', '*/game', '*/game/', '*.psd', oid])

@@ -31,13 +31,9 @@ export async function restoreVersion(
   const removed = await metadata.removed(record.scope, path)
   if (!removed) throw new RegistryError('missing', `${key} has no removed file ${path}`, { code: 'artifact_missing' })
   if (nowMs() - Date.parse(removed.removedAt) > restoreDays * DAY_MS)
-    throw new RegistryError(
-      'conflict',
-      `It cannot be restored any more: removed files are kept for at most ${restoreDays} days`,
-      {
-        code: 'restore_window_over',
-      },
-    )
+    throw new RegistryError('conflict', `It cannot be restored: removed files stay for at most ${restoreDays} days`, {
+      code: 'restore_window_over',
+    })
   const format = formats.find(({ name }) => name === record.format)
   const others = (await format?.restoredWith?.(repository, removed)) ?? []
   const step: Step = { kind: 'restore', package: removed.package, version: removed.version }
