@@ -6,6 +6,7 @@
 import type { UpstreamProtocol } from '../format/upstream.js'
 import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { FileRecord, UpstreamDates } from '../records/packages.js'
+import { listsFile } from './outlines/unlisted.js'
 
 /** A recorded file, or one that is still arriving and has no `publishedAt` yet. */
 export type DatedFile = Pick<RecordedFile, 'upstreamAt' | 'declaredAt'> & Partial<Pick<FileRecord, 'publishedAt'>>
@@ -43,6 +44,9 @@ export function indexDateOf(
 
 /** `publishedAt` is '' while the date depends on a file that has not arrived. */
 export function fileDatesOf(upstream: UpstreamProtocol, { path, file, listed, leading }: FileDateSources): FileDates {
+  // Sections list every file, so the date of a version says nothing about a file that was taken out of them.
+  if (listed && upstream.listing?.sections && !listsFile(listed.files, path))
+    return fileDatesOf(upstream, { path, file, listed: undefined, leading })
   const indexed = indexDateOf(upstream, listed, path)
   if (indexed !== undefined) return { publishedAt: indexed }
   // Earlier versions of Cairn recorded files without the upstream's date.
@@ -77,7 +81,7 @@ function isDatedByIndex({ listing }: UpstreamProtocol, { seenAt, dateLookup }: L
 }
 
 /** Times in ISO 8601 and UTC are ordered like their texts. */
-function latest(one: string, other = ''): string {
+export function latest(one: string, other = ''): string {
   return other > one ? other : one
 }
 

@@ -62,7 +62,12 @@ export function encodeAbout({ created, modified, meta, tags }: Omit<PackageListi
 }
 
 export function encodeOffer({ version, publishedAt, seenAt, dateLookup, files, meta }: OfferedVersion): string {
-  const offered = files.map((file) => ({ path: file.path, promised: file.promised, publishedAt: file.publishedAt }))
+  const offered = files.map(({ path, promised, publishedAt, isUnlisted }) => ({
+    path,
+    promised,
+    publishedAt,
+    isUnlisted,
+  }))
   const undated = seenAt === undefined && dateLookup === undefined ? [] : [{ seenAt, dateLookup }]
   return `${JSON.stringify([version, publishedAt, offered, ...undated])}\t${meta}\n`
 }

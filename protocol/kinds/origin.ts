@@ -29,6 +29,8 @@ export interface OwningVersion {
   promised: PromisedHashes | undefined
   /** ISO 8601: the date that the upstream's index gives for the file. */
   publishedAt?: string | undefined
+  /** ISO 8601: a date from the index that counts unless the file's Last-Modified is later. */
+  notBefore?: string | undefined
 }
 
 /** How old data from an upstream is. */

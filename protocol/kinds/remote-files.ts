@@ -234,7 +234,7 @@ export class RemoteFiles {
   async #ownerInSection(name: string, path: string): Promise<OwningVersion | undefined> {
     await this.#index.refreshIfOld(path)
     const listed = (await this.#index.held(name))?.listing.owner(path)
-    if (listed) return { version: listed.version, promised: listed.file.promised }
+    if (listed) return { version: listed.version, promised: listed.file.promised, notBefore: listed.file.publishedAt }
     const named = this.#record.snapshot ? undefined : this.#parts.upstream.listing?.withoutListing?.(path)
     return named && { version: named.version, promised: undefined }
   }

@@ -49,6 +49,8 @@ export interface UpstreamFile {
   promised?: PromisedHashes
   /** ISO 8601. Set if the file joined its version later. */
   publishedAt?: string
+  /** The file is stored here, but the upstream does not list it, so the entry of its version describes only other files. */
+  isUnlisted?: true
 }
 
 export type PackageFile = RecordedFile | UpstreamFile

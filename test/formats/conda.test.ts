@@ -80,6 +80,37 @@ describe('a mirror of a conda channel', () => {
     assert.deepEqual(await Promise.all(statuses), [403, 403, 200])
   })
 
+  it('does not age an unlisted conda build by its version, and keeps the listed date of a stored one', async (t) => {
+    const { fleet, upstream, offer, setRules, files, at } = await openChannels(t)
+    const longAgo = fleet.nowMs - 30 * DAY_MS
+    const built = (build: string, timestamp = fleet.nowMs) => condaOf({ name: 'moss', build, index: { timestamp } })
+    const [listed, backdated, uncached] = [built('0', longAgo), built('1'), built('2')]
+    const stored = [built('3', longAgo), built('4'), backdated]
+    offer([listed, uncached, ...stored])
+    upstream.answer(`/${backdated.path}`, bytes(backdated.bytes, { 'last-modified': new Date(longAgo).toUTCString() }))
+    for (const { path } of stored) await (await at('far')(`/${path}`)).arrayBuffer()
+    await setRules('far', { cooldownDays: 7 })
+    offer([listed])
+    await files('far')
+    const statuses = () =>
+      Promise.all([...stored, uncached].map(async ({ path }) => (await at('far')(`/${path}`)).status))
+    for (const _ of [1, 2]) assert.deepEqual(await statuses(), [200, 403, 403, 403])
+    fleet.nowMs += 8 * DAY_MS
+    assert.deepEqual(await statuses(), [200, 200, 200, 200])
+  })
+
+  it('judges a stored conda build again when the upstream drops its whole package', async (t) => {
+    const { offer, setRules, files, at } = await openChannels(t)
+    const reed = condaOf({ name: 'reed', index: { license: 'GPL-3.0' } })
+    offer([{ ...reed, record: { ...reed.record, license: 'MIT' } }])
+    await setRules('far', { blocked: [{ licence: 'GPL*', reason: 'Licence' }] })
+    for (const _ of [1, 2, 3])
+      assert.deepEqual(Buffer.from(await (await at('far')(`/${reed.path}`)).arrayBuffer()), reed.bytes)
+    offer([fern])
+    await files('far')
+    assert.equal((await at('far')(`/${reed.path}`)).status, 403)
+  })
+
   it('leaves out conda builds and fields that clients could not read, and keeps the rest of their package', async (t) => {
     const { offer, tables } = await openChannels(t)
     const changed = (fields: object, version: string | number) => {

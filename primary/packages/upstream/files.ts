@@ -8,6 +8,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { FileSource } from '../../../protocol/format/upstream.js'
 import type { Format } from '../../../protocol/format.js'
 import { Arrival } from '../../../protocol/kinds/arrival.js'
+import { earliest, latest } from '../../../protocol/kinds/dates.js'
 import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -96,7 +97,9 @@ export class UpstreamFiles {
       throw refusal
     }
     const format = this.#parts.requests.formatOf(repository)
-    const told = owner.publishedAt ?? (isOfForge ? undefined : lastModifiedOf(reply, this.#parts.now()))
+    const now = this.#parts.now()
+    const modified = isOfForge ? undefined : lastModifiedOf(reply, now)
+    const told = owner.publishedAt ?? (owner.notBefore ? latest(earliest(owner.notBefore, now), modified) : modified)
     const owned = { ...wanted, ...owner, upstreamAt: told ?? '' }
     const promised = { ...checksumsIn(reply.headers), ...owned.promised }
     const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, owned) : undefined

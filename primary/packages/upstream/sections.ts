@@ -171,6 +171,10 @@ export class UpstreamSections {
     })
     const reusable = before?.revision === SHELVING_REVISION ? before.shelves : {}
     const shelves = await shelve(entries, { section, reader, blobs, before: reusable, onChanged })
+    // The stored files of a dropped package are judged by their own records from now on.
+    for (const [number, { packages }] of Object.entries(before?.shelves ?? {}))
+      for (const { name } of packages)
+        if (used.has(name) && !shelves[Number(number)]?.packages.some((one) => one.name === name)) changed.push(name)
     await documents.put(scope, section, { upstream, etag: undefined, modified: undefined, urls })
     await this.#commits.run(() =>
       this.#commit(scope, section, { revision: SHELVING_REVISION, source, shelves }, changed),

@@ -3,6 +3,7 @@
  * for the REST API, the console and explanations. Outlines leave them out, as the upstream does.
  */
 import type { Metadata } from '../../ports.js'
+import type { PackageFile } from '../../records/files.js'
 import type { FileRecord } from '../../records/packages.js'
 import type { OfferedVersion, ReadableListing } from '../listing.js'
 
@@ -38,10 +39,15 @@ export function withUnlisted(listed: readonly OfferedVersion[], files: readonly 
     const joined = upstreamAt > known.publishedAt && { publishedAt: upstreamAt }
     versions.set(version, {
       ...known,
-      files: [...known.files, { path, offered: true, promised: { sha256: digest }, ...joined }],
+      files: [...known.files, { path, offered: true, isUnlisted: true, promised: { sha256: digest }, ...joined }],
     })
   }
   return [...versions.values()].sort((a, b) => a.publishedAt.localeCompare(b.publishedAt))
+}
+
+/** Whether the upstream lists the path among these files of a version. */
+export function listsFile(files: readonly PackageFile[], path: string): boolean {
+  return files.some((one) => one.path === path && !('isUnlisted' in one))
 }
 
 function dateOf({ upstreamAt, publishedAt }: FileRecord): string {
