@@ -31,6 +31,7 @@ import type { DatedFile, FileDates } from './dates.js'
 import { withheldFiles } from './joined-files.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
 import { ScreenedOutlines } from './outlines/screened.js'
+import { listsFile } from './outlines/unlisted.js'
 import { UNKNOWN } from './recorded.js'
 
 /** Counts the versions of a package that may be used. */
@@ -181,10 +182,16 @@ export class ScreenedRepository implements SingleRepository {
     const found = expected && (await (this.#inner.fileOrArrival?.(path) ?? this.#inner.file(path)))
     const version = found && (await this.#judgedAs(expected, path, found))
     if (!version || this.reserves(version.package)) return undefined
+    // After a tag has moved or a build was dropped, the entry describes other files, which may have another licence.
+    const isUnlisted = version.files.length > 0 && !listsFile(version.files, path)
     if (!('digest' in found)) {
       const arriving = await this.#forFile(version, path, found)
       this.#refuse(arriving)
-      if (this.#answer(arriving) !== UNDECIDED && !this.#needsLicence(arriving)) return found
+      if (
+        this.#answer(arriving) !== UNDECIDED &&
+        !this.#needsLicence(isUnlisted ? { ...arriving, meta: '' } : arriving)
+      )
+        return found
     }
     let file = 'digest' in found ? found : await found.done
     let judged = await this.#forFile(version, path, file)
@@ -196,8 +203,7 @@ export class ScreenedRepository implements SingleRepository {
     // A block may name the digest of any file of the version, or one that is known only now.
     const whole = { ...judged, files: [...judged.files, file] }
     this.#refuse(this.#needsLicence(whole) ? await this.withLicence(whole, file) : whole)
-    // After a tag has moved, the entry describes another file, which may have another licence.
-    if (version.files.length > 0 && !version.files.some((one) => one.path === path)) {
+    if (isUnlisted) {
       const unlisted = { ...whole, meta: '' }
       if (this.#needsLicence(unlisted)) this.#refuse(await this.withLicence(unlisted, file))
     }

@@ -99,6 +99,17 @@ describe('a mirror of a conda channel', () => {
     assert.deepEqual(await statuses(), [200, 200, 200, 200])
   })
 
+  it('blocks an unlisted conda build by its own licence, although a listed build of its version has another', async (t) => {
+    const { offer, setRules, at } = await openChannels(t)
+    const built = (license: string) => condaOf({ name: 'moss', build: license, index: { license } })
+    const [listed, copyleft, free] = [built('MIT'), built('GPL'), built('ISC')]
+    offer([copyleft, free])
+    offer([listed])
+    await setRules('far', { blocked: [{ licence: 'GPL*', reason: 'Licence' }] })
+    for (const one of [copyleft, copyleft, free, listed])
+      assert.equal((await at('far')(`/${one.path}`)).status, one === copyleft ? 403 : 200, one.file)
+  })
+
   it('judges a stored conda build again when the upstream drops its whole package', async (t) => {
     const { offer, setRules, files, at } = await openChannels(t)
     const reed = condaOf({ name: 'reed', index: { license: 'GPL-3.0' } })
