@@ -26,6 +26,7 @@ import type { Neighbours } from '../mesh/neighbours.js'
 import { BlobServer, type EntitlementCheck, type LocalBlobs } from '../mesh/serving/blob-server.js'
 import { SmallBlobs } from './small-blobs.js'
 import type { Store } from './store.js'
+import { UpstreamArrivals } from './upstream-arrivals.js'
 
 export interface NodeBlobsOptions {
   cache: Store
@@ -49,6 +50,7 @@ const BUDGET_BYTES = 16_777_216
 const EMPTY_ROOT = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
 
 export class NodeBlobs implements Blobs {
+  readonly arrivals = new UpstreamArrivals()
   readonly #options: NodeBlobsOptions
   readonly #cache: Store
   readonly #swarm: MeshSwarm
@@ -105,6 +107,11 @@ export class NodeBlobs implements Blobs {
 
   /** Resolves once the first bytes are available. Throws `unavailable` if no reachable source has them. */
   async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
+    const fetch = () => this.#open(file, scope)
+    return ('path' in file && !this.#cache.has(file.digest) && this.arrivals.open(file, scope, fetch)) || fetch()
+  }
+
+  async #open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
     const name = 'path' in file ? file.path : file.digest
     if (file.size === 0) return emptyBytes(file)
     const cached = await this.#cached(file, scope)

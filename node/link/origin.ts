@@ -33,6 +33,8 @@ export interface LinkOriginParts {
     size: number | undefined,
     onWriting: WriteOptions['onWriting'],
   ) => Promise<Digest>
+  /** Called with a new file once `take` has begun to store it. */
+  onStoring?: (scope: string, path: string, arrival: Arrival) => void
   /** Called with the size of each file that has arrived from an upstream. */
   onArrived?: (bytes: number) => void
 }
@@ -106,13 +108,20 @@ export class LinkOrigin implements RepositoryOrigin {
     const length = Number(reply.headers['content-length'])
     const size = Number.isSafeInteger(length) ? length : undefined
     const modifiedMs = Date.parse(String(reply.headers['last-modified']))
-    return new Arrival({
+    const arrival: Arrival = new Arrival({
       size,
       upstreamAt: Number.isNaN(modifiedMs) ? '' : new Date(modifiedMs).toISOString(),
       body: reply.body,
-      take: async (body, onWriting) => this.#recordOf(scope, path, await this.#parts.take(body, size, onWriting)),
+      take: async (body, onWriting) => {
+        const digest = await this.#parts.take(body, size, (read) => {
+          onWriting?.(read)
+          if (!held) this.#parts.onStoring?.(scope, path, arrival)
+        })
+        return this.#recordOf(scope, path, digest)
+      },
       open: (file) => this.#parts.open(file, scope),
     })
+    return arrival
   }
 
   /** The primary commits the record before it sends the last bytes. */

@@ -47,6 +47,7 @@ export function openRepositories({
     recorded: (scope, path, timeoutMs, digest) => replica.recorded(scope, path, timeoutMs, digest),
     open: (file, scope) => blobs.open(file, scope),
     take: (body, size, onWriting) => blobs.take(body, size, onWriting),
+    onStoring: (scope, path, arrival) => blobs.arrivals.add(scope, path, arrival),
     onArrived,
   })
   const open: RegistryOptions['open'] = (record) => {

@@ -1,0 +1,44 @@
+/** A node has the record of an upstream's file while the bytes are still on their way. */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { test } from 'node:test'
+import { UpstreamArrivals } from '../../node/cache/upstream-arrivals.js'
+import { BufferedBytes } from '../../protocol/blobs/disk-bytes.js'
+import { hashBody } from '../../protocol/blobs/hashing.js'
+import { Arrival } from '../../protocol/kinds/arrival.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
+import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+
+const BYTES = randomBytes(300_000)
+const unwanted = () => assert.fail('The file was fetched again')
+
+async function recordOf(body: AsyncIterable<Uint8Array>): Promise<FileRecord> {
+  const { stored } = await hashBody(body, { limit: BYTES.length })
+  return { ...stored, path: 'f', package: 'f', version: '', publishedAt: '' }
+}
+
+function arriving(): UpstreamArrivals {
+  const arrivals = new UpstreamArrivals()
+  arrivals.add('s', 'f', new Arrival({ size: BYTES.length, body: singleChunk(BYTES), take: recordOf, open: unwanted }))
+  return arrivals
+}
+
+test('a reader of a whole file shares its arrival, which is forgotten at its end', async () => {
+  const file = await recordOf(singleChunk(BYTES))
+  const arrivals = arriving()
+  assert.equal(arrivals.open(file, 'other scope', unwanted), undefined)
+  assert.ok(BYTES.equals(await collect(arrivals.open(file, 's', unwanted)?.read() ?? assert.fail())))
+  assert.equal(arrivals.open(file, 's', unwanted), undefined)
+})
+
+test('a reader of other bytes at the same path gets neither the whole arrival nor a range of it', async () => {
+  const other = randomBytes(BYTES.length)
+  const file = await recordOf(singleChunk(other))
+  const bytes = arriving().open(file, 's', async () => new BufferedBytes(other, 'peer')) ?? assert.fail()
+  assert.deepEqual(await collect(bytes.read({ start: 5, end: 50 })), other.subarray(5, 50))
+  let received = 0
+  await assert.rejects(async () => {
+    for await (const chunk of bytes.read()) received += chunk.length
+  }, /has changed/)
+  assert.ok(received < file.size)
+})
