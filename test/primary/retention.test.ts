@@ -411,7 +411,7 @@ describe('retention', () => {
     await until(async () => ['done', 'failed'].includes((await jobs.get(id)).state))
     assert.match(
       (await jobs.get(id)).error ?? '',
-      /^1 of 1 versions were not restored\. The first is left 1\.0\.0: It was removed/,
+      /^1 of 1 versions were not restored\. The first is left 1\.0\.0: It cannot be restored/,
     )
   })
 
