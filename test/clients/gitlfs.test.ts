@@ -77,7 +77,7 @@ describe('git-lfs', missing(GIT_LFS), () => {
 
   it('git clone gets the objects of a private upstream through a remote repository', () => assertClones('far', 'far'))
 
-  it('with a mirror, pushes and locks go to lfs.pushurl, and the mirror tells how to release a lock', async () => {
+  it('git-lfs pushes and locks at lfs.pushurl, and its mirror tells how to release a lock', async () => {
     await shell('artist', [
       'cd far',
       `git config lfs.pushurl ${server('own')}/forge`,

@@ -95,12 +95,12 @@ describe('cairn export', () => {
       assert.deepEqual(await contents('again'), original)
     })
 
-    it('keeps the settings of a remote repository through an import', async () => {
+    it('a remote repository keeps its settings through export and import', async () => {
       const { settings } = (await to.api('GET', '/api/v1/repositories/terraform-own-mirror')) as { settings: object }
       assert.deepEqual(settings, { registry_hosts: 'registry.example' })
     })
 
-    it('has its files counted by an import, and not its versions', async () => {
+    it('an import counts the files of an export, and not its versions', async () => {
       const { length } = (await linesIn(at('all'))).flatMap((line) => (line.kind === 'version' ? line.files : []))
       const { survey, rounds, repositories } = (await to.api('GET', '/api/v1/imports/all')) as ImportStatus
       const copied = repositories.reduce((sum, one) => sum + one.copied.files, 0)
