@@ -17,6 +17,8 @@ export interface NetworkHost {
   prefix: readonly string[]
   /** Total bytes that the host received on the shaped link, including all headers. */
   received(): Promise<number>
+  /** Total bytes that the host sent on the shaped link, including all headers. */
+  sent(): Promise<number>
   /** Unplugs the shaped link, or plugs it in again. */
   plugged(isIn: boolean): Promise<void>
 }
@@ -86,13 +88,16 @@ async function newHost(
     address,
     side,
     prefix: ['ip', 'netns', 'exec', space],
-    // What the link's other end sends is what the host receives.
-    received: async () => {
-      const { stdout } = await run('ip', ['-n', between, '-s', '-j', 'link', 'show', `shaped-${at}`])
-      const [link] = JSON.parse(stdout) as { stats64: { tx: { bytes: number } } }[]
-      return link?.stats64.tx.bytes ?? 0
-    },
+    received: async () => (await countersOf(space, 'shaped')).received,
+    sent: async () => (await countersOf(space, 'shaped')).sent,
     plugged: async (isIn) =>
       void (await run('ip', ['-n', between, 'link', 'set', `shaped-${at}`, isIn ? 'up' : 'down'])),
   }
+}
+
+/** The kernel's byte counters of a network device in a namespace. */
+export async function countersOf(space: string, device: string): Promise<{ received: number; sent: number }> {
+  const { stdout } = await run('ip', ['-n', space, '-s', '-j', 'link', 'show', device])
+  const [{ stats64 }] = JSON.parse(stdout) as [{ stats64: Record<'rx' | 'tx', { bytes: number }> }]
+  return { received: stats64.rx.bytes, sent: stats64.tx.bytes }
 }
