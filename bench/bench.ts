@@ -45,7 +45,7 @@ export interface Skipped {
   skipped: string
 }
 
-export type Unit = 'x' | 'kB' | 'MiB' | 'ms' | 's' | '% of a core' | '/s'
+export type Unit = 'x' | 'kB' | 'kB/s' | 'MiB' | 'ms' | 's' | '% of a core' | '/s'
 
 export type RowVerdict = 'reached' | 'missed' | 'inconclusive' | 'shown' | 'skipped'
 

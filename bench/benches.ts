@@ -11,6 +11,7 @@ import { company } from './rows/company.js'
 import { conda } from './rows/conda.js'
 import { engines } from './rows/engine.js'
 import { fanout } from './rows/fanout.js'
+import { fleetBytes, fleetTimes } from './rows/fleet.js'
 import { guards } from './rows/guards.js'
 import { imports } from './rows/import.js'
 import { indexes } from './rows/index.js'
@@ -66,6 +67,8 @@ export const benches: readonly Bench[] = [
   backups,
   imports,
   meshSwarm,
+  fleetBytes,
+  fleetTimes,
   offline,
   catchUp,
   simulation,

@@ -25,9 +25,9 @@ export async function untilIdle(pids: readonly number[]): Promise<void> {
 }
 
 /** Waits until every node is connected to every other. */
-export async function untilMeshed(nodes: readonly string[]): Promise<void> {
+export async function untilMeshed(nodes: readonly string[], deadlineMs = 60_000): Promise<void> {
   for (const node of nodes) {
     const all = async () => ((await metric(node, 'cairn_peers')) ?? 0) >= nodes.length - 1
-    await until(all, { what: `${node} meeting ${nodes.length - 1} peers`, deadlineMs: 60_000, everyMs: 200 })
+    await until(all, { what: `${node} meeting ${nodes.length - 1} peers`, deadlineMs, everyMs: 200 })
   }
 }

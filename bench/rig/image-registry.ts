@@ -19,10 +19,11 @@ export interface ImageRegistry {
   asked: string[]
 }
 
-const MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
+export const MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
 const PUSHED = 'Wed, 01 Jan 2020 00:00:00 GMT'
 
-export async function startImageRegistry(rig: Rig, layerBytes: readonly number[]): Promise<ImageRegistry> {
+/** An image with layers of these sizes. `blobs`: its configuration and its layers. */
+export function randomImage(layerBytes: readonly number[]): { manifest: Buffer; blobs: Buffer[] } {
   const layers = layerBytes.map((size, i) => tgz([{ path: `layer-${i}`, content: randomBytes(size) }], 0))
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch
   const rootfs = { type: 'layers', diff_ids: layers.map((layer) => digestOf(gunzipSync(layer))) }
@@ -35,7 +36,12 @@ export async function startImageRegistry(rig: Rig, layerBytes: readonly number[]
       layers: layers.map((layer) => descriptor(layer, 'layer.v1.tar+gzip')),
     }),
   )
-  const parts = [manifest, config, ...layers]
+  return { manifest, blobs: [config, ...layers] }
+}
+
+export async function startImageRegistry(rig: Rig, layerBytes: readonly number[]): Promise<ImageRegistry> {
+  const { manifest, blobs } = randomImage(layerBytes)
+  const parts = [manifest, ...blobs]
   const byDigest = new Map(parts.map((part) => [digestOf(part), part]))
   const port = await freePort()
   const size = parts.reduce((sum, part) => sum + part.length, 0)

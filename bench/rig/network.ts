@@ -23,75 +23,107 @@ export interface NetworkHost {
   plugged(isIn: boolean): Promise<void>
 }
 
+/** The namespaces of one bench. */
+export interface Spaces {
+  rig: Pick<Rig, 'onClose'>
+  /** The namespace with the unshaped bridge. The names of all others begin with its name. */
+  space: string
+  /** Keeps the addresses of benches apart that run at the same time. */
+  number: number
+}
+
+export interface HostPlan {
+  /** From 1 to 253, different for each host. */
+  at: number
+  /** The namespace whose bridge `shaped` the host is plugged into. */
+  lan: string
+  address: string
+  gateway?: string
+  mbit: number
+}
+
 const run = promisify(execFile)
 
-/** Returns the reason as `missing` if namespaces are not available. */
-export async function network(
+/** Hosts on one switch. Returns the reason as `missing` if namespaces are not available. */
+export function network(
   rig: Pick<Rig, 'onClose'>,
   { hosts, mbit }: { hosts: number; mbit: number },
 ): Promise<NetworkHost[] | { missing: string }> {
+  return withSpaces(rig, async (spaces) => {
+    await newBridge(spaces.space, 'shaped')
+    const host = (at: number) =>
+      newHost(spaces, { at, lan: spaces.space, address: `10.77.${spaces.number}.${at}`, mbit })
+    return Promise.all(Array.from({ length: hosts }, (_, index) => host(index + 1)))
+  })
+}
+
+/** Makes the unshaped network, and lets `build` make the rest. Returns the reason as `missing` if either fails. */
+export async function withSpaces<T>(
+  rig: Pick<Rig, 'onClose'>,
+  build: (spaces: Spaces) => Promise<T>,
+): Promise<T | { missing: string }> {
   if (process.getuid?.() !== 0) return { missing: 'network namespaces need root' }
   const number = randomInt(1, 200)
   const space = `cairn-${number}`
   try {
     await newSpace(rig, space)
-    for (const bridge of ['shaped', 'side']) {
-      await run('ip', ['-n', space, 'link', 'add', bridge, 'type', 'bridge'])
-      await run('ip', ['-n', space, 'link', 'set', bridge, 'up'])
-    }
+    await newBridge(space, 'side')
     // This process is on the unshaped network as well.
     const own = `cs${number}`
     await run('ip', ['link', 'add', own, 'type', 'veth', 'peer', 'name', 'here', 'netns', space])
-    await run('ip', ['-n', space, 'link', 'set', 'here', 'master', 'side', 'up'])
+    await ip(space, 'link set here master side up')
     await run('ip', ['address', 'add', `10.78.${number}.254/24`, 'dev', own])
     await run('ip', ['link', 'set', own, 'up'])
-    return await Promise.all(Array.from({ length: hosts }, (_, at) => newHost(rig, space, number, at + 1, mbit)))
+    return await build({ rig, space, number })
   } catch (error) {
     return { missing: `network namespaces cannot be made here (${(error as Error).message.split('\n')[0]})` }
   }
 }
 
-/** Its links end with it. */
-async function newSpace(rig: Pick<Rig, 'onClose'>, space: string): Promise<void> {
-  await run('ip', ['netns', 'add', space])
-  rig.onClose(async () => void (await run('ip', ['netns', 'delete', space])))
-  await run('ip', ['-n', space, 'link', 'set', 'lo', 'up'])
+/** Runs a command of `ip` in a namespace. */
+export async function ip(space: string, command: string): Promise<void> {
+  await run('ip', ['-n', space, ...command.split(' ')])
 }
 
-async function newHost(
-  rig: Pick<Rig, 'onClose'>,
-  between: string,
-  number: number,
-  at: number,
-  mbit: number,
-): Promise<NetworkHost> {
-  const space = `${between}-${at}`
-  const [address, side] = [`10.77.${number}.${at}`, `10.78.${number}.${at}`]
-  await newSpace(rig, space)
-  for (const [network, ip] of [
-    ['shaped', address],
-    ['side', side],
+/** The links of a namespace end with it. */
+export async function newSpace(rig: Pick<Rig, 'onClose'>, space: string): Promise<void> {
+  await run('ip', ['netns', 'add', space])
+  rig.onClose(async () => void (await run('ip', ['netns', 'delete', space])))
+  await ip(space, 'link set lo up')
+}
+
+export async function newBridge(space: string, name: string): Promise<void> {
+  await ip(space, `link add ${name} up type bridge`)
+}
+
+/** Limits what a device sends. */
+export async function shape(space: string, device: string, mbit: number): Promise<void> {
+  await run('tc', `-n ${space} qdisc add dev ${device} root tbf rate ${mbit}mbit burst 256kb latency 50ms`.split(' '))
+}
+
+export async function newHost(spaces: Spaces, { at, lan, address, gateway, mbit }: HostPlan): Promise<NetworkHost> {
+  const space = `${spaces.space}-${at}`
+  const side = `10.78.${spaces.number}.${at}`
+  await newSpace(spaces.rig, space)
+  for (const [device, own, other] of [
+    ['shaped', address, lan],
+    ['side', side, spaces.space],
   ] as const) {
-    const cable = `${network}-${at}`
-    await run('ip', ['-n', space, 'link', 'add', network, 'type', 'veth', 'peer', 'name', cable, 'netns', between])
-    await run('ip', ['-n', between, 'link', 'set', cable, 'master', network, 'up'])
-    await run('ip', ['-n', space, 'address', 'add', `${ip}/24`, 'dev', network])
-    await run('ip', ['-n', space, 'link', 'set', network, 'up'])
+    await ip(space, `link add ${device} type veth peer name ${device}-${at} netns ${other}`)
+    await ip(other, `link set ${device}-${at} master ${device} up`)
+    await ip(space, `address add ${own}/24 dev ${device}`)
+    await ip(space, `link set ${device} up`)
   }
-  const shape = ['root', 'tbf', 'rate', `${mbit}mbit`, 'burst', '256kb', 'latency', '50ms']
-  for (const [end, device] of [
-    [between, `shaped-${at}`],
-    [space, 'shaped'],
-  ] as const)
-    await run('tc', ['-n', end, 'qdisc', 'add', 'dev', device, ...shape])
+  if (gateway) await ip(space, `route add default via ${gateway}`)
+  await shape(lan, `shaped-${at}`, mbit)
+  await shape(space, 'shaped', mbit)
   return {
     address,
     side,
     prefix: ['ip', 'netns', 'exec', space],
     received: async () => (await countersOf(space, 'shaped')).received,
     sent: async () => (await countersOf(space, 'shaped')).sent,
-    plugged: async (isIn) =>
-      void (await run('ip', ['-n', between, 'link', 'set', `shaped-${at}`, isIn ? 'up' : 'down'])),
+    plugged: (isIn) => ip(lan, `link set shaped-${at} ${isIn ? 'up' : 'down'}`),
   }
 }
 

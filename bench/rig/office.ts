@@ -2,6 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { ALLOCATOR } from '../../deploy/allocator.js'
+import type { NodeLocation } from '../../node/mesh/connections/locations.js'
+import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { PROGRAM } from './cairn.js'
 import { type RigProcess, start } from './child.js'
 import { untilMeshed, untilSettled } from './fleet-state.js'
@@ -17,6 +19,8 @@ export interface OfficeOptions {
   nodes: number
   /** The host of the primary first, then those of the nodes. */
   hosts?: readonly NetworkHost[]
+  /** The site and region of each node. */
+  locations?: readonly NodeLocation[]
   env?: NodeJS.ProcessEnv
 }
 
@@ -40,14 +44,20 @@ export interface Office {
   settled(nodes?: readonly OfficeProcess[]): Promise<void>
   /** Kills the primary, and returns when the nodes have noticed. */
   cutOff(): Promise<void>
+  /** Starts the primary again after it has ended, and returns when it is ready. */
+  restart(): Promise<void>
   /** Restarts the primary, and returns when the nodes have noticed. */
   reconnect(): Promise<void>
 }
 
 const REPOSITORY = 'files'
+const STARTED_AT_ONCE = 4
 const READY_MS = 120_000
 
-export async function office(rig: Rig, { nodes, hosts = [], env = {} }: OfficeOptions): Promise<Office> {
+export async function office(
+  rig: Rig,
+  { nodes, hosts = [], locations = [], env = {} }: OfficeOptions,
+): Promise<Office> {
   const dir = join(await rig.directory(), 'data')
   rig.onClose(() => killFamily(dir))
   const password = randomBytes(12).toString('hex')
@@ -59,7 +69,7 @@ export async function office(rig: Rig, { nodes, hosts = [], env = {} }: OfficeOp
     const [command = '', ...rest] = [...(host?.prefix ?? []), process.execPath, PROGRAM, ...args, ...own]
     const child = await start(rig, command, rest, { env: environment })
     const url = `http://${host?.side ?? '127.0.0.1'}:${port}`
-    await untilReady(child, [`${url}/ready`], READY_MS)
+    await untilReady(child, [`${url}/ready`], READY_MS, hosts.length > 0 ? 200 : undefined)
     return { url, process: child, data, host }
   }
   const address = hosts[0]?.address ?? '127.0.0.1'
@@ -68,10 +78,16 @@ export async function office(rig: Rig, { nodes, hosts = [], env = {} }: OfficeOp
   const primary: OfficeProcess = await startPrimary()
   const rest = await signIn(primary.url, password)
   await rest.createRepository(REPOSITORY, 'generic', true)
-  const startNode = async (name: string, port: number, host?: NetworkHost) =>
-    run(name, port, host, ['node', '--join', await rest.invite(name), '--mesh-host', host?.address ?? '127.0.0.1'])
-  const parts: OfficeProcess[] = []
-  for (let at = 1; at <= nodes; at++) parts.push(await startNode(`node-${at}`, port + at, hosts[at]))
+  const startNode = async (name: string, port: number, host?: NetworkHost, location: NodeLocation = {}) => {
+    const mesh = ['--mesh-host', host?.address ?? '127.0.0.1', ...optionsOf(location)]
+    return run(name, port, host, ['node', '--join', await rest.invite(name), ...mesh])
+  }
+  const queue = new ParallelQueue(STARTED_AT_ONCE)
+  const numbered = (at: number) => startNode(`node-${at}`, port + at, hosts[at], locations[at - 1])
+  const starts = Array.from({ length: nodes }, (_, index) => queue.run(() => numbered(index + 1)))
+  // No node may start after a failure has closed the rig.
+  await Promise.allSettled(starts)
+  const parts: OfficeProcess[] = await Promise.all(starts)
   const urlsOf = (some: readonly OfficeProcess[]) => some.map(({ url }) => url)
   const made = {
     primary,
@@ -85,14 +101,22 @@ export async function office(rig: Rig, { nodes, hosts = [], env = {} }: OfficeOp
       await primary.process.ended
       await noticed(parts, false)
     },
-    reconnect: async () => {
+    restart: async () => {
       primary.process = (await startPrimary()).process
+    },
+    reconnect: async () => {
+      await made.restart()
       await noticed(parts, true)
     },
   }
   await made.settled()
-  await untilMeshed(urlsOf(parts))
+  for (const region of new Set(parts.map((_, at) => locations[at]?.region)))
+    await untilMeshed(urlsOf(parts.filter((_, at) => locations[at]?.region === region)), READY_MS)
   return made
+}
+
+function optionsOf({ site, region, hub }: NodeLocation): string[] {
+  return [...(site ? ['--site', site] : []), ...(region ? ['--region', region] : []), ...(hub ? ['--hub', 'yes'] : [])]
 }
 
 async function noticed(nodes: readonly OfficeProcess[], isReachable: boolean): Promise<void> {

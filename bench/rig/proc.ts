@@ -7,11 +7,19 @@ const TICKS_PER_SECOND = 100
 const PARENT = 1
 const USER_TICKS = 11
 const SYSTEM_TICKS = 12
+const CHILDREN_SYSTEM_TICKS = 14
 
 /** CPU time of all threads of the process in seconds; undefined if it has ended. */
 export async function cpuSeconds(pid: number): Promise<number | undefined> {
   const fields = await stat(pid)
   return fields && (Number(fields[USER_TICKS]) + Number(fields[SYSTEM_TICKS])) / TICKS_PER_SECOND
+}
+
+/** CPU time in seconds of a family of processes (see `family`), including its members that have ended. */
+export async function familySeconds(text: string): Promise<number> {
+  const all = await Promise.all((await family(text)).map(stat))
+  const ticks = all.flatMap((fields = []) => fields.slice(USER_TICKS, CHILDREN_SYSTEM_TICKS + 1))
+  return ticks.reduce((sum, one) => sum + Number(one), 0) / TICKS_PER_SECOND
 }
 
 /** CPU time of the process's main thread in seconds. */

@@ -8,6 +8,8 @@ export interface Rest {
   createRepository(key: string, format: string, isPublic: boolean, more?: Record<string, unknown>): Promise<void>
   /** Registers a new node with the fleet, and returns its join token. */
   invite(name: string): Promise<string>
+  /** Posts JSON, and returns the reply. */
+  post(path: string, body: unknown): Promise<unknown>
   put(path: string, body: Uint8Array): Promise<void>
   send(method: string, path: string, body: Uint8Array, type?: string): Promise<void>
   /** Turns off all prefetching. Returns when every node has received the change. */
@@ -33,6 +35,7 @@ export async function signIn(url: string, password: string): Promise<Rest> {
       await post(url, '/api/v1/repositories', draft, authorization)
     },
     invite: async (name) => text(await post(url, '/api/v1/edge-nodes', { name }, authorization), 'join_token'),
+    post: (path, body) => post(url, path, body, authorization),
     put: (path, body) => send('PUT', path, body),
     send,
     onDemand: () => onDemand(url, authorization),

@@ -19,7 +19,12 @@ export async function serve(rig: Rig, { command, args, env, ready, deadlineMs }:
 }
 
 /** Throws the process's last output if it ends before all URLs answer 200. */
-export async function untilReady(child: RigProcess, urls: readonly string[], deadlineMs: number): Promise<void> {
+export async function untilReady(
+  child: RigProcess,
+  urls: readonly string[],
+  deadlineMs: number,
+  everyMs = 25,
+): Promise<void> {
   let ended: number | string | undefined
   child.ended.then((code) => {
     ended = code
@@ -27,7 +32,7 @@ export async function untilReady(child: RigProcess, urls: readonly string[], dea
   const alive = () => {
     if (ended !== undefined) throw new Error(`process ${child.pid} ended (${ended}): ${child.lastWords()}`)
   }
-  for (const url of urls) await until(() => answers(url), { what: `${url} answering`, deadlineMs, alive })
+  for (const url of urls) await until(() => answers(url), { what: `${url} answering`, deadlineMs, everyMs, alive })
 }
 
 /** Error handler for programs that may not be installed: returns undefined instead of the error. */

@@ -1,0 +1,83 @@
+/** Every node pulls a new image at the same moment, and the kernel counts the bytes on each line. */
+import type { Context, Row } from '../bench.js'
+import { metric } from '../rig/rest.js'
+import { median } from '../statistics.js'
+import { growthOf } from './growth.js'
+import { pullEverywhere, pushImage } from './images.js'
+import type { WideFleet } from './wide-fleet.js'
+
+const LAYER_BYTES = [28, 12, 6, 1.875, 0.125].map((mebibytes) => mebibytes * 2 ** 20)
+
+/** Bytes ÷ the image's size, except for `seconds`. */
+interface PullRound {
+  intoSites: number[]
+  outOfSites: number[]
+  intoRegions: number[]
+  primary: number
+  /** Pieces from peers, as each node counts them. */
+  pieces: number[]
+  seconds: number
+}
+
+export async function copyRows(fleet: WideFleet, { quick, say }: Context): Promise<Row[]> {
+  const rounds: PullRound[] = []
+  for (let at = 1; at <= (quick ? 1 : 3); at++) {
+    say(`everybody pulls image ${at}`)
+    rounds.push(await pullRound(fleet, `pulled-${at}`))
+  }
+  const what = `${fleet.nodes.length} nodes pull one image of 48 MiB`
+  const worst = rounds.map(({ intoSites }) => Math.max(...intoSites))
+  const primary = rounds.map((round) => round.primary)
+  const aim = { unit: 'x', must: { be: 'at most', value: 1.1 } } as const
+  return [
+    {
+      what: `${what}: copies into a site, on the worst line`,
+      value: median(worst),
+      ...aim,
+      raw: {
+        'the worst line': worst,
+        'into each site': rounds.flatMap(({ intoSites }) => intoSites),
+        'into each region': rounds.flatMap(({ intoRegions }) => intoRegions),
+        'pieces that each node received from peers': rounds.flatMap(({ pieces }) => pieces),
+        'seconds until the last has it': rounds.map(({ seconds }) => seconds),
+      },
+      notes: ['With the headers of IP, TCP and TLS, a single copy counts as 1.04.'],
+    },
+    {
+      what: `${what}: copies out of a site to other sites, on the worst line`,
+      value: median(rounds.map(({ outOfSites }) => Math.max(...outOfSites))),
+      unit: 'x',
+      raw: { 'out of each site': rounds.flatMap(({ outOfSites }) => outOfSites) },
+      notes: [],
+    },
+    {
+      what: `${what}: copies out of the primary, for each region`,
+      value: median(primary) / fleet.network.regions.length,
+      ...aim,
+      raw: { 'copies out of the primary': primary },
+      notes: [],
+    },
+  ]
+}
+
+async function pullRound(fleet: WideFleet, name: string): Promise<PullRound> {
+  const image = await pushImage(fleet, name, LAYER_BYTES)
+  const { primary, regions } = fleet.network
+  const sites = regions.flatMap((region) => region.sites)
+  const pieces = await growthOf(fleet.nodes, ({ url }) => metric(url, 'cairn_peer_received_bytes_total'))
+  const intoSites = await growthOf(sites, ({ line }) => line.received())
+  const outOfSites = await growthOf(sites, ({ line }) => line.sent())
+  const intoRegions = await growthOf(regions, ({ backbone }) => backbone.received())
+  const sentBefore = await primary.sent()
+  const startedAt = performance.now()
+  await pullEverywhere(fleet, image)
+  const copies = (grown: number[]) => grown.map((bytes) => bytes / image.bytes)
+  return {
+    seconds: (performance.now() - startedAt) / 1000,
+    intoSites: copies(await intoSites()),
+    outOfSites: copies(await outOfSites()),
+    intoRegions: copies(await intoRegions()),
+    primary: ((await primary.sent()) - sentBefore) / image.bytes,
+    pieces: copies(await pieces()),
+  }
+}
