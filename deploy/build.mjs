@@ -27,6 +27,7 @@ const PROGRAMS = {
   'program/sealing-thread': 'primary/backups/sealing-thread.ts',
   'program/unpacking-worker': 'protocol/runtime/unpacking-worker.ts',
   'program/hashing-worker': 'protocol/blobs/hashing-worker.ts',
+  'program/patch-worker': 'protocol/deltas/patch-worker.ts',
   'program/reading-process': 'protocol/reading/reading-process.ts',
   ...Object.fromEntries(readers.map((file) => [`program/${basename(file, '.ts')}`, file])),
   'test/support/part': 'test/support/part.ts',

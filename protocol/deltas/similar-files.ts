@@ -1,0 +1,85 @@
+/**
+ * Finds the files of a repository that may serve as the base of a patch, by their records alone: those whose paths are equal up to the
+ * version. The layers of an image have digests for names, so their places in the images count too.
+ */
+import type { Format } from '../format.js'
+import type { Metadata } from '../ports.js'
+import { pace } from '../reading/pace.js'
+import type { FileRecord } from '../records/packages.js'
+
+export interface SimilarFilesParts {
+  metadata: Pick<Metadata, 'files' | 'versions'>
+  scope: string
+  format: Pick<Format, 'parts' | 'composition'> | undefined
+}
+
+/** A smaller file crosses a thin line in about the time that a patch needs to begin. */
+export const LEAST_PATCHED_BYTES = 1_048_576
+/** A base that is so many times smaller than the file saves too little. */
+const SMALLER = 6
+const [PAGE, MOST_RECORDS] = [1000, 20_000]
+const LATEST_IMAGES = 4
+
+/** Returns the most promising file first. */
+export async function similarFiles(file: FileRecord, parts: SimilarFilesParts): Promise<FileRecord[]> {
+  const others = await neighbours(file, parts)
+  if (others.length < 2) return others
+  const inPlace = await inSamePlace(file, parts)
+  const words = wordsOf(file.path)
+  const unlikeness = (other: FileRecord, byTime: number): number => {
+    const theirs = wordsOf(other.path)
+    const otherWords = 2 * new Set([...words, ...theirs]).size - words.size - theirs.size
+    const otherSize = Math.abs(Math.log(other.size / file.size))
+    return otherWords / 2 + otherSize + Math.log(1 + byTime) / 10 - Number(inPlace.has(other.version))
+  }
+  const publishedMs = Date.parse(file.publishedAt)
+  const byTime = sortedBy(others, ({ publishedAt }) => Math.abs(Date.parse(publishedAt) - publishedMs) || 0)
+  return sortedBy(byTime, unlikeness)
+}
+
+async function neighbours(file: FileRecord, { metadata, scope }: SimilarFilesParts): Promise<FileRecord[]> {
+  const found = new Map<string, FileRecord>()
+  const prefix = beforeVersion(file)
+  for (let read = 0, page = {}; read < MOST_RECORDS; read += PAGE) {
+    const files = await metadata.files(scope, { prefix, limit: PAGE, ...page })
+    for (const other of files) if (other.size * SMALLER >= file.size) found.set(other.digest, other)
+    if (files.length < PAGE) break
+    page = { after: files.at(-1)?.path }
+  }
+  found.delete(file.digest)
+  return [...found.values()]
+}
+
+/** Without a recorded version, the first word with a digit is taken for one, or else the name of the file. */
+function beforeVersion({ path, version }: FileRecord): string {
+  if (version !== '' && path.includes(version)) return path.slice(0, path.indexOf(version))
+  const numbered = [...path.matchAll(/[a-z\d]+/gi)].find(([word]) => /\d/.test(word))
+  return path.slice(0, numbered?.index ?? path.lastIndexOf('/') + 1)
+}
+
+/** The words that tell a platform or a type of file. Numbers and hashes do not. */
+function wordsOf(path: string): Set<string> {
+  return new Set(path.split(/[^a-z\d]+/i).filter((word) => !/^v?[a-f\d]*$/.test(word)))
+}
+
+/** The parts that have the file's place in the latest of those images that share most with its own. A layer may precede its image. */
+async function inSamePlace(
+  file: FileRecord,
+  { metadata, scope, format }: SimilarFilesParts,
+): Promise<Set<string | undefined>> {
+  if (!format?.parts || !format.composition || format.composition.treeOf) return new Set()
+  const images: (readonly string[])[] = []
+  for await (const version of metadata.versions(scope, format.parts.packageOf(file.package))) {
+    if (images.push(format.composition.linksOf(version).uses) === MOST_RECORDS) break
+    if (pace.isDue) await pace.rest()
+  }
+  const own = images.find((uses) => uses.includes(file.version)) ?? []
+  const earlier = images.slice(0, Math.max(0, images.indexOf(own))).filter(({ length }) => length === own.length)
+  const alike = sortedBy(earlier.reverse(), (uses) => uses.filter((part, at) => part !== own[at]).length)
+  return new Set(alike.slice(0, LATEST_IMAGES).map((uses) => uses[own.indexOf(file.version)]))
+}
+
+function sortedBy<Item>(items: readonly Item[], rank: (item: Item, at: number) => number): Item[] {
+  const ranked = items.map((item, at) => ({ item, rank: rank(item, at) }))
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ item }) => item)
+}
