@@ -1,7 +1,7 @@
 /** A blob, and the store of a simulated node. All nodes share the same memory for its pieces. */
 
 import type { IncomingBlob, Store } from '../../node/cache/store.js'
-import { geometryOf } from '../../node/mesh/fetching/pieces.js'
+import { geometryOf, spanOf } from '../../node/mesh/fetching/pieces.js'
 import { hashBody } from '../../protocol/blobs/hashing.js'
 import { type BlobPiece, verifyPiece } from '../../protocol/blobs/piece.js'
 import type { Bytes } from '../../protocol/blobs/store.js'
@@ -16,8 +16,8 @@ export interface Blob {
   bytes: Buffer
   stored: StoredBlob
   tree: MerkleTree
-  /** Caches successful verifications, which is safe because the memory never changes. */
-  verify: typeof verifyPiece
+  /** The proof of each piece, by its first leaf. */
+  proofs: Map<number, Uint8Array>
 }
 
 export async function newBlob(size: number, random: Random): Promise<Blob> {
@@ -30,10 +30,18 @@ export async function newBlob(size: number, random: Random): Promise<Blob> {
     })(),
     { limit: size },
   )
-  return { bytes, stored, tree: new MerkleTree(leaves), verify: remembering() }
+  const tree = new MerkleTree(leaves)
+  const geometry = geometryOf(size)
+  const spans = Array.from({ length: geometry.pieces }, (_, at) => spanOf(geometry, at))
+  return { bytes, stored, tree, proofs: new Map(spans.map(({ first, count }) => [first, tree.proof(first, count)])) }
 }
 
-function remembering(): typeof verifyPiece {
+export function blobOf(blobs: readonly Blob[], digest: Digest): Blob {
+  return blobs.find(({ stored }) => stored.digest === digest) ?? missing()
+}
+
+/** Caches successful verifications, which is safe because the memory never changes. */
+export function cachingVerifier(): typeof verifyPiece {
   const right = new WeakMap<ArrayBufferLike, Map<string, Uint8Array>>()
   return (stored, firstLeaf, piece) => {
     const { buffer, byteOffset, length } = piece.bytes
@@ -48,20 +56,49 @@ function remembering(): typeof verifyPiece {
   }
 }
 
-/** Written pieces by their first leaf. */
-type Pieces = Map<number, Uint8Array>
-
-export class MemoryStore implements Store {
+/** The written pieces of one blob at one node. They refer to the blob's own memory, after their bytes were compared with it. */
+class WrittenPieces {
   readonly #blob: Blob
   readonly #pieceBytes: number
-  #pieces: Pieces | undefined
-  readonly disk = {
-    piece: async (_: StoredBlob, first: number, count: number) => this.#piece(this.#pieces, first, count) ?? missing(),
-  }
+  readonly #pieces = new Map<number, Uint8Array>()
 
   constructor(blob: Blob) {
     this.#blob = blob
     this.#pieceBytes = geometryOf(blob.stored.size).pieceBytes
+  }
+
+  write(first: number, bytes: Uint8Array): void {
+    const start = first * LEAF_BYTES
+    assertPartOf(this.#blob, start, bytes)
+    this.#pieces.set(first, this.#blob.bytes.subarray(start, start + bytes.length))
+  }
+
+  /** Stops at the end of the piece. */
+  read(start: number, end: number): Uint8Array | undefined {
+    const from = start - (start % this.#pieceBytes)
+    return this.#pieces.get(from / LEAF_BYTES)?.subarray(start - from, end - from)
+  }
+
+  piece(first: number): BlobPiece | undefined {
+    const bytes = this.#pieces.get(first)
+    return bytes && { bytes, proof: this.#blob.proofs.get(first) ?? missing() }
+  }
+}
+
+export function assertPartOf({ bytes }: Blob, start: number, part: Uint8Array): void {
+  if (part.buffer === bytes.buffer && part.byteOffset === bytes.byteOffset + start) return
+  if (!bytes.subarray(start, start + part.length).equals(part)) throw new Error('a wrong byte was seen')
+}
+
+export class MemoryStore implements Store {
+  readonly #blobs: readonly Blob[]
+  readonly #complete = new Map<Digest, WrittenPieces>()
+  readonly disk = {
+    piece: async ({ digest }: StoredBlob, first: number) => this.#complete.get(digest)?.piece(first) ?? missing(),
+  }
+
+  constructor(blobs: readonly Blob[]) {
+    this.#blobs = blobs
   }
 
   repairWith(): void {
@@ -69,23 +106,20 @@ export class MemoryStore implements Store {
   }
 
   has(digest: Digest): boolean {
-    return this.#pieces !== undefined && digest === this.#blob.stored.digest
+    return this.#complete.has(digest)
   }
 
-  async open(file: StoredBlob): Promise<Bytes | undefined> {
-    const pieces = this.#pieces
-    if (!pieces || !this.has(file.digest)) return undefined
-    const read = this.#read
-    const size = file.size
-    const pieceBytes = this.#pieceBytes
+  async open({ digest, size }: StoredBlob): Promise<Bytes | undefined> {
+    const pieces = this.#complete.get(digest)
+    if (!pieces) return undefined
     return {
       size,
       source: 'cache',
       read: async function* ({ start, end } = { start: 0, end: size }) {
         for (let at = start; at < end; ) {
-          const stop = Math.min(end, (Math.floor(at / pieceBytes) + 1) * pieceBytes)
-          yield read(pieces, at, stop) ?? missing()
-          at = stop
+const bytes = pieces.read(at, end) ?? missing()
+yield bytes
+at += bytes.length
         }
       },
     }
@@ -103,31 +137,17 @@ export class MemoryStore implements Store {
     // Small blobs are not simulated.
   }
 
-  async partial(): Promise<IncomingBlob> {
-    const pieces: Pieces = new Map()
+  async partial({ digest }: StoredBlob): Promise<IncomingBlob> {
+    const pieces = new WrittenPieces(blobOf(this.#blobs, digest))
     return {
       learn: () => undefined,
-      write: async (first, bytes) => {
-        pieces.set(first, bytes)
-      },
-      read: async (start, end) => this.#read(pieces, start, end),
-      has: (first) => pieces.has(first),
-      piece: async (first, count = 1) => this.#piece(pieces, first, count),
-      complete: async () => {
-        this.#pieces = pieces
-      },
+      write: async (first, bytes) => pieces.write(first, bytes),
+      read: async (start, end) => pieces.read(start, end),
+      has: (first) => pieces.piece(first) !== undefined,
+      piece: async (first) => pieces.piece(first),
+      complete: async () => void this.#complete.set(digest, pieces),
       close: async () => undefined,
     }
-  }
-
-  #read = (pieces: Pieces, start: number, end: number): Uint8Array | undefined => {
-    const from = Math.floor(start / this.#pieceBytes) * this.#pieceBytes
-    return pieces.get(from / LEAF_BYTES)?.subarray(start - from, end - from)
-  }
-
-  #piece(pieces: Pieces | undefined, first: number, count: number): BlobPiece | undefined {
-    const bytes = pieces?.get(first)
-    return bytes && { bytes, proof: this.#blob.tree.proof(first, count) }
   }
 }
 

@@ -1,15 +1,12 @@
 /**
  * Links between simulated hosts. Each host has an uplink and a downlink with a limited rate. Bulk data moves in quanta: the uplink
  * alternates between flows that have data and an open window, and the downlink serves quanta in order of arrival. Control messages arrive
- * after the latency, and also use bandwidth of both links. Nothing is lost, except across a partition.
+ * after the latency, and also use bandwidth of both links. Traffic between sites passes their lines as well (site-line.ts).
+ * Nothing is lost, except across a partition.
  */
+import type { NodeLocation } from '../../node/mesh/connections/locations.js'
+import type { LinkSpeed, SiteLine } from './site-line.js'
 import type { Timeline } from './timeline.js'
-
-export interface LinkSpeed {
-  /** Bytes per second in each direction. */
-  rate: number
-  latencyMs: number
-}
 
 export interface Traffic {
   messages: number
@@ -31,12 +28,19 @@ interface Part {
 const WINDOW_BYTES = 524_288
 /** Number of bulk bytes that move at a time. */
 const QUANTUM_BYTES = 65_536
+/** Bytes that a flow keeps in the queue of a site's line, beyond those that fill the line. */
+const QUEUED_BYTES = 32_768
 /** Size of the operating system's send buffer. */
 const BUFFER_BYTES = 1_048_576
 /** Overhead of a message's packets: IP, TCP, TLS. */
 const PACKET_BYTES = 82
 
+export interface HostLocation extends NodeLocation {
+  line?: SiteLine | undefined
+}
+
 export class SimulatedHost {
+  readonly location: HostLocation
   readonly name: string
   readonly line: LinkSpeed
   readonly traffic: Traffic = { messages: 0, controlBytes: 0, bulkBytes: 0, bulkSent: 0 }
@@ -49,7 +53,8 @@ export class SimulatedHost {
   owed = 0
   downFreeMs = 0
 
-  constructor(name: string, line: LinkSpeed) {
+  constructor(name: string, line: LinkSpeed, location: HostLocation = {}) {
+ this.location = location
     this.name = name
     this.line = line
   }
@@ -63,6 +68,7 @@ export class Flow {
   readonly from: SimulatedHost
   readonly to: SimulatedHost
   readonly parts: Part[] = []
+  readonly windowBytes: number
   queued = 0
   underWay = 0
   waiting = false
@@ -71,10 +77,14 @@ export class Flow {
   constructor(from: SimulatedHost, to: SimulatedHost) {
     this.from = from
     this.to = to
+    const lines = [from, to].flatMap(({ location }) => location.line?.speed ?? [])
+    const roundTripS = lines.reduce((sum, { latencyMs }) => sum + latencyMs / 500, 0)
+    const rate = Math.min(...lines.map((line) => line.rate))
+    this.windowBytes = from.location.line === to.location.line ? WINDOW_BYTES : rate * roundTripS + QUEUED_BYTES
   }
 
   get open(): boolean {
-    return this.parts.length > 0 && this.underWay < WINDOW_BYTES
+    return this.parts.length > 0 && this.underWay < this.windowBytes
   }
 }
 
@@ -101,22 +111,29 @@ export class Network {
 
   message(from: SimulatedHost, to: SimulatedHost, length: number, arrived: () => void): void {
     const bytes = length + PACKET_BYTES
-    const nowMs = this.timeline.now()
     from.traffic.messages++
     from.traffic.controlBytes += bytes
     from.owed += bytes
-    const atMs = nowMs + this.latencyMs(from, to) + bytes / from.bytesPerMs + bytes / to.bytesPerMs
-    this.timeline.at(
-      atMs,
-      () => {
+    const delayMs = this.latencyMs(from, to) + bytes / from.bytesPerMs + bytes / to.bytesPerMs
+    const deliver = (): void => {
         if (!this.reaches(from, to)) return
         to.traffic.controlBytes += bytes
         to.downFreeMs = Math.max(to.downFreeMs, this.timeline.now()) + bytes / to.bytesPerMs
         this.#note(to, bytes)
         arrived()
-      },
-      true,
-    )
+    }
+    this.#cross(from, to, bytes, (atMs) => this.timeline.at(atMs + delayMs, deliver, true))
+  }
+
+  /** Passes bytes over the lines between two hosts. `crossed` gets the time at which they are at the receiver's site. */
+  #cross(from: SimulatedHost, to: SimulatedHost, bytes: number, crossed: (atMs: number) => void): void {
+    const nowMs = this.timeline.now()
+    if (from.location.line === to.location.line) {
+      crossed(nowMs)
+      return
+    }
+    const outMs = from.location.line?.carry('out', bytes, nowMs) ?? nowMs
+    this.timeline.at(outMs, () => crossed(to.location.line?.carry('in', bytes, outMs) ?? outMs), false)
   }
 
   /** Resolves when the send buffer has room again, long before the bytes have arrived. */
@@ -158,7 +175,7 @@ export class Network {
   }
 
   #transmit(host: SimulatedHost, flow: Flow, part: Part): void {
-    const bytes = Math.min(part.left, QUANTUM_BYTES)
+    const bytes = Math.min(part.left, QUANTUM_BYTES, Math.ceil(flow.windowBytes / 8))
     host.sending = true
     const tookMs = (bytes + host.owed) / host.bytesPerMs
     host.owed = 0
@@ -178,8 +195,7 @@ export class Network {
         part.sent()
       }
       const last = part.left === 0
-      const atMs = this.timeline.now() + this.latencyMs(from, to)
-      this.timeline.at(atMs, () => this.#reached(flow, part, bytes, last), false)
+      this.#cross(from, to, bytes, (atMs) => this.timeline.at(atMs + this.latencyMs(from, to), () => this.#reached(flow, part, bytes, last), false))
       this.#offer(flow)
     }
     this.#turn(from)

@@ -5,7 +5,6 @@ import type { PeerRequestOptions } from '../../node/mesh/connections/request-cli
 import type { ConnectedPeer, PeerRequestHandler } from '../../node/mesh/mesh.js'
 import type { Neighbours } from '../../node/mesh/neighbours.js'
 import { RegistryError } from '../../protocol/errors.js'
-import { Pulse } from '../../protocol/runtime/pulse.js'
 import { MAX_PART_BYTES } from '../../protocol/wire/peer.js'
 import { Flow, type Network, type SimulatedHost } from './network.js'
 
@@ -58,14 +57,15 @@ export class NodeMesh implements Neighbours {
     return this.#members.get(peer)
   }
 
-  /** All nodes are on one site. */
-  near(): boolean {
-    return true
+  /** As in the real mesh, the location of a peer is known only while it is connected. */
+  near(peer: string): boolean {
+    const { site } = this.host.location
+    return site === undefined || (this.#links.get(peer)?.other ?? this).host.location.site === site
   }
 
-  /** There are no regions. */
-  isTopLevel(): boolean {
-    return true
+  isTopLevel(peer: string): boolean {
+    const { hub, region } = (peer === this.self ? this : this.#links.get(peer)?.other)?.host.location ?? {}
+    return hub || region === undefined
   }
 
   isRelayed(): boolean {
@@ -126,6 +126,7 @@ export class NodeMesh implements Neighbours {
     const { other } = link
     const stop = new AbortController()
     const answer = new PendingResponse(this.#network)
+ options.signal.addEventListener('abort', answer.wake)
     const end = (): void => {
       answer.fail(gone())
       stop.abort(gone())
@@ -143,6 +144,7 @@ export class NodeMesh implements Neighbours {
         yield part
       }
     } finally {
+      options.signal.removeEventListener('abort', answer.wake)
       link.asked.delete(end)
       if (!answer.ended && !stop.signal.aborted)
         this.#network.message(this.host, other.host, FRAME_BYTES, () => stop.abort(cancelled()))
@@ -201,7 +203,7 @@ export class NodeMesh implements Neighbours {
 class PendingResponse {
   readonly #network: Network
   readonly #parts: Uint8Array[] = []
-  readonly #pulse = new Pulse()
+  #waiter: (() => void) | undefined
   #pushed = 0
   #whole: number | undefined
   #error: RegistryError | undefined
@@ -210,6 +212,8 @@ class PendingResponse {
     this.#network = network
   }
 
+  readonly wake = (): void => this.#waiter?.()
+
   get ended(): boolean {
     return this.#error !== undefined || this.#pushed === this.#whole
   }
@@ -217,17 +221,17 @@ class PendingResponse {
   push(part: Uint8Array): void {
     this.#parts.push(part)
     this.#pushed++
-    this.#pulse.beat()
+    this.wake()
   }
 
   end(parts: number): void {
     this.#whole = parts
-    this.#pulse.beat()
+    this.wake()
   }
 
   fail(error: RegistryError): void {
     this.#error ??= error
-    this.#pulse.beat()
+    this.wake()
   }
 
   /** Returns undefined at the end of the response. */
@@ -236,7 +240,7 @@ class PendingResponse {
     const cancel = Number.isFinite(idleMs)
       ? this.#network.timeline.after(idleMs, () => {
           silent = true
-          this.#pulse.beat()
+          this.wake()
         })
       : undefined
     try {
@@ -247,7 +251,10 @@ class PendingResponse {
         if (this.#pushed === this.#whole) return undefined
         signal.throwIfAborted()
         if (silent) throw new RegistryError('unavailable', 'The peer fell silent', { code: 'peer_silent' })
-        await this.#pulse.next({ signal })
+        await new Promise<void>((resolve) => {
+this.#waiter = resolve
+})
+this.#waiter = undefined
       }
     } finally {
       cancel?.()

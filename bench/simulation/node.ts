@@ -1,9 +1,10 @@
 /** A simulated node: the product's NodeBlobs and Dialer on a simulated mesh and disk, with one client that wants the blob. */
 import { NodeBlobs } from '../../node/cache/blobs.js'
-import { Dialer } from '../../node/mesh/connections/dialer.js'
+import { Dialer, type PeerAddresses } from '../../node/mesh/connections/dialer.js'
+import type { verifyPiece } from '../../protocol/blobs/piece.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { pause } from '../../protocol/runtime/clock.js'
-import { type Blob, MemoryStore, SCOPE } from './blob.js'
+import { assertPartOf, type Blob, blobOf, MemoryStore, SCOPE } from './blob.js'
 import type { Network, SimulatedHost } from './network.js'
 import { NodeMesh } from './node-mesh.js'
 import type { BlobOrigin } from './origin.js'
@@ -13,7 +14,8 @@ export interface NodeParts {
   network: Network
   host: SimulatedHost
   origin: BlobOrigin
-  blob: Blob
+  blobs: readonly Blob[]
+  verify: typeof verifyPiece
   seed: number
   /** The node dials up to this many peers, and accepts twice as many. */
   connections: number
@@ -39,7 +41,7 @@ export class SimulatedNode {
   readonly #stop = new AbortController()
 
   constructor(parts: NodeParts) {
-    const { network, host, origin, blob, seed, connections } = parts
+    const { network, host, origin, blobs, verify, seed, connections } = parts
     const random: Random = seeded(seed)
     const clock = network.timeline
     this.#parts = parts
@@ -47,15 +49,14 @@ export class SimulatedNode {
     this.begunMs = clock.now()
     this.post = new NodeMesh(network, host)
     this.blobs = new NodeBlobs({
-      cache: new MemoryStore(blob),
+      cache: new MemoryStore(blobs),
       mesh: this.post,
       primary: origin.seenFrom(host, seeded(seed + 1)),
-      entitled: (_certificate, scope, digest) =>
-        scope === SCOPE && digest === blob.stored.digest ? blob.stored : undefined,
+      entitled: (_certificate, _scope, digest) => blobOf(blobs, digest).stored,
       covers: () => true,
       clock,
       random,
-      verify: blob.verify,
+      verify,
     })
     this.#dialer = new Dialer({
       self: host.name,
@@ -70,22 +71,26 @@ export class SimulatedNode {
     this.post.onLeave(({ peer }) => this.#dialer.changed(peer))
   }
 
-  introduce(peers: readonly string[]): void {
-    this.#dialer.introduce(peers.map((peer) => ({ peer, addresses: [peer] })))
+  introduce(peers: readonly PeerAddresses[]): void {
+    this.#dialer.introduce(peers)
   }
 
-  /** The client: it reads the whole blob, and retries later when told to. */
+  /** The client: it reads all blobs at the same time, and retries later when told to. */
   async fetch(): Promise<void> {
-    const { blob, network } = this.#parts
+    await Promise.all(this.#parts.blobs.map((blob) => this.#read(blob)))
+    if (this.host.alive) this.doneMs = this.#parts.network.timeline.now()
+  }
+
+  async #read(blob: Blob): Promise<void> {
+    const { network } = this.#parts
     const { signal } = this.#stop
     for (let at = 0; !signal.aborted; ) {
       try {
         const bytes = await this.blobs.open(blob.stored, SCOPE)
         for await (const chunk of bytes.read({ start: at, end: bytes.size }, signal)) {
-          if (!blob.bytes.subarray(at, at + chunk.length).equals(chunk)) throw new Error('a wrong byte was seen')
+          assertPartOf(blob, at, chunk)
           at += chunk.length
         }
-        this.doneMs = network.timeline.now()
         return
       } catch (error) {
         if (!(error instanceof RegistryError)) throw error
@@ -106,7 +111,7 @@ export class SimulatedNode {
   }
 
   async #dial(peer: string): Promise<void> {
-    const { network, find, connections } = this.#parts
+    const { network, find } = this.#parts
     const { timeline } = network
     const other = find(peer)
     const { signal } = this.#stop
@@ -115,7 +120,7 @@ export class SimulatedNode {
       throw new RegistryError('unavailable', 'Nobody answers')
     }
     await pause(timeline, HANDSHAKE_TRIPS * 2 * network.latencyMs(this.host, other.host), signal)
-    const full = Math.max(other.post.size, this.post.size) >= 2 * connections
+    const full = [this, other].some((node) => node.post.size >= 2 * node.#parts.connections)
     if (
       signal.aborted ||
       full ||

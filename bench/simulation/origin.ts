@@ -1,9 +1,9 @@
-/** The simulated primary, which serves ranges of the blob and its leaf hashes, and counts the bytes that it sends. */
+/** The simulated primary, which serves ranges of blobs and their leaf hashes. */
 import type { PrimaryBytes } from '../../node/mesh/fetching/primary-bytes.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
-import type { Blob } from './blob.js'
+import { type Blob, blobOf } from './blob.js'
 import { Flow, type Network, type SimulatedHost } from './network.js'
 import type { Random } from './random.js'
 
@@ -16,20 +16,18 @@ const [NOTICED_MS, RECONNECTED_MS] = [100, 5000]
 
 export class BlobOrigin {
   readonly host: SimulatedHost
-  /** Number of blob bytes sent. */
-  sent = 0
   readonly #network: Network
-  readonly #blob: Blob
+  readonly #blobs: readonly Blob[]
   /** Beats when all open connections end. */
   readonly #cut = new Pulse()
   #isCut = false
   /** Start and end of the last outage. */
   #outage = { startMs: 0, endMs: 0 }
 
-  constructor(network: Network, host: SimulatedHost, blob: Blob) {
+  constructor(network: Network, host: SimulatedHost, blobs: readonly Blob[]) {
     this.#network = network
     this.host = host
-    this.#blob = blob
+    this.#blobs = blobs
   }
 
   /** Ends all connections and refuses new ones for `forMs`. */
@@ -43,6 +41,16 @@ export class BlobOrigin {
     })
   }
 
+  /** Drops all packets for `forMs`, as a pulled cable does. Nodes notice that late, or not at all. */
+  unplug(forMs: number): void {
+    const { timeline } = this.#network
+    if (forMs > SILENT_MS) this.#outage = { startMs: timeline.now() + SILENT_MS, endMs: timeline.now() + forMs }
+    this.host.side = 1
+    timeline.after(forMs, () => {
+      this.host.side = 0
+    })
+  }
+
   /** The outage as one node sees it. `random` decides how soon the node notices the end of an outage. */
   seenFrom(node: SimulatedHost, random: Random): PrimaryBytes {
     const reconnectMs = random() * RECONNECTED_MS
@@ -50,13 +58,13 @@ export class BlobOrigin {
       const { startMs, endMs } = this.#outage
       const nowMs = this.#network.timeline.now()
       const isNoticed = nowMs > startMs + NOTICED_MS && nowMs < endMs + reconnectMs
-      return !isNoticed && this.#network.reaches(this.host, node)
+      return !isNoticed && node.side === 0
     }
     return {
       get reachable() {
         return reaches()
       },
-      read: (_stored, _scope, start, end, signal) => this.#read(node, start, end, signal),
+      read: ({ digest }, _scope, start, end, signal) => this.#read(node, blobOf(this.#blobs, digest).bytes.subarray(start, end), signal),
       leaves: (stored) => this.#leaves(node, stored),
       bundle: () => {
         throw new RegistryError('unsupported', 'The blob is too large for bundles')
@@ -64,7 +72,7 @@ export class BlobOrigin {
     }
   }
 
-  async *#read(node: SimulatedHost, start: number, end: number, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+  async *#read(node: SimulatedHost, bytes: Buffer, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const { timeline } = this.#network
     if (this.#isCut) throw cutOff()
     const flow = new Flow(this.host, node)
@@ -79,10 +87,10 @@ export class BlobOrigin {
         pulse.beat()
       })
     }
-    this.#network.message(node, this.host, REQUEST_BYTES, () => void this.#pour(flow, start, end, arrived, pulse))
+    this.#network.message(node, this.host, REQUEST_BYTES, () => void this.#pour(flow, bytes, arrived, pulse))
     watch()
     try {
-      for (let at = start; at < end; ) {
+      for (let at = 0; at < bytes.length; ) {
         const chunk = arrived.shift()
         if (chunk) {
           watch()
@@ -101,11 +109,10 @@ export class BlobOrigin {
     }
   }
 
-  async #pour(flow: Flow, start: number, end: number, arrived: Uint8Array[], pulse: Pulse): Promise<void> {
-    for (let at = start; at < end && !flow.closed; at += CHUNK_BYTES) {
-      const chunk = this.#blob.bytes.subarray(at, Math.min(at + CHUNK_BYTES, end))
+  async #pour(flow: Flow, bytes: Buffer, arrived: Uint8Array[], pulse: Pulse): Promise<void> {
+    for (let at = 0; at < bytes.length && !flow.closed; at += CHUNK_BYTES) {
+      const chunk = bytes.subarray(at, at + CHUNK_BYTES)
       await this.#network.send(flow, chunk.length, () => {
-        this.sent += chunk.length
         arrived.push(chunk)
         pulse.beat()
       })
@@ -113,7 +120,7 @@ export class BlobOrigin {
   }
 
   #leaves(node: SimulatedHost, stored: StoredBlob): Promise<Uint8Array> {
-    const { leaves } = this.#blob.tree
+    const { leaves } = blobOf(this.#blobs, stored.digest).tree
     if (this.#isCut) return Promise.reject(cutOff())
     return new Promise((resolve, reject) => {
       const cancel = this.#network.timeline.after(SILENT_MS, () =>

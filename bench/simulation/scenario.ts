@@ -3,9 +3,11 @@
  * seed reproduces the run event by event.
  */
 import { geometryOf } from '../../node/mesh/fetching/pieces.js'
-import { type Blob, newBlob } from './blob.js'
+import { type ListedPeer, peersFor } from '../../primary/fleet/peer-directory.js'
+import { type LinkSpeed, SiteLine } from './site-line.js'
+import { type Blob, cachingVerifier, newBlob } from './blob.js'
 import { corrupt } from './hostile.js'
-import { type LinkSpeed, Network, SimulatedHost } from './network.js'
+import { type HostLocation, Network, SimulatedHost } from './network.js'
 import { SimulatedNode } from './node.js'
 import { BlobOrigin } from './origin.js'
 import { type Random, seeded, seedFor } from './random.js'
@@ -15,6 +17,10 @@ export interface Scenario {
   nodes: number
   seed: number
   blobBytes: number
+  /** The bytes are divided into this many blobs, which are requested together like the layers of an image. Default 1. */
+  layers?: number
+  /** Nodes are spread evenly over sites, each behind one line, and sites over regions with one hub each. The primary is at none of them. */
+  sites?: { count: number; regions?: number; line: LinkSpeed }
   /** Shares of nodes with a tenth of the usual rate, and of hostile nodes. Default 0. */
   slow?: number
   hostile?: number
@@ -49,6 +55,8 @@ export interface FleetOutcome {
   boundS: number
   /** Bytes sent by the primary ÷ size. */
   copies: number
+  /** All bytes over the line of each site ÷ size. */
+  lines: { in: number; out: number }[]
   /** Means per node. */
   messages: number
   controlBytes: number
@@ -74,16 +82,20 @@ const PING_MS = 15_000
 const LIMIT_MS = 3_600_000
 
 export async function simulate(scenario: Scenario): Promise<FleetOutcome> {
-  const fleet = new Fleet(scenario, await newBlob(scenario.blobBytes, seeded(scenario.seed)))
-  return fleet.run()
+  const { blobBytes, layers = 1, seed } = scenario
+  const random = seeded(seed)
+  const blobs = await Promise.all(Array.from({ length: layers }, () => newBlob(blobBytes / layers, random)))
+  return new Fleet(scenario, blobs).run()
 }
 
 class Fleet {
   readonly #scenario: Scenario
   readonly #random: Random
-  readonly #timeline = new Timeline()
+  readonly #timeline = new Timeline({ onlyPromises: true })
   readonly #network: Network
-  readonly #blob: Blob
+  readonly #blobs: readonly Blob[]
+readonly #verify = cachingVerifier()
+readonly #lines: SiteLine[]
   readonly #origin: BlobOrigin
   readonly #nodes = new Map<string, SimulatedNode>()
   readonly #kinds = new Map<string, 'slow' | 'hostile'>()
@@ -93,16 +105,18 @@ class Fleet {
   #failure: unknown
   #crowdMs = Number.POSITIVE_INFINITY
 
-  constructor(scenario: Scenario, blob: Blob) {
+  constructor(scenario: Scenario, blobs: readonly Blob[]) {
     this.#scenario = scenario
     this.#random = seeded(seedFor(scenario.seed, 'fleet'))
     this.#network = new Network(this.#timeline)
-    this.#blob = blob
-    this.#origin = new BlobOrigin(this.#network, new SimulatedHost('primary', line(1)), blob)
+    this.#blobs = blobs
+const { sites } = scenario
+this.#lines = sites ? Array.from({ length: sites.count }, () => new SiteLine(sites.line)) : []
+    this.#origin = new BlobOrigin(this.#network, new SimulatedHost('primary', line(1)), blobs)
   }
 
   async run(): Promise<FleetOutcome> {
-    for (let at = 0; at < this.#scenario.nodes; at++) this.#add(this.#kind(at))
+    for (let at = 0; at < this.#scenario.nodes; at++) this.#add(this.#kind(at), this.#location(at))
     this.#introduce()
     await this.#timeline.run(() => false, WARM_MS)
     const connections = spread([...this.#nodes.values()].map(({ post }) => post.size))
@@ -123,35 +137,43 @@ class Fleet {
     return share < hostile ? 'hostile' : share < hostile + slow ? 'slow' : undefined
   }
 
-  #add(kind: 'slow' | 'hostile' | undefined): SimulatedNode {
+  #location(at: number): HostLocation {
+    if (!this.#scenario.sites) return {}
+    const { count, regions } = this.#scenario.sites
+    const site = at % count
+    const region = regions ? { region: `region-${site % regions}`, hub: at < regions } : {}
+    return { site: `site-${site}`, line: this.#lines[site], ...region }
+  }
+
+  #add(kind: 'slow' | 'hostile' | undefined, location: HostLocation): SimulatedNode {
     // Names are as dissimilar as peer ids.
     const name = `n${Math.floor(this.#random() * 2 ** 52).toString(36)}`
-    const host = new SimulatedHost(name, line(kind === 'slow' ? 0.1 : 1))
-    const [network, origin, blob, seed] = [this.#network, this.#origin, this.#blob, seedFor(this.#scenario.seed, name)]
+    const host = new SimulatedHost(name, line(kind === 'slow' ? 0.1 : 1), location)
+    const [network, origin, blobs, seed] = [this.#network, this.#origin, this.#blobs, seedFor(this.#scenario.seed, name)]
     const node = new SimulatedNode({
       network,
       host,
       origin,
-      blob,
+      blobs,
+verify: this.#verify,
       seed,
-      connections: this.#scenario.connections ?? 64,
+      connections: this.#scenario.connections ?? (location.hub ? 1024 : 64),
       find: (peer) => this.#nodes.get(peer),
     })
     if (kind) this.#kinds.set(name, kind)
-    if (kind === 'hostile') corrupt(node.post, blob.stored, this.#kinds.size)
+    if (kind === 'hostile' && blobs[0]) corrupt(node.post, blobs[0].stored, this.#kinds.size)
     else this.#waiting.add(node)
     this.#nodes.set(name, node)
     return node
   }
 
-  /** Introduces all nodes to each other, as heartbeats do. */
-  #introduce(only?: SimulatedNode): void {
-    const names = [...this.#nodes.keys()]
-    for (const node of only ? [only] : this.#nodes.values()) node.introduce(names)
-    if (!only) return
-    this.#timeline.after(HEARTBEAT_MS, () => {
-      for (const node of this.#nodes.values()) if (node !== only) node.introduce([only.host.name])
-    })
+  /** Gives nodes the peers that the primary would name in its reply to a heartbeat. */
+  #introduce(nodes: Iterable<SimulatedNode> = this.#nodes.values()): void {
+    const all = [...this.#nodes.values()].map(listed)
+    for (const node of nodes) {
+      const self = listed(node)
+      node.introduce(peersFor(self, all).map(({ id, addresses, hub, site }) => ({ peer: id, addresses, hub, near: site !== undefined && site === self.site })))
+    }
   }
 
   #start(node: SimulatedNode, delayMs: number): void {
@@ -186,16 +208,9 @@ class Fleet {
   }
 
   #cutPrimary(forMs: number, isSilent = false): void {
-    if (!isSilent) {
-      this.#origin.cut(forMs)
-      return
-    }
-    const { host } = this.#origin
-    host.side = 1
-    this.#timeline.after(forMs, () => {
-      host.side = 0
-    })
-  }
+if (isSilent) this.#origin.unplug(forMs)
+else this.#origin.cut(forMs)
+}
 
   #killBusiest(): void {
     const [busiest] = [...this.#nodes.values()].sort((a, b) => b.host.traffic.bulkSent - a.host.traffic.bulkSent)
@@ -212,8 +227,9 @@ class Fleet {
     this.#nodes.delete(victim.host.name)
     this.#waiting.delete(victim)
     this.#work(victim.kill())
-    const node = this.#add(this.#kinds.get(victim.host.name))
-    this.#introduce(node)
+    const node = this.#add(this.#kinds.get(victim.host.name), victim.host.location)
+    this.#introduce([node])
+this.#timeline.after(HEARTBEAT_MS, () => this.#introduce())
     this.#start(node, 1000)
   }
 
@@ -240,7 +256,7 @@ class Fleet {
   }
 
   #outcome(connections: Spread): FleetOutcome {
-    const { nodes, blobBytes } = this.#scenario
+    const { nodes, blobBytes, sites } = this.#scenario
     const all = [...this.#nodes.values()]
     const honest = all.filter(({ host }) => this.#kinds.get(host.name) !== 'hostile')
     const usual = honest.filter(({ host }) => this.#kinds.get(host.name) === undefined)
@@ -252,8 +268,9 @@ class Fleet {
       seconds: ascending(done.map(({ doneMs = 0, begunMs }) => (doneMs - Math.max(begunMs, this.#crowdMs)) / 1000)),
       finished: ascending(done.map(({ doneMs = 0 }) => (doneMs - this.#crowdMs) / 1000)),
       unserved: honest.filter(({ doneMs }) => doneMs === undefined).length,
-      boundS: (blobBytes / BYTES_PER_SECOND) * (1 + Math.floor(Math.log2(nodes)) / geometryOf(blobBytes).pieces),
-      copies: this.#origin.sent / blobBytes,
+      boundS: (blobBytes / (sites?.line.rate ?? BYTES_PER_SECOND)) * (1 + Math.floor(Math.log2(nodes)) / geometryOf(blobBytes).pieces),
+      copies: this.#origin.host.traffic.bulkSent / blobBytes,
+lines: this.#lines.map(({ bytes }) => ({ in: bytes.in / blobBytes, out: bytes.out / blobBytes })),
       messages: mean(({ host }) => host.traffic.messages),
       controlBytes: mean(({ host }) => host.traffic.controlBytes),
       waste: mean(({ host }) => host.traffic.bulkBytes / blobBytes) - 1,
@@ -271,6 +288,10 @@ class Fleet {
     await this.#timeline.run(() => false, 120_000)
     await Promise.all(this.#working)
   }
+}
+
+function listed({ host: { name, location } }: SimulatedNode): ListedPeer {
+  return { id: name, addresses: [name], site: location.site, region: location.region, hub: location.hub }
 }
 
 /** A link with a share of the usual rate. */

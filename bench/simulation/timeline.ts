@@ -13,11 +13,19 @@ interface Event {
 }
 
 const START_MS = 1_000_000
+const SWEEP_AFTER = 10_000
 
 export class Timeline implements TimerClock {
-  readonly #heap: Event[] = []
+  #heap: Event[] = []
   #nowMs = START_MS
   #order = 0
+  #cancelled = 0
+  readonly #settled: () => Promise<void>
+
+  /** `onlyPromises`: the simulated code waits for nothing but promises and this clock, so events need no turn of the event loop. */
+  constructor({ onlyPromises = false } = {}) {
+    this.#settled = onlyPromises ? promisesSettled : settled
+  }
 
   readonly now = (): number => this.#nowMs
 
@@ -30,6 +38,7 @@ export class Timeline implements TimerClock {
     const event = this.#push(this.#nowMs + Math.max(0, delayMs), call, true)
     return () => {
       event.call = undefined
+      if (++this.#cancelled > this.#heap.length / 2 + SWEEP_AFTER) this.#sweep()
     }
   }
 
@@ -47,8 +56,15 @@ export class Timeline implements TimerClock {
       if (!call) continue
       this.#nowMs = atMs
       call()
-      if (wakes) await settled()
+      if (wakes) await this.#settled()
     }
+  }
+
+  /** Removes cancelled timers, which would soon be most of the heap. */
+  #sweep(): void {
+    this.#cancelled = 0
+    this.#heap = this.#heap.filter(({ call }) => call)
+    for (let at = (this.#heap.length >> 1) - 1; at >= 0; at--) this.#sink(this.#heap[at] as Event, at)
   }
 
   #push(atMs: number, call: () => void, wakes: boolean): Event {
@@ -75,12 +91,13 @@ export class Timeline implements TimerClock {
     return first
   }
 
-  #sink(event: Event): void {
+  #sink(event: Event, from = 0): void {
     const heap = this.#heap
-    let at = 0
+    let at = from
     for (;;) {
       let child = 2 * at + 1
-      const [left, right] = [heap[child], heap[child + 1]]
+      const left = heap[child]
+const right = heap[child + 1]
       if (!left) break
       if (right && before(right, left)) child++
       const least = heap[child] as Event
@@ -99,4 +116,9 @@ function before(a: Event, b: Event): boolean {
 /** Resolves after all promises that can continue have done so. */
 function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
+}
+
+/** A tick that is scheduled by a promise's continuation runs after all other continuations. */
+function promisesSettled(): Promise<void> {
+  return new Promise((resolve) => process.nextTick(resolve))
 }
