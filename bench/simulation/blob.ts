@@ -117,9 +117,9 @@ export class MemoryStore implements Store {
       source: 'cache',
       read: async function* ({ start, end } = { start: 0, end: size }) {
         for (let at = start; at < end; ) {
-const bytes = pieces.read(at, end) ?? missing()
-yield bytes
-at += bytes.length
+          const bytes = pieces.read(at, end) ?? missing()
+          yield bytes
+          at += bytes.length
         }
       },
     }

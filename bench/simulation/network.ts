@@ -54,7 +54,7 @@ export class SimulatedHost {
   downFreeMs = 0
 
   constructor(name: string, line: LinkSpeed, location: HostLocation = {}) {
- this.location = location
+    this.location = location
     this.name = name
     this.line = line
   }
@@ -116,11 +116,11 @@ export class Network {
     from.owed += bytes
     const delayMs = this.latencyMs(from, to) + bytes / from.bytesPerMs + bytes / to.bytesPerMs
     const deliver = (): void => {
-        if (!this.reaches(from, to)) return
-        to.traffic.controlBytes += bytes
-        to.downFreeMs = Math.max(to.downFreeMs, this.timeline.now()) + bytes / to.bytesPerMs
-        this.#note(to, bytes)
-        arrived()
+      if (!this.reaches(from, to)) return
+      to.traffic.controlBytes += bytes
+      to.downFreeMs = Math.max(to.downFreeMs, this.timeline.now()) + bytes / to.bytesPerMs
+      this.#note(to, bytes)
+      arrived()
     }
     this.#cross(from, to, bytes, (atMs) => this.timeline.at(atMs + delayMs, deliver, true))
   }
@@ -195,7 +195,9 @@ export class Network {
         part.sent()
       }
       const last = part.left === 0
-      this.#cross(from, to, bytes, (atMs) => this.timeline.at(atMs + this.latencyMs(from, to), () => this.#reached(flow, part, bytes, last), false))
+      this.#cross(from, to, bytes, (atMs) =>
+        this.timeline.at(atMs + this.latencyMs(from, to), () => this.#reached(flow, part, bytes, last), false),
+      )
       this.#offer(flow)
     }
     this.#turn(from)

@@ -126,7 +126,7 @@ export class NodeMesh implements Neighbours {
     const { other } = link
     const stop = new AbortController()
     const answer = new PendingResponse(this.#network)
- options.signal.addEventListener('abort', answer.wake)
+    options.signal.addEventListener('abort', answer.wake)
     const end = (): void => {
       answer.fail(gone())
       stop.abort(gone())
@@ -252,9 +252,9 @@ class PendingResponse {
         signal.throwIfAborted()
         if (silent) throw new RegistryError('unavailable', 'The peer fell silent', { code: 'peer_silent' })
         await new Promise<void>((resolve) => {
-this.#waiter = resolve
-})
-this.#waiter = undefined
+          this.#waiter = resolve
+        })
+        this.#waiter = undefined
       }
     } finally {
       cancel?.()

@@ -64,7 +64,8 @@ export class BlobOrigin {
       get reachable() {
         return reaches()
       },
-      read: ({ digest }, _scope, start, end, signal) => this.#read(node, blobOf(this.#blobs, digest).bytes.subarray(start, end), signal),
+      read: ({ digest }, _scope, start, end, signal) =>
+        this.#read(node, blobOf(this.#blobs, digest).bytes.subarray(start, end), signal),
       leaves: (stored) => this.#leaves(node, stored),
       bundle: () => {
         throw new RegistryError('unsupported', 'The blob is too large for bundles')

@@ -3,14 +3,14 @@
  * seed reproduces the run event by event.
  */
 import { geometryOf } from '../../node/mesh/fetching/pieces.js'
-import { type ListedPeer, peersFor } from '../../primary/fleet/peer-directory.js'
-import { type LinkSpeed, SiteLine } from './site-line.js'
+import { type ListedPeer, peersFor, shareSite } from '../../primary/fleet/peer-directory.js'
 import { type Blob, cachingVerifier, newBlob } from './blob.js'
 import { corrupt } from './hostile.js'
 import { type HostLocation, Network, SimulatedHost } from './network.js'
 import { SimulatedNode } from './node.js'
 import { BlobOrigin } from './origin.js'
 import { type Random, seeded, seedFor } from './random.js'
+import { type LinkSpeed, SiteLine } from './site-line.js'
 import { Timeline } from './timeline.js'
 
 export interface Scenario {
@@ -94,8 +94,8 @@ class Fleet {
   readonly #timeline = new Timeline({ onlyPromises: true })
   readonly #network: Network
   readonly #blobs: readonly Blob[]
-readonly #verify = cachingVerifier()
-readonly #lines: SiteLine[]
+  readonly #verify = cachingVerifier()
+  readonly #lines: SiteLine[]
   readonly #origin: BlobOrigin
   readonly #nodes = new Map<string, SimulatedNode>()
   readonly #kinds = new Map<string, 'slow' | 'hostile'>()
@@ -110,8 +110,8 @@ readonly #lines: SiteLine[]
     this.#random = seeded(seedFor(scenario.seed, 'fleet'))
     this.#network = new Network(this.#timeline)
     this.#blobs = blobs
-const { sites } = scenario
-this.#lines = sites ? Array.from({ length: sites.count }, () => new SiteLine(sites.line)) : []
+    const { sites } = scenario
+    this.#lines = sites ? Array.from({ length: sites.count }, () => new SiteLine(sites.line)) : []
     this.#origin = new BlobOrigin(this.#network, new SimulatedHost('primary', line(1)), blobs)
   }
 
@@ -149,13 +149,18 @@ this.#lines = sites ? Array.from({ length: sites.count }, () => new SiteLine(sit
     // Names are as dissimilar as peer ids.
     const name = `n${Math.floor(this.#random() * 2 ** 52).toString(36)}`
     const host = new SimulatedHost(name, line(kind === 'slow' ? 0.1 : 1), location)
-    const [network, origin, blobs, seed] = [this.#network, this.#origin, this.#blobs, seedFor(this.#scenario.seed, name)]
+    const [network, origin, blobs, seed] = [
+      this.#network,
+      this.#origin,
+      this.#blobs,
+      seedFor(this.#scenario.seed, name),
+    ]
     const node = new SimulatedNode({
       network,
       host,
       origin,
       blobs,
-verify: this.#verify,
+      verify: this.#verify,
       seed,
       connections: this.#scenario.connections ?? (location.hub ? 1024 : 64),
       find: (peer) => this.#nodes.get(peer),
@@ -172,7 +177,14 @@ verify: this.#verify,
     const all = [...this.#nodes.values()].map(listed)
     for (const node of nodes) {
       const self = listed(node)
-      node.introduce(peersFor(self, all).map(({ id, addresses, hub, site }) => ({ peer: id, addresses, hub, near: site !== undefined && site === self.site })))
+      node.introduce(
+        peersFor(self, all).map(({ id, addresses, hub, site }) => ({
+          peer: id,
+          addresses,
+          hub,
+          near: shareSite(self, { site }),
+        })),
+      )
     }
   }
 
@@ -208,9 +220,9 @@ verify: this.#verify,
   }
 
   #cutPrimary(forMs: number, isSilent = false): void {
-if (isSilent) this.#origin.unplug(forMs)
-else this.#origin.cut(forMs)
-}
+    if (isSilent) this.#origin.unplug(forMs)
+    else this.#origin.cut(forMs)
+  }
 
   #killBusiest(): void {
     const [busiest] = [...this.#nodes.values()].sort((a, b) => b.host.traffic.bulkSent - a.host.traffic.bulkSent)
@@ -229,7 +241,7 @@ else this.#origin.cut(forMs)
     this.#work(victim.kill())
     const node = this.#add(this.#kinds.get(victim.host.name), victim.host.location)
     this.#introduce([node])
-this.#timeline.after(HEARTBEAT_MS, () => this.#introduce())
+    this.#timeline.after(HEARTBEAT_MS, () => this.#introduce())
     this.#start(node, 1000)
   }
 
@@ -268,9 +280,11 @@ this.#timeline.after(HEARTBEAT_MS, () => this.#introduce())
       seconds: ascending(done.map(({ doneMs = 0, begunMs }) => (doneMs - Math.max(begunMs, this.#crowdMs)) / 1000)),
       finished: ascending(done.map(({ doneMs = 0 }) => (doneMs - this.#crowdMs) / 1000)),
       unserved: honest.filter(({ doneMs }) => doneMs === undefined).length,
-      boundS: (blobBytes / (sites?.line.rate ?? BYTES_PER_SECOND)) * (1 + Math.floor(Math.log2(nodes)) / geometryOf(blobBytes).pieces),
+      boundS:
+        (blobBytes / (sites?.line.rate ?? BYTES_PER_SECOND)) *
+        (1 + Math.floor(Math.log2(nodes)) / geometryOf(blobBytes).pieces),
       copies: this.#origin.host.traffic.bulkSent / blobBytes,
-lines: this.#lines.map(({ bytes }) => ({ in: bytes.in / blobBytes, out: bytes.out / blobBytes })),
+      lines: this.#lines.map(({ bytes }) => ({ in: bytes.in / blobBytes, out: bytes.out / blobBytes })),
       messages: mean(({ host }) => host.traffic.messages),
       controlBytes: mean(({ host }) => host.traffic.controlBytes),
       waste: mean(({ host }) => host.traffic.bulkBytes / blobBytes) - 1,

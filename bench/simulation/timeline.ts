@@ -97,7 +97,7 @@ export class Timeline implements TimerClock {
     for (;;) {
       let child = 2 * at + 1
       const left = heap[child]
-const right = heap[child + 1]
+      const right = heap[child + 1]
       if (!left) break
       if (right && before(right, left)) child++
       const least = heap[child] as Event

@@ -25,7 +25,15 @@ import type { PrimaryLink } from '../link/link.js'
 import type { NodeRemoval } from './removal.js'
 
 const replySchema = z.object({
-  peers: z.array(z.object({ node: z.string(), peer: z.string(), addresses: z.array(z.string()) })),
+  peers: z.array(
+    z.object({
+      node: z.string(),
+      peer: z.string(),
+      addresses: z.array(z.string()),
+      near: z.boolean().optional(),
+      hub: z.boolean().optional(),
+    }),
+  ),
   policies: z.array(
     z.object({
       repository: z.string(),

@@ -62,8 +62,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       .consider(reply.cosign)
       .catch((error: unknown) => log.warn(errorFields(error), 'a checkpoint was not cosigned'))
     // The list is complete: it contains every peer that the primary heard from lately.
-    const peers = reply.peers.map(({ peer, addresses }) => ({ peer, addresses }))
-    mesh.introduce(peers, true)
+    mesh.introduce(reply.peers, true)
     // In a large registry a run takes so long that the primary would take the node for offline.
     void prefetch.learn(reply.policies, reply.syncRequestedAt)
     if (!link.reachable) return

@@ -11,7 +11,7 @@ export interface FleetMembers {
   redeem(secret: string, node: { name: string; peer: string; publicKey: string }): Promise<NodeRecord>
   heartbeat(node: NodeRecord, status: Heartbeat, request: { remote: string }): Promise<void>
   /** Addresses of the other members that a node in this place should know, as far as they reported recently. */
-  peers(of: string, place: Pick<Heartbeat, 'region' | 'hub'>): Promise<PeerAddress[]>
+  peers(of: string, place: Pick<Heartbeat, 'site' | 'region' | 'hub'>): Promise<PeerAddress[]>
   /** The time that a node should wait after this heartbeat. */
   pauseMs(status: Pick<Heartbeat, 'hasMoreDownloads'>): number
   policies(id: string): Promise<SyncPolicy[]>
@@ -112,6 +112,9 @@ export interface PeerAddress {
   node: string
   peer: string
   addresses: string[]
+  /** The peer is at the site of the node that gets this list. */
+  near?: boolean
+  hub?: boolean
 }
 
 export interface SyncPolicy {

@@ -23,7 +23,7 @@ import { CloneDetector } from './clone-detector.js'
 import type { FleetMembers, Heartbeat, PeerAddress, SyncPolicy } from './heartbeat.js'
 import { ephemeralNode } from './node-authenticator.js'
 import { type NodeView, readNodeViews } from './node-views.js'
-import { PeerDirectory } from './peer-directory.js'
+import { PeerDirectory, shareSite } from './peer-directory.js'
 
 export interface NodesOptions {
   pool: pg.Pool
@@ -201,11 +201,12 @@ export class Nodes implements FleetMembers {
     })
   }
 
-  async peers(of: string, place: Pick<Heartbeat, 'region' | 'hub'> = {}): Promise<PeerAddress[]> {
-    const { region, hub } = place
-    return (await this.#acquaintances.of({ id: of, region, hub })).flatMap(({ id, addresses }) => {
+  async peers(of: string, place: Pick<Heartbeat, 'site' | 'region' | 'hub'> = {}): Promise<PeerAddress[]> {
+    const { site, region, hub } = place
+    return (await this.#acquaintances.of({ id: of, site, region, hub })).flatMap(({ id, addresses, ...other }) => {
+      const marks = { ...(shareSite(place, other) && { near: true }), ...(other.hub && { hub: true }) }
       const node = this.#options.metadata.access('node', id)
-      return node && !node.revoked ? [{ node: id, peer: node.peer, addresses }] : []
+      return node && !node.revoked ? [{ node: id, peer: node.peer, addresses, ...marks }] : []
     })
   }
 

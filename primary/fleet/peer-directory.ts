@@ -1,7 +1,7 @@
 /**
  * Which peers the primary introduces to a node. Without regions that is the whole fleet. In a region it is the region's hubs and other
- * nodes, of which a large region names a sample, so that neither replies nor connections grow with the fleet. The interval between
- * heartbeats grows with the fleet instead, so that the primary's work stays the same.
+ * nodes, of which a large region names the node's own site and a sample, so that neither replies nor connections grow with the fleet.
+ * The interval between heartbeats grows with the fleet instead, so that the primary's work stays the same.
  */
 import type pg from 'pg'
 import { hash32, mixed } from '../../protocol/runtime/hash32.js'
@@ -10,11 +10,12 @@ export interface ListedPeer {
   id: string
   /** Multiaddrs without the peer id. */
   addresses: string[]
+  site?: string | undefined
   region?: string | undefined
   hub?: boolean | undefined
 }
 
-type Self = Pick<ListedPeer, 'id' | 'region' | 'hub'>
+type Self = Pick<ListedPeer, 'id' | 'site' | 'region' | 'hub'>
 
 /** A node that was silent for longer is left out. The limit is generous, since a stale address costs a peer one attempt only. */
 const RECENT_MS = 10 * 60_000
@@ -64,8 +65,8 @@ export class PeerDirectory {
       [new Date(nowMs - RECENT_MS).toISOString()],
     )
     this.#all = rows.map(({ id, status }) => {
-      const { addresses, region, hub } = JSON.parse(status) as ListedPeer
-      return { id, addresses, region, hub }
+      const { addresses, site, region, hub } = JSON.parse(status) as ListedPeer
+      return { id, addresses, site, region, hub }
     })
     this.#readMs = nowMs
     this.#regions.clear()
@@ -89,13 +90,17 @@ export function peersFor(self: Self, all: readonly ListedPeer[]): ListedPeer[] {
   return [...hubs, ...(others.length > MAX_FULL_REGION && !linksRegions(self) ? sample(self, others) : others)]
 }
 
+export function shareSite(one: Pick<Self, 'site'>, other: Pick<Self, 'site'>): boolean {
+  return one.site !== undefined && one.site === other.site
+}
+
 function linksRegions({ region, hub = false }: Self): boolean {
   return hub || region === undefined
 }
 
 /** Symmetric: either both of two nodes are introduced to each other, or neither is. So a few connections make one well-mixed network. */
-function sample({ id }: Self, others: readonly ListedPeer[]): ListedPeer[] {
-  const own = hash32(id)
+function sample(self: Self, others: readonly ListedPeer[]): ListedPeer[] {
+  const own = hash32(self.id)
   const most = (SAMPLE_SIZE / others.length) * 2 ** 32
-  return others.filter((other) => mixed(own ^ hash32(other.id)) < most)
+  return others.filter((other) => shareSite(self, other) || mixed(own ^ hash32(other.id)) < most)
 }

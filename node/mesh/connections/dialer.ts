@@ -1,15 +1,13 @@
 /**
  * Keeps this node connected to the peers that it has been told about: dials them, and retries with backoff, up to a limit. Peers in a
- * direction without any connection (homes.ts) are dialled up to twice that limit. Of two peers, the one with the smaller id dials first, so
- * that they do not dial each other at the same time.
+ * direction without any connection (coverage.ts) come first, and are dialled up to twice that limit. Of two peers, the one with the smaller
+ * id dials first, so that they do not dial each other at the same time.
  */
 import { setMaxListeners } from 'node:events'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
-import { directions } from '../fetching/homes.js'
+import { Coverage, type Directions, directions, type GroupedPeer } from './coverage.js'
 
-export interface PeerAddresses {
-  /** libp2p peer id as text. */
-  peer: string
+export interface PeerAddresses extends GroupedPeer {
   /** Multiaddrs, for instance /ip4/10.0.0.7/tcp/4001. */
   addresses: string[]
 }
@@ -28,7 +26,7 @@ export interface DialerOptions {
 
 interface KnownPeer {
   addresses: string[]
-  directions: Uint32Array
+  directions: Directions
   /** Random order of dialling, so that not every node starts with the same peer. */
   lot: number
   failures: number
@@ -39,7 +37,11 @@ const LEAST_MS = 500
 const MOST_MS = 60_000
 const POLITE_MS = 1500
 const AT_ONCE = 8
-const KNOWN = 2048
+const KNOWN = 4096
+/** In a large fleet, this many peers are remembered for each direction. */
+const CANDIDATES = 3
+/** Sorts after every direction. */
+const NO_GAP = 32
 const ADDRESSES = 16
 
 /** Doubles from half a second to a minute, with a jitter of a quarter either way. */
@@ -59,25 +61,41 @@ export class Dialer {
     this.#options = options
   }
 
-  /** Adds peers; new addresses of a known peer replace its old ones. */
+  /** Adds peers; new addresses of a known peer replace its old ones. A long list is reduced to a sample that covers every direction. */
   introduce(list: readonly PeerAddresses[]): void {
-    const nowMs = this.#options.clock.now()
-    for (const { peer, addresses } of list) {
-      if (peer === this.#options.self || addresses.length === 0) continue
-      const known = this.#known.get(peer)
-      if (!known && this.#known.size >= KNOWN) continue
-      const fresh = !known || addresses.some((address) => !known.addresses.includes(address))
-      if (!fresh) continue
-      const politeMs = this.#options.self < peer ? 0 : POLITE_MS
-      this.#known.set(peer, {
-        addresses: addresses.slice(0, ADDRESSES),
-        directions: directions(this.#options.self, peer),
-        lot: this.#options.random(),
-        failures: 0,
-        nextMs: nowMs + politeMs,
-      })
+    const { self, most, random } = this.#options
+    const connected = this.#options.connected()
+    const candidates = new Coverage(CANDIDATES)
+    const working = [...this.#known.values()].filter(({ failures }) => failures === 0)
+    for (const known of working) candidates.add(known.directions)
+    let room = 2 * most - working.length
+    for (const introduction of list.length > room ? shuffled(list, random) : list) {
+      const { peer, addresses } = introduction
+      if (peer === self || addresses.length === 0) continue
+      const towards = directions(self, introduction)
+      if (!this.#known.has(peer)) {
+        const isUseful = room-- > 0 || candidates.gap(towards) !== undefined || connected.has(peer)
+        if (!isUseful || this.#known.size >= KNOWN) continue
+        candidates.add(towards)
+      }
+      this.#remember(introduction, towards)
     }
     this.wake()
+  }
+
+  #remember({ peer, addresses, near, hub }: PeerAddresses, towards: Directions): void {
+    const { self, clock, random } = this.#options
+    const known = this.#known.get(peer)
+    // Multicast DNS does not tell a peer's groups.
+    if (known && (near || hub)) known.directions = towards
+    if (known && addresses.every((address) => known.addresses.includes(address))) return
+    this.#known.set(peer, {
+      addresses: addresses.slice(0, ADDRESSES),
+      directions: known?.directions ?? towards,
+      lot: random(),
+      failures: 0,
+      nextMs: clock.now() + (self < peer ? 0 : POLITE_MS),
+    })
   }
 
   /** Stops dialling peers that are not in the list and do not answer. */
@@ -116,15 +134,18 @@ export class Dialer {
     const { connected, clock, most, allowed, self } = this.#options
     const there = new Set([...connected(), ...this.#dials.keys()])
     if (there.size >= 2 * most) return undefined
-    const covered = directions(self, self)
-    for (const peer of there) cover(covered, this.#known.get(peer)?.directions ?? directions(self, peer))
+    const covered = new Coverage()
+    for (const peer of there) covered.add(this.#known.get(peer)?.directions ?? directions(self, { peer }))
+    // If there is no room for all peers, the rarest directions are waited for: the peers in them cover most of the others as well.
+    const isCrowded = this.#known.size > most
     const nowMs = clock.now()
     let best: { peer: string; known: KnownPeer; order: number } | undefined
     for (const [peer, known] of this.#known) {
       if (there.has(peer)) continue
-      const isBeyond = reachesBeyond(covered, known.directions)
-      if (!isBeyond && there.size >= most) continue
-      const order = known.nextMs > nowMs ? known.nextMs : known.lot - (isBeyond ? 1 : 0)
+      const gap = covered.gap(known.directions) ?? NO_GAP
+      if (gap === NO_GAP && there.size >= most) continue
+      const isDue = known.nextMs <= nowMs || (isCrowded && known.failures === 0)
+      const order = isDue ? known.lot + (isCrowded ? gap : 0) : known.nextMs
       if ((!best || order < best.order) && allowed(peer)) best = { peer, known, order }
     }
     return best
@@ -157,11 +178,12 @@ export class Dialer {
   }
 }
 
-function cover(covered: Uint32Array, more: Uint32Array): void {
-  for (let at = 0; at < covered.length; at++) covered[at] = (covered[at] ?? 0) | (more[at] ?? 0)
-}
-
-function reachesBeyond(covered: Uint32Array, more: Uint32Array): boolean {
-  for (let at = 0; at < covered.length; at++) if (((more[at] ?? 0) & ~(covered[at] ?? 0)) !== 0) return true
-  return false
+function shuffled<T>(list: readonly T[], random: () => number): T[] {
+  const mixed: T[] = []
+  for (const item of list) {
+    const at = Math.floor(random() * (mixed.length + 1))
+    mixed.push(mixed[at] ?? item)
+    mixed[at] = item
+  }
+  return mixed
 }

@@ -3,7 +3,7 @@
  * digests, and the home is the node with the position nearest to the digest, by exclusive or. Every node computes this without asking; when
  * the home disappears, the next nearest node takes over, and no other blob moves. Where not all nodes are connected to each other, requests
  * travel over ever nearer nodes. They cannot get stuck as long as every node has a connection in each direction in which there are
- * positions (`directions`, maintained by dialer.ts). Top-level nodes (hubs, and nodes without a region) rank before the others, so a
+ * positions (../connections/coverage.ts). Top-level nodes (hubs, and nodes without a region) rank before the others, so a
  * region turns to its hubs, and hubs to each other.
  *
  * In a simulation of 8 nodes that want 16 MiB, the primary sends one copy instead of eight, and the last node is done five times as soon.
@@ -23,7 +23,7 @@ export interface Topology {
 type Ranking = Pick<Topology, 'isTopLevel'>
 
 const NO_REGIONS: Ranking = { isTopLevel: () => true }
-const POSITIONS = 8
+export const POSITIONS = 8
 /** How many successors the home asks for a blob that it does not have. */
 const SUCCESSORS = 2
 /** Limit on stand-ins, peers that fetch for a node that does not reach the primary. They are asked one after another. */
@@ -31,7 +31,7 @@ const STAND_INS = 8
 const known = new LRUCache<string, Uint32Array>({ max: 16_384 })
 
 /** SHA-256 of the node's id, read as eight numbers. */
-function positionsOf(node: string): Uint32Array {
+export function positionsOf(node: string): Uint32Array {
   const positions = known.get(node)
   if (positions) return positions
   const hash = createHash('sha256').update(node).digest()
@@ -88,17 +88,4 @@ export function successors(digest: Digest, self: string, others: readonly string
  */
 export function outranks(digest: Digest, self: string, asker: string, places: Ranking): boolean {
   return homes(digest, [self, asker], places)[0] === self
-}
-
-/**
- * The directions in which another node lies: for each position of this node, bit b is set if the other has a position that shares the bits
- * above b with it and differs in b.
- */
-export function directions(self: string, other: string): Uint32Array {
-  const there = positionsOf(other)
-  return positionsOf(self).map((position) => {
-    let bits = 0
-    for (const to of there) if (to !== position) bits |= 1 << (31 - Math.clz32(position ^ to))
-    return bits
-  })
 }
