@@ -1,32 +1,40 @@
 /**
  * Runs alternative attempts at the same thing: the next one starts when a running one fails, or when the newest takes longer than
  * `staggerMs`. The first success wins, and the other attempts are aborted. Throws the last failure if all fail, or the signal's reason
- * when it is aborted.
+ * when it is aborted. `extend` is asked whenever the first attempt is late, and may grant it another interval; it must not reject.
  */
 export type Attempt<T> = (signal: AbortSignal) => Promise<T>
 
 export function staggered<T>(
   attempts: readonly Attempt<T>[],
-  options: { staggerMs: number; signal: AbortSignal },
+  options: { staggerMs: number; signal: AbortSignal; extend?: (() => Promise<boolean>) | undefined },
 ): Promise<T> {
-  const { staggerMs, signal } = options
+  const { staggerMs, signal, extend } = options
   return new Promise<T>((resolve, reject) => {
     const stop = new AbortController()
     let [begun, running] = [0, 0]
     let timer: NodeJS.Timeout | undefined
+    let isOver = false
     const end = (settle: () => void): void => {
+      isOver = true
       clearTimeout(timer)
       signal.removeEventListener('abort', abort)
       settle()
       if (running > 0) stop.abort(signal.reason ?? new Error('Another way was faster'))
     }
     const abort = (): void => end(() => reject(signal.reason))
+    const reconsider = (): void =>
+      void extend?.().then((isExtended) => {
+        if (isOver || begun > 1) return
+        if (isExtended) timer = setTimeout(reconsider, staggerMs)
+        else begin()
+      })
     const begin = (): void => {
       clearTimeout(timer)
       const attempt = attempts[begun++]
       if (!attempt) return
       running++
-      timer = setTimeout(begin, staggerMs)
+      timer = setTimeout(extend && begun === 1 ? reconsider : begin, staggerMs)
       attempt(stop.signal).then(
         (value) => {
           running--

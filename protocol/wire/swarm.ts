@@ -6,12 +6,14 @@
  *     bundle  JSON {"scope","digests":["…"],"fetch"?,"cutOff"?}    small blobs, whole, at most MAX_BUNDLE_BLOBS
  *             → for each blob that the answerer has, as soon as it is ready: u16 index in digests | u32 length | the bytes
  *             The primary answers the same request at POST /fleet/v1/bundle. There, "scopes" may name a scope for each digest.
+ *     working (empty) → one byte: 1 if the answerer is working on a bundle or piece for the asker, and reaches the primary
  *     swarm   JSON {"digest","scope","fetch"?,"cutOff"?}
  *             → JSON messages, one per part, for as long as the asker reads:
  *               {"pieceLeaves":4,"have":"<base64 bitmap>"}   first: the answerer's pieces (bitmap.ts); null: none
  *               {"add":[7,9]}                                 pieces that it has received since then
  *               {"peers":["<peer id>"]}                       other peers that want or have the blob
  *               {"helps":true}                                it fetches pieces from the primary for the others, like the home
+ *               {"fetching":"primary"}                        or "peer": a home's sign of life, while it waits for that source
  *
  * "fetch" asks the answerer, as the blob's home, to fetch what it does not have; a piece is then sent when it has arrived. "cutOff" says
  * that neither the asker nor any peer that it would normally ask can reach the primary; a peer that can reach it then takes the role of
@@ -57,6 +59,7 @@ export interface SwarmNews {
   add: number[]
   peers: string[]
   helps: boolean
+  fetching?: 'primary' | 'peer' | undefined
 }
 
 const MAX_SWARM_MESSAGE_BYTES = 65_536
@@ -91,6 +94,7 @@ const swarmNews = z.object({
   add: z.array(z.int().min(0).max(MAX_LEAF)).max(8192).optional(),
   peers: z.array(z.string().max(128)).max(256).optional(),
   helps: z.boolean().optional(),
+  fetching: z.enum(['primary', 'peer']).optional(),
 })
 
 export function encodeSwarmAsk(ask: SwarmAsk): Buffer {
@@ -207,7 +211,7 @@ function decodeHeader(header: Uint8Array): { first: number; proof: Uint8Array } 
 }
 
 export function encodeSwarmNews(news: Partial<SwarmNews>): Buffer {
-  const { have, add, peers, helps } = news
+  const { have, add, peers, helps, fetching } = news
   return Buffer.from(
     JSON.stringify({
       ...('have' in news
@@ -216,6 +220,7 @@ export function encodeSwarmNews(news: Partial<SwarmNews>): Buffer {
       ...(add?.length ? { add } : {}),
       ...(peers?.length ? { peers } : {}),
       ...(helps ? { helps } : {}),
+      fetching,
     }),
   )
 }
@@ -223,12 +228,12 @@ export function encodeSwarmNews(news: Partial<SwarmNews>): Buffer {
 /** Throws `invalid`. */
 export function decodeSwarmNews(payload: Uint8Array): SwarmNews {
   if (payload.length > MAX_SWARM_MESSAGE_BYTES) throw malformed()
-  const { have, pieceLeaves, add, peers, helps } = checked(swarmNews, payload)
+  const { have, pieceLeaves, add, peers, helps, fetching } = checked(swarmNews, payload)
   const map =
     typeof have === 'string' && pieceLeaves !== undefined
       ? { pieceLeaves, bitmap: Buffer.from(have, 'base64') }
       : undefined
-  return { have: map, add: add ?? [], peers: peers ?? [], helps: helps ?? false }
+  return { have: map, add: add ?? [], peers: peers ?? [], helps: helps ?? false, fetching }
 }
 
 function checked<T>(schema: z.ZodType<T>, payload: Uint8Array): T {

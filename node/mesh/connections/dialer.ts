@@ -5,6 +5,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { shuffled } from '../../../protocol/runtime/shuffled.js'
 import { Coverage, type Directions, directions, type GroupedPeer } from './coverage.js'
 
 export interface PeerAddresses extends GroupedPeer {
@@ -176,14 +177,4 @@ export class Dialer {
       })
     this.#dials.set(peer, dial)
   }
-}
-
-function shuffled<T>(list: readonly T[], random: () => number): T[] {
-  const mixed: T[] = []
-  for (const item of list) {
-    const at = Math.floor(random() * (mixed.length + 1))
-    mixed.push(mixed[at] ?? item)
-    mixed[at] = item
-  }
-  return mixed
 }

@@ -24,6 +24,10 @@ export class LimitedPrimary implements PrimaryRanges {
     return this.#primary.reachable
   }
 
+  get quietMs(): number {
+    return this.#primary.quietMs ?? 0
+  }
+
   /** Returns a whole small blob, unverified. Throws `unsupported` if the primary is too old for bundles. */
   async small({ digest, size }: StoredBlob, scope: string, signal: AbortSignal): Promise<Uint8Array> {
     const ask = { digest, scope, fetch: false }

@@ -25,6 +25,8 @@ export interface FetchedPiece {
 }
 
 const STAGGER_MS = 1500
+/** A home that is still working, for instance behind a thin line, gets this many further intervals. */
+const EXTENSIONS = 7
 const DEADLINE_MS = 60_000
 const MOST_ASKED = 64
 const AHEAD = 3
@@ -76,7 +78,9 @@ export class PieceFetcher {
       // A single attempt needs no timer and no signal of its own, which cost a twentieth of the time of a small blob.
       const [only] = attempts
       if (only && attempts.length === 1) return await only(signal)
-      return await staggered(attempts, { staggerMs: STAGGER_MS, signal })
+      let extensions = EXTENSIONS
+      const extend = async (): Promise<boolean> => home !== undefined && extensions-- > 0 && this.#swarm.isWorking(home)
+      return await staggered(attempts, { staggerMs: STAGGER_MS, signal, extend })
     } catch (cause) {
       signal.throwIfAborted()
       throw blobUnavailable(this.#stored, this.#name, this.#primary.reachable, cause)

@@ -6,10 +6,14 @@
  * Once the home has been slow, the reader has a second window at its far end, where the node that helps the home begins.
  * A piece that only providers have (nodes that have or get the whole blob, such as the home) is requested from them by its owner alone
  * (piece-owners.ts), and all other nodes get it from the owner. Peers come before the primary. If a source makes no progress for longer
- * than usual, the piece is requested from another peer as well, then from the primary, and finally the source is given up.
+ * than usual, the piece is requested from another peer as well, and finally the source is given up (piece-source.ts). Only the home
+ * and its helper (helping.ts) ask the primary.
  */
+import { shuffled } from '../../../protocol/runtime/shuffled.js'
 import { Bitmap } from './bitmap.js'
+import { helpingRun, isHelpful } from './helping.js'
 import { PieceOwners } from './piece-owners.js'
+import { BACKUP, between, GIVE_UP, HEDGE, MOST_PATIENCE_MS, PieceSource, smoothed } from './piece-source.js'
 import { ResponseTime } from './response-time.js'
 
 /** Name of the primary as a source. It cannot be confused with a peer id. */
@@ -43,47 +47,19 @@ export interface RequestPlanOptions {
   runs?: number
 }
 
-interface PendingRequest {
-  sinceMs: number
-}
-
-interface Choice {
-  source: string
-  cost: number
-}
-
-interface PieceSource {
-  map: Bitmap
-  /** The source fetches pieces that it does not have, as the home does. */
-  fetches: boolean
-  /** The source had the whole blob before any other node had a part of it, or fetches pieces from the primary beside the home. */
-  holdsAll: boolean
-  /** The source fetches pieces from the primary beside the home. */
-  helps: boolean
-  /** Requests in flight, by piece. */
-  asked: Map<number, PendingRequest>
-  /** Time of the last sign of life, and of the last complete piece. */
-  lastMs: number
-  arrivedMs: number
-  /** Smoothed time per piece; undefined until one has arrived. */
-  tookMs: number | undefined
-  /** Consecutive failures. */
-  failures: number
+/** The peers by their roles, during one call of `next`. */
+interface PeerRoles {
+  providers: PieceSource[]
+  /** The other peers, as far as they have room for a request. */
+  idle: PieceSource[]
+  /** True if pieces are left to their owners. */
+  isCrowded: boolean
 }
 
 const URGENT = 2
 const HEDGES = 3
-const UNKNOWN_PATIENCE_MS = 1500
-const LEAST_PATIENCE_MS = 400
-const MOST_PATIENCE_MS = 5000
-const PATIENCE_FACTOR = 6
 /** A busy primary, or its bucket, may need this long for the first byte. */
 const LAST_RESORT_MS = 15_000
-/**
- * Number of patience intervals without progress after which another peer is asked, the primary is asked, and the request is given up. If one
- * node in five is hostile, a transfer without second requests takes more than twice as long.
- */
-const [HEDGE, BACKUP, GIVE_UP] = [1, 2, 4]
 const MOST_FAILURES = 3
 /** Minimum number of requests at one source, and how long its queue may keep it busy, with few sources and with many. */
 const FEW = { depth: 2, queuedMs: 250 }
@@ -94,13 +70,6 @@ const LEFT_MS = 1500
 const LEAST_LEFT_MS = 250
 /** The interval is longer if this many responses take longer. */
 const LEFT_ANSWERS = 8
-/**
- * A node helps the home, from the blob's other end, only if the primary is at least this many times faster for it; this many pieces are
- * fetched to find out. With a home that has a tenth of the others' rate, all are done four times as soon.
- */
-const [HELPFUL, TRIED] = [3, 4]
-/** A response is late after this many times the usual duration. */
-const LATE = 4
 
 export class RequestPlan {
   /** Pieces that have arrived. */
@@ -111,13 +80,16 @@ export class RequestPlan {
   aloneMs: number | undefined
   /** True if the home has been slow, so that another node may be fetching the last pieces. */
   hasFarWindow = false
-  /** True if the primary may be asked when peers are late. */
-  backup = false
   /** True if the primary has been late and no peer could replace it, so that it gets more time. */
   isPrimaryLastResort = false
+  /** True if this node is not connected to all owners, so that their pieces come through other peers. */
+  isSparse = false
+  /** When any source last sent bytes, or said that it is fetching them. */
+  progressMs = 0
   readonly #options: Required<RequestPlanOptions>
   readonly #demands = new Set<Demand>()
   readonly #sources = new Map<string, PieceSource>()
+  readonly #primary: PieceSource
   readonly #copies: Uint16Array
   /** Sources that were asked, for each piece in flight. */
   readonly #underWay = new Map<number, Set<string>>()
@@ -125,6 +97,7 @@ export class RequestPlan {
   /** Pieces that are left to other nodes, and since when. */
   readonly #leftToOthers = new Map<number, number>()
   #runs = 0
+  #isHomeFar = false
   #answeredMs: number | undefined
   /** How long it usually takes until another node has a piece that was left to it. */
   readonly #othersTime = new ResponseTime()
@@ -135,7 +108,8 @@ export class RequestPlan {
     this.#options = { window: 64, run: 16, runs: 2, ...options }
     this.have = new Bitmap(options.pieces)
     this.#copies = new Uint16Array(options.pieces)
-    this.#sources.set(PRIMARY, newSource(options.pieces))
+    this.#primary = new PieceSource(PRIMARY, options.pieces)
+    this.#sources.set(PRIMARY, this.#primary)
     this.#owners = new PieceOwners(options.self, options.pieces)
   }
 
@@ -173,15 +147,19 @@ export class RequestPlan {
     if (!this.provides(peer)) this.#owners.add(peer)
   }
 
-  get sources(): string[] {
-    return [...this.#sources.keys()].filter((source) => source !== PRIMARY)
+  /** Number of pieces that have come from peers. */
+  get fromPeers(): number {
+    return this.have.count - this.#primary.delivered
   }
 
-  join(source: string, fetches = false): void {
-    const known = this.#sources.get(source)
-    if (known) known.fetches ||= fetches
-    else this.#sources.set(source, { ...newSource(this.#options.pieces), fetches })
-    if (fetches) this.#owners.remove(source)
+  join(source: string, fetches = false, isFar = false): void {
+    const known = this.#sources.get(source) ?? new PieceSource(source, this.#options.pieces)
+    this.#sources.set(source, known)
+    known.fetches ||= fetches
+    known.isFar ||= isFar
+    if (!fetches) return
+    this.#owners.remove(source)
+    this.#isHomeFar = known.isFar
   }
 
   /** The source refused to fetch, and offers only the pieces that it has. */
@@ -217,15 +195,13 @@ export class RequestPlan {
   helped(source: string): void {
     const known = this.#sources.get(source)
     if (!known) return
-    known.holdsAll = true
     known.helps = true
     this.#owners.remove(source)
   }
 
   /** True if other nodes get pieces from this source to pass them on. */
   provides(source: string): boolean {
-    const known = this.#sources.get(source)
-    return known !== undefined && (known.fetches || known.holdsAll)
+    return this.#sources.get(source)?.provides ?? false
   }
 
   has(source: string, piece: number): void {
@@ -239,18 +215,21 @@ export class RequestPlan {
   progress(source: string, nowMs: number): void {
     const known = this.#sources.get(source)
     if (known) known.lastMs = nowMs
+    this.progressMs = nowMs
+  }
+
+  /** The home says that it is waiting for its own source. */
+  excuse(home: string, nowMs: number): void {
+    this.#sources.get(home)?.excuse(nowMs)
+    this.progressMs = nowMs
   }
 
   /** False if the piece had arrived already. The request itself ends with `ended`. */
   arrived(source: string, piece: number, nowMs: number): boolean {
     const known = this.#sources.get(source)
-    const sinceMs = known?.asked.get(piece)?.sinceMs
+    const sinceMs = known?.asked.get(piece)
     if (known && sinceMs !== undefined) {
-      const tookMs = nowMs - Math.max(sinceMs, known.arrivedMs)
-      known.tookMs = smoothed(known.tookMs, tookMs)
-      known.arrivedMs = nowMs
-      known.lastMs = nowMs
-      known.failures = 0
+      known.arrived(sinceMs, nowMs)
       if (source !== PRIMARY) this.#answeredMs = smoothed(this.#answeredMs, nowMs - sinceMs)
     }
     this.#leftToOthers.delete(piece)
@@ -279,106 +258,125 @@ export class RequestPlan {
   next(nowMs: number, room: () => boolean): PieceRequest[] {
     const asks: PieceRequest[] = []
     const urgent = new Set<number>()
-    for (const piece of this.#leftToOthers.keys())
-      if (this.have.has(piece) || !this.#isWanted(piece)) this.#leftToOthers.delete(piece)
-    for (const piece of this.#candidates(urgent)) {
-      const source = this.#peerFor(piece, urgent.has(piece), nowMs)
+    const roles = this.#roles()
+    const candidates = this.#candidates(urgent)
+    const fetches = roles.providers.some((known) => known.fetches)
+    for (const piece of this.#leftToOthers.keys()) {
+      const isOffered = this.#anyPeerHas(piece) || (fetches && urgent.has(piece))
+      if (!isOffered || !this.#isWanted(piece)) this.#leftToOthers.delete(piece)
+    }
+    for (const piece of candidates) {
+      if (this.#underWay.has(piece)) continue
+      const source = this.#peerFor(piece, urgent.has(piece), roles, nowMs)
       if (source === undefined) continue
       if (!room()) return asks
       asks.push(this.#ask(source, piece, 1, nowMs))
     }
-    this.#askPrimary(asks, urgent, nowMs, room)
+    this.#askPrimary(asks, candidates, urgent, nowMs, room)
     this.#help(asks, nowMs, room)
-    this.#hedge(asks, urgent, nowMs, room)
+    this.#hedge(asks, roles, urgent, nowMs, room)
     return asks
   }
 
   /** Requests without progress for so long that they should be given up. */
   overdue(nowMs: number): PieceRequest[] {
     const late: PieceRequest[] = []
-    for (const [source, known] of this.#sources) {
-      const leastMs = source === PRIMARY && this.isPrimaryLastResort ? LAST_RESORT_MS : 0
-      const limitMs = Math.max(leastMs, this.#lateMs(known, giveUpAfter(known)))
-      for (const [first, { sinceMs }] of known.asked)
-        if (nowMs - Math.max(sinceMs, known.lastMs) > limitMs) late.push({ source, first, count: 1 })
+    for (const known of this.#sources.values()) {
+      if (known.asked.size === 0) continue
+      const leastMs = known === this.#primary && this.isPrimaryLastResort ? LAST_RESORT_MS : 0
+      const limitMs = Math.max(leastMs, known.lateMs(GIVE_UP, this.#answeredMs))
+      for (const first of known.asked.keys())
+        if (known.quietMs(first, nowMs) > limitMs) late.push({ source: known.name, first, count: 1 })
     }
     return late
   }
 
   /** Milliseconds until a request or a piece that was left to others may be late; undefined if there is none. */
   patienceMs(nowMs: number): number | undefined {
-    let least: number | undefined
+    if (this.#underWay.size + this.#leftToOthers.size === 0) return undefined
+    const roundMs = this.#roundMs
+    let least = MOST_PATIENCE_MS
     for (const [piece, sinceMs] of this.#leftToOthers)
-      if (!this.#underWay.has(piece))
-        least = Math.min(least ?? LEFT_MS, Math.max(this.#roundMs - ((nowMs - sinceMs) % this.#roundMs), 50))
-    for (const known of this.#sources.values()) {
-      for (const { sinceMs } of known.asked.values()) {
-        const quietMs = nowMs - Math.max(sinceMs, known.lastMs)
-        const leftMs = Math.min(
-          ...[HEDGE, BACKUP, GIVE_UP].map((step) => this.#lateMs(known, step) - quietMs).filter((ms) => ms > 0),
-          MOST_PATIENCE_MS,
-        )
-        least = Math.min(least ?? leftMs, Math.max(leftMs, 10))
-      }
-    }
-    return least
+      if (!this.#underWay.has(piece)) least = Math.min(least, Math.max(roundMs - ((nowMs - sinceMs) % roundMs), 50))
+    for (const known of this.#sources.values())
+      if (known.asked.size > 0) least = Math.min(least, known.patienceMs(nowMs, this.#answeredMs))
+    return Math.max(least, 10)
   }
 
-  /** Missing pieces that are not in flight: urgent ones first, then the others in random order, and those of the far window last. */
+  /** Missing pieces that could be requested: urgent ones first, then the others in random order, and those of the far window last. */
   #candidates(urgent: Set<number>): number[] {
-    const found = new Map<number, number>()
+    const { window, random } = this.#options
+    const ahead: number[] = []
+    const far: number[] = []
     for (const demand of this.#demands) {
       let piece = this.#nextMissing(demand.next, demand.end)
-      for (let seen = 0; piece < demand.end && seen < this.#options.window; seen++) {
-        if (seen < URGENT) urgent.add(piece)
-        if (!this.#underWay.has(piece)) found.set(piece, Number(!urgent.has(piece)) + this.#options.random())
-        piece = this.#nextMissing(piece + 1, demand.end)
+      for (let seen = 0; piece < demand.end && seen < window; piece++) {
+        if (this.have.has(piece)) continue
+        if (seen++ < URGENT) urgent.add(piece)
+        else if (this.usesPrimary || this.#anyPeerHas(piece)) ahead.push(piece)
       }
-      if (!this.hasFarWindow) continue
-      for (let last = demand.end - 1, seen = 0; last >= piece && seen < this.#options.window; last--) {
-        if (this.have.has(last)) continue
-        seen++
-        if (this.#anyPeerHas(last) && !this.#underWay.has(last) && !found.has(last))
-          found.set(last, 2 + this.#options.random())
-      }
+      if (this.hasFarWindow) far.push(...this.#farWindow(piece, demand.end))
     }
-    return [...found].sort(([, a], [, b]) => a - b).map(([piece]) => piece)
+    return [...urgent, ...shuffled(ahead, random), ...shuffled(far, random)]
+  }
+
+  *#farWindow(first: number, end: number): Generator<number, void, undefined> {
+    for (let piece = end - 1, seen = 0; piece >= first && seen < this.#options.window; piece--) {
+      if (this.have.has(piece)) continue
+      seen++
+      if (this.#anyPeerHas(piece)) yield piece
+    }
+  }
+
+  #roles(): PeerRoles {
+    const peers = [...this.#sources.values()].filter((known) => known !== this.#primary)
+    const providers = peers.filter((known) => known.provides)
+    // Nodes pass a piece on only to peers that know of them.
+    const passes = peers.some((known) => !known.provides && (this.#owners.has(known.name) || this.isSparse))
+    const idle = peers.filter((known) => !known.provides && this.#hasRoom(known))
+    return { providers, idle, isCrowded: passes && this.#owners.others >= providers.length }
   }
 
   /** The least busy peer that has the piece or, for an urgent piece that no peer has, the home. */
-  #peerFor(piece: number, urgent: boolean, nowMs: number): string | undefined {
-    let provider: Choice | undefined
-    let other: Choice | undefined
-    let [providers, provided, passedOn, passes] = [0, false, false, false]
-    for (const [source, known] of this.#sources) {
-      if (source === PRIMARY) continue
-      const provides = known.fetches || known.holdsAll
-      if (provides) providers++
-      else passes ||= this.#owners.has(source)
-      const gets = urgent && known.fetches && this.#copies[piece] === 0
-      if ((!known.map.has(piece) && !gets) || known.asked.has(piece)) continue
-      if (provides) provided = true
-      else passedOn = true
-      if (known.asked.size >= this.#depth(known)) continue
-      const cost = (known.asked.size + 1) * (known.tookMs ?? 1) + this.#options.random()
-      if (provides && (!provider || cost < provider.cost)) provider = { source, cost }
-      if (!provides && (!other || cost < other.cost)) other = { source, cost }
+  #peerFor(
+    piece: number,
+    urgent: boolean,
+    { providers, idle, isCrowded }: PeerRoles,
+    nowMs: number,
+  ): string | undefined {
+    const copies = this.#copies[piece] ?? 0
+    const offers = (known: PieceSource): boolean =>
+      (copies === 0 ? urgent && known.fetches : known.map.has(piece)) && !known.asked.has(piece)
+    const offering = providers.filter(offers)
+    const other = this.#leastBusy(idle.filter(offers))
+    if (!isCrowded) return this.#leastBusy(other ? [other, ...offering] : offering)?.name
+    const asked = this.#underWay.get(piece)?.size ?? 0
+    if (other) {
+      const sinceMs = this.#leftToOthers.get(piece)
+      if (sinceMs !== undefined && asked === 0) this.#othersTime.record(nowMs - sinceMs)
+      return other.name
     }
-    // Nodes pass a piece on only to peers that know of them.
-    const crowded = passes && this.#owners.others >= providers
-    const left = crowded && provided && !other && (passedOn || this.#owners.turn(piece) > 0)
-    if (left) return this.#isLeft(piece, nowMs) ? undefined : provider?.source
-    // No provider or other peer has the piece, so there is nobody to leave it to. A peer that is merely busy still counts.
-    if (!provided && !passedOn) this.#leftToOthers.delete(piece)
-    const sinceMs = this.#leftToOthers.get(piece)
-    if (sinceMs !== undefined && !this.#underWay.has(piece) && other) this.#othersTime.record(nowMs - sinceMs)
-    const direct = provider && (!other || (!crowded && provider.cost < other.cost))
-    return direct ? provider?.source : other?.source
+    if (offering.length === 0) return undefined
+    const isPassedOn = copies > offering.length + asked
+    if ((isPassedOn || this.#owners.turn(piece) > 0) && this.#isLeft(piece, nowMs)) return undefined
+    return this.#leastBusy(offering)?.name
+  }
+
+  #leastBusy(peers: readonly PieceSource[]): PieceSource | undefined {
+    let best: PieceSource | undefined
+    let least = Number.POSITIVE_INFINITY
+    for (const known of peers) {
+      if (!this.#hasRoom(known)) continue
+      const cost = (known.asked.size + 1) * (known.tookMs ?? 1) + this.#options.random()
+      if (cost < least) [best, least] = [known, cost]
+    }
+    return best
   }
 
   get #roundMs(): number {
     // If pieces take long to arrive, they take long to reach the owner, and again to get here.
     const mostMs = Math.max(LEFT_MS, (this.#answeredMs ?? 0) * LEFT_ANSWERS)
+    if (this.#isHomeFar) return mostMs
     return between(LEAST_LEFT_MS, this.#othersTime.timeoutMs ?? LEFT_MS, mostMs)
   }
 
@@ -392,59 +390,42 @@ export class RequestPlan {
   }
 
   /** Requests runs of pieces that no peer has: urgent ones first, then in order. */
-  #askPrimary(asks: PieceRequest[], urgent: Set<number>, nowMs: number, room: () => boolean): void {
+  #askPrimary(
+    asks: PieceRequest[],
+    candidates: number[],
+    urgent: Set<number>,
+    nowMs: number,
+    room: () => boolean,
+  ): void {
     if (!this.usesPrimary) return
-    for (const first of this.#candidates(urgent).sort(
-      (a, b) => Number(urgent.has(b)) - Number(urgent.has(a)) || a - b,
-    )) {
+    for (const first of candidates.sort((a, b) => Number(urgent.has(b)) - Number(urgent.has(a)) || a - b)) {
       // A reader waits most for the first piece, so no second run competes with it.
       if (this.#runs >= (this.have.count === 0 ? 1 : this.#options.runs)) return
       if (this.#underWay.has(first) || this.#anyPeerHas(first)) continue
       let count = 1
-      while (count < this.#options.run && this.#free(first + count) && this.#isWanted(first + count)) count++
+      while (count < this.#options.run && this.#isNeeded(first + count) && !this.#anyPeerHas(first + count)) count++
       if (!room()) return
-      this.#runs++
       asks.push(this.#ask(PRIMARY, first, count, nowMs))
     }
   }
 
   /** True if the primary is so much faster for this node that it should fetch beside the home. */
   get helps(): boolean {
-    const { tookMs } = this.#sources.get(PRIMARY) ?? {}
-    return tookMs !== undefined && this.aloneMs !== undefined && tookMs * HELPFUL < this.aloneMs
+    return isHelpful(this.#primary, this.aloneMs, this.#isHomeFar)
   }
 
-  /**
-   * Requests a run of the last pieces, since the home starts at the beginning. It includes pieces that only the home has, if the
-   * home also sends slowly. The first run is short and shows whether helping is worthwhile.
-   */
   #help(asks: PieceRequest[], nowMs: number, room: () => boolean): void {
     if (this.aloneMs === undefined || this.usesPrimary || this.#runs > 0) return
-    const primaryMs = this.#sources.get(PRIMARY)?.tookMs
-    const isTried = primaryMs !== undefined
-    if (isTried && !this.helps) return
+    if (this.#primary.delivered > 0 && !this.helps) return
+    const sources = [...this.#sources.values()]
     // After a change of the home, two nodes may each take themselves for its successor. They would fetch the same pieces.
-    for (const [source, { helps }] of this.#sources) if (helps && source < this.#options.self) return
-    const most = isTried ? this.#options.run : TRIED
-    const slowHomes = [...this.#sources.values()].filter(
-      ({ fetches, tookMs = 0 }) => fetches && isTried && tookMs > primaryMs * HELPFUL,
-    )
-    const isOpen = (piece: number): boolean =>
-      !this.have.has(piece) &&
-      !this.#underWay.has(piece) &&
-      this.#copies[piece] === slowHomes.filter(({ map }) => map.has(piece)).length &&
-      this.#isWanted(piece)
-    let end = this.#options.pieces
-    while (end > 0 && !isOpen(end - 1)) end--
-    let first = end
-    while (first > 0 && end - first < most && isOpen(first - 1)) first--
-    if (first === end || !room()) return
-    this.#runs++
-    asks.push(this.#ask(PRIMARY, first, end - first, nowMs))
+    if (sources.some(({ name, helps }) => helps && name < this.#options.self)) return
+    const { first, count } = helpingRun(this.#primary, sources, this.#options.run, (piece) => this.#isNeeded(piece))
+    if (count > 0 && room()) asks.push(this.#ask(PRIMARY, first, count, nowMs))
   }
 
   /** Requests a piece from a second and a third source if all its sources are late. */
-  #hedge(asks: PieceRequest[], urgent: Set<number>, nowMs: number, room: () => boolean): void {
+  #hedge(asks: PieceRequest[], roles: PeerRoles, urgent: Set<number>, nowMs: number, room: () => boolean): void {
     for (const [piece, asked] of this.#underWay) {
       if (
         this.have.has(piece) ||
@@ -453,24 +434,24 @@ export class RequestPlan {
         !this.#allLate(piece, asked, HEDGE, nowMs)
       )
         continue
-      const peer = this.#peerFor(piece, urgent.has(piece), nowMs)
+      const peer = this.#peerFor(piece, urgent.has(piece), roles, nowMs)
       const backup = this.#primaryHelps(asked) && this.#allLate(piece, asked, BACKUP, nowMs)
       const source = peer ?? (backup ? PRIMARY : undefined)
       if (source === undefined) continue
       if (!room()) return
-      if (source === PRIMARY) this.#runs++
       asks.push(this.#ask(source, piece, 1, nowMs))
     }
   }
 
   #primaryHelps(asked: Set<string>): boolean {
-    return (this.usesPrimary || this.backup) && !asked.has(PRIMARY) && this.#runs < this.#options.runs
+    return this.usesPrimary && !asked.has(PRIMARY) && this.#runs < this.#options.runs
   }
 
   #ask(source: string, first: number, count: number, nowMs: number): PieceRequest {
     const known = this.#sources.get(source)
+    if (source === PRIMARY) this.#runs++
     for (let piece = first; piece < first + count; piece++) {
-      known?.asked.set(piece, { sinceMs: nowMs })
+      known?.asked.set(piece, nowMs)
       const asked = this.#underWay.get(piece)
       if (asked) asked.add(source)
       else this.#underWay.set(piece, new Set([source]))
@@ -487,33 +468,19 @@ export class RequestPlan {
   #allLate(piece: number, asked: Set<string>, step: number, nowMs: number): boolean {
     for (const source of asked) {
       const known = this.#sources.get(source)
-      const sinceMs = known?.asked.get(piece)?.sinceMs
-      if (known && sinceMs !== undefined && nowMs - Math.max(sinceMs, known.lastMs) < this.#lateMs(known, step))
-        return false
+      if (known && known.quietMs(piece, nowMs) < known.lateMs(step, this.#answeredMs)) return false
     }
     return true
   }
 
   /** Allows as many requests as keep the source busy for a moment. Longer queues would delay pieces that another source could send. */
-  #depth({ tookMs }: PieceSource): number {
+  #hasRoom({ asked, tookMs }: PieceSource): boolean {
     const { depth, queuedMs } = this.#sources.size > MANY_SOURCES ? MANY : FEW
-    return Math.min(this.#options.depth, Math.max(depth, Math.ceil(queuedMs / (tookMs ?? queuedMs))))
+    return asked.size < Math.min(this.#options.depth, Math.max(depth, Math.ceil(queuedMs / (tookMs ?? queuedMs))))
   }
 
-  /**
-   * How long a source may go without progress before this step. A source that has not delivered anything yet is compared with the others
-   * before another peer is asked.
-   */
-  #lateMs({ tookMs }: PieceSource, step: number): number {
-    if (tookMs !== undefined) return step * between(LEAST_PATIENCE_MS, tookMs * PATIENCE_FACTOR, MOST_PATIENCE_MS)
-    if (step > HEDGE || this.#answeredMs === undefined) return step * UNKNOWN_PATIENCE_MS
-    return between(LEAST_PATIENCE_MS, this.#answeredMs * LATE, UNKNOWN_PATIENCE_MS)
-  }
-
-  #free(piece: number): boolean {
-    return (
-      piece < this.#options.pieces && !this.have.has(piece) && !this.#underWay.has(piece) && !this.#anyPeerHas(piece)
-    )
+  #isNeeded(piece: number): boolean {
+    return !this.have.has(piece) && !this.#underWay.has(piece) && this.#isWanted(piece)
   }
 
   #anyPeerHas(piece: number): boolean {
@@ -534,32 +501,5 @@ export class RequestPlan {
 
   #count(piece: number, by: number): void {
     this.#copies[piece] = (this.#copies[piece] ?? 0) + by
-  }
-}
-
-/** A source that never delivered anything is given up earlier. */
-function giveUpAfter({ tookMs }: PieceSource): number {
-  return tookMs === undefined ? BACKUP : GIVE_UP
-}
-
-function between(least: number, ms: number, most: number): number {
-  return Math.min(most, Math.max(least, ms))
-}
-
-function smoothed(known: number | undefined, ms: number): number {
-  return known === undefined ? ms : known * 0.8 + ms * 0.2
-}
-
-function newSource(pieces: number): PieceSource {
-  return {
-    map: new Bitmap(pieces),
-    fetches: false,
-    holdsAll: false,
-    helps: false,
-    asked: new Map(),
-    lastMs: 0,
-    arrivedMs: 0,
-    tookMs: undefined,
-    failures: 0,
   }
 }

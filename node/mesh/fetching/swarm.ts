@@ -4,6 +4,8 @@
  */
 
 import { RegistryError } from '../../../protocol/errors.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
+import { deadline } from '../../../protocol/runtime/deadline.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
 import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
 import {
@@ -23,6 +25,7 @@ import {
   type SwarmNews,
 } from '../../../protocol/wire/swarm.js'
 import { BandwidthLimits } from '../bandwidth-limits.js'
+import type { ConnectedPeer } from '../mesh.js'
 import type { Neighbours } from '../neighbours.js'
 import { BundledRequests } from './bundles.js'
 
@@ -31,7 +34,9 @@ export interface Swarm {
   readonly self: string
   /** Directly connected peers whose certificate covers the scope's repository, except those that were reported silent recently. */
   entitled(scope: string): string[]
-  /** The same for peers that are connected through a relay, which are asked only for what no other peer has. */
+  /** True if the peer is one of those. */
+  isEntitled(peer: string, scope: string): boolean
+  /** Entitled peers that are connected through a relay, which are asked only for what no other peer has. */
   relayed(scope: string): string[]
   /** True if the peer is at this node's site. */
   near(peer: string): boolean
@@ -41,6 +46,8 @@ export interface Swarm {
   piece(peer: string, ask: PieceAsk, bytes: number, signal: AbortSignal, receiving?: Receiving): Promise<PieceAnswer>
   /** Returns a whole small blob, unverified. */
   small(peer: string, ask: SwarmAsk, bytes: number, signal: AbortSignal): Promise<Uint8Array>
+  /** True if the peer says that it is still working on requests of this node. */
+  isWorking(peer: string): Promise<boolean>
   /** Yields what the peer has, and then every piece that it gets, until the consumer stops. */
   follow(peer: string, ask: SwarmAsk, signal: AbortSignal): AsyncIterable<SwarmNews>
   /** Reports that the peer did not answer in time. It is not used for half a minute, or until it reconnects. */
@@ -58,12 +65,19 @@ export interface Receiving {
   memory?: () => Uint8Array
 }
 
+/** The piece requests to one peer, over all transfers. They share a connection, so the bytes of one are progress for all. */
+interface PeerQueue {
+  slots: Slots
+  waiting: Set<() => void>
+}
+
 /** Concurrent piece requests to one peer, over all transfers. Further ones wait here. */
 const ASKS_PER_PEER = 16
 /** Fewer bytes do not count as progress: a peer that trickles is as bad as a silent one. */
 const PROGRESS_BYTES = 32_768
 /** The home may need this long to get a piece itself. */
-const PIECE_IDLE_MS = 30_000
+const PIECE_IDLE_MS = 60_000
+const [NEAR_INQUIRY_MS, FAR_INQUIRY_MS] = [1000, 8000]
 const SILENT_MS = 30_000
 const FOLLOW_LIMIT_BYTES = 268_435_456
 
@@ -72,9 +86,10 @@ export class MeshSwarm implements Swarm {
   readonly #covers: (certificate: NodeCertificate, scope: string) => boolean
   readonly #now: () => number
   readonly #limits: BandwidthLimits
-  readonly #slots = new Map<string, Slots>()
+  readonly #queues = new Map<string, PeerQueue>()
   readonly #silentUntilMs = new Map<string, number>()
   readonly #bundles = new BundledRequests((...bundle) => this.#bundle(...bundle))
+  readonly #inquiries = new Map<string, Promise<boolean>>()
   #received = 0
 
   /** `covers`: true if the certificate's owner may hold the content of the scope. */
@@ -111,12 +126,20 @@ export class MeshSwarm implements Swarm {
     return this.#awake(scope).filter((peer) => this.#mesh.isRelayed(peer))
   }
 
+  isEntitled(peer: string, scope: string): boolean {
+    const member = this.#mesh.member(peer)
+    return member !== undefined && !this.#mesh.isRelayed(peer) && this.#isAwake(member, scope)
+  }
+
   #awake(scope: string): string[] {
-    const nowMs = this.#now()
-    return this.#mesh.members().flatMap(({ peer, certificate }) => {
-      const quiet = (this.#silentUntilMs.get(peer) ?? 0) > nowMs
-      return !quiet && this.#covers(certificate, scope) ? [peer] : []
-    })
+    return this.#mesh
+      .members()
+      .filter((member) => this.#isAwake(member, scope))
+      .map(({ peer }) => peer)
+  }
+
+  #isAwake({ peer, certificate }: ConnectedPeer, scope: string): boolean {
+    return (this.#silentUntilMs.get(peer) ?? 0) <= this.#now() && this.#covers(certificate, scope)
   }
 
   near(peer: string): boolean {
@@ -132,11 +155,19 @@ export class MeshSwarm implements Swarm {
     ask: PieceAsk,
     bytes: number,
     signal: AbortSignal,
-    { progress, memory = () => Buffer.allocUnsafeSlow(bytes) }: Receiving = {},
+    { progress = () => undefined, memory = () => Buffer.allocUnsafeSlow(bytes) }: Receiving = {},
   ): Promise<PieceAnswer> {
-    const slots = this.#slots.get(peer) ?? new Slots(ASKS_PER_PEER, Number.POSITIVE_INFINITY)
-    this.#slots.set(peer, slots)
-    await slots.enter(signal)
+    const queue = this.#queues.get(peer) ?? {
+      slots: new Slots(ASKS_PER_PEER, Number.POSITIVE_INFINITY),
+      waiting: new Set(),
+    }
+    const { slots, waiting } = queue
+    this.#queues.set(peer, queue)
+    waiting.add(progress)
+    await slots.enter(signal).catch((error: unknown) => {
+      waiting.delete(progress)
+      throw error
+    })
     try {
       await this.#limits.download(peer, bytes, signal, progress)
       const limit = bytes + PIECE_OVERHEAD_BYTES
@@ -154,12 +185,13 @@ export class MeshSwarm implements Swarm {
         unseen += part.length
         if (unseen < PROGRESS_BYTES) continue
         unseen = 0
-        progress?.()
+        for (const notify of waiting) notify()
       }
       return decodePieceAnswer(parts)
     } finally {
+      waiting.delete(progress)
       slots.leave()
-      if (slots.idle) this.#slots.delete(peer)
+      if (slots.idle) this.#queues.delete(peer)
     }
   }
 
@@ -179,6 +211,23 @@ export class MeshSwarm implements Swarm {
     for await (const blob of decodeBundle(this.#mesh.request(peer, 'bundle', encodeBundleAsk(ask), options))) {
       this.#received += blob.bytes.length
       yield blob
+    }
+  }
+
+  isWorking(peer: string): Promise<boolean> {
+    const asking = this.#inquiries.get(peer) ?? this.#inquire(peer).finally(() => this.#inquiries.delete(peer))
+    this.#inquiries.set(peer, asking)
+    return asking
+  }
+
+  async #inquire(peer: string): Promise<boolean> {
+    // On the bulk channel, the answer comes after the blobs that the peer has sent already.
+    const options = { signal: deadline(this.near(peer) ? NEAR_INQUIRY_MS : FAR_INQUIRY_MS), limit: 1, bulk: true }
+    try {
+      return (await collect(this.#mesh.request(peer, 'working', Buffer.of(), options), 1))[0] === 1
+    } catch {
+      // The peer is silent, or too old for this request.
+      return false
     }
   }
 

@@ -66,6 +66,8 @@ export class TransferPeers {
   #lostHome = false
   /** True while this node fetches for its site from another site. */
   #fetchesFromOtherSite = false
+  /** True if the home gets the blob from another node. */
+  #isHomeIndirect = false
   #cutOff = false
   /** How many groups of peers were asked: first the directly connected ones, then the relayed ones. */
   #askedGroups = 0
@@ -85,6 +87,10 @@ export class TransferPeers {
     return this.#lostHome
   }
 
+  get hasHome(): boolean {
+    return [...this.#followed.values()].some(({ home }) => home)
+  }
+
   isHome(peer: string): boolean {
     return this.#followed.get(peer)?.home ?? false
   }
@@ -100,9 +106,10 @@ export class TransferPeers {
     return this.#cutOff
   }
 
-  /** True if this node would be the next home after those that it tried. */
-  get isSuccessor(): boolean {
+  /** True if this node would be the next one to fetch from the primary. A region leaves that to its hubs. */
+  get mayHelp(): boolean {
     const { swarm } = this.#parts
+    if (this.#isHomeIndirect || !swarm.isTopLevel(swarm.self)) return false
     this.#successor ??= this.#firstOf(this.#interested)
     return this.#successor === undefined || this.#firstOf([swarm.self, this.#successor]) === swarm.self
   }
@@ -187,16 +194,38 @@ export class TransferPeers {
   meet(peer: string, alike = false): void {
     const { swarm, scope, plan } = this.#parts
     if (peer === swarm.self) return
-    // The node that fetches for a site gains nothing from the site's other nodes, and these leave requests to other sites to it.
-    if (swarm.near(peer) === this.#fetchesFromOtherSite) return
+    const isUsable = swarm.isEntitled(peer, scope)
+    // The location of a node that is not connected is unknown.
+    if (isUsable && !this.#isPartner(peer)) return
     if (alike) plan.meet(peer)
     if (!this.#tried.has(peer)) {
       this.#interested.add(peer)
       if (this.#successor !== undefined) this.#successor = this.#firstOf([this.#successor, peer])
     }
+    if (isUsable) this.#consider(peer)
+    else if (alike) this.#askNeighbours()
+  }
+
+  /** The node that fetches for a site gains nothing from the site's other nodes, and these leave requests to other sites to it. */
+  #isPartner(peer: string): boolean {
+    return this.#parts.swarm.near(peer) !== this.#fetchesFromOtherSite
+  }
+
+  /** In a large fleet, a node is connected to few of the nodes that its home names, so it tries its own peers. */
+  #askNeighbours(): void {
+    const { swarm, scope, plan } = this.#parts
+    if (plan.isSparse) return
+    plan.isSparse = true
+    const peers = swarm.entitled(scope).filter((peer) => this.#isPartner(peer) && !this.#tried.has(peer))
+    const ranked = peers.map((peer) => ({ peer, far: distance(swarm.self, peer) })).sort((a, b) => a.far - b.far)
+    for (const { peer } of ranked.slice(0, FOLLOWED)) this.#consider(peer)
+  }
+
+  /** Follows the peer if there is room, or in place of a farther one. */
+  #consider(peer: string): void {
     if (this.#followed.has(peer)) return
     const farthest = this.#followed.size >= FOLLOWED ? this.#farthest(peer) : undefined
-    if (farthest === peer || !swarm.entitled(scope).includes(peer)) return
+    if (farthest === peer) return
     if (farthest !== undefined) this.#unfollow(farthest)
     this.#follow(peer, false)
   }
@@ -249,7 +278,7 @@ export class TransferPeers {
     if (home) this.#forget(peer)
     const followed = { waiting: true, home, standsIn, stop: new AbortController() }
     this.#followed.set(peer, followed)
-    this.#parts.plan.join(peer)
+    this.#parts.plan.join(peer, false, !this.#parts.swarm.near(peer))
     this.#parts.run(this.#listen(peer, followed, patienceMs))
   }
 
@@ -291,7 +320,11 @@ export class TransferPeers {
   }
 
   #learn(peer: string, news: SwarmNews, first: boolean): void {
-    const { geometry, plan } = this.#parts
+    const { geometry, plan, clock } = this.#parts
+    if (news.fetching && this.isHome(peer)) {
+      this.#isHomeIndirect = news.fetching === 'peer'
+      plan.excuse(peer, clock.now())
+    }
     if (news.have?.pieceLeaves === geometry.pieceLeaves) {
       const map = Bitmap.parse(news.have.bitmap, geometry.pieces)
       if (first && map?.full) plan.holds(peer)

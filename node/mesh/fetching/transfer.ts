@@ -1,6 +1,6 @@
 /**
- * One blob on its way into this node, shared by all its readers. The plan decides which pieces to request from which source; this class
- * sends the requests, verifies every piece before any reader sees it, and returns bytes in order while others still arrive. It finds the
+ * One blob on its way into this node, shared by all its readers. The plan decides which pieces to request from which source, and
+ * piece-requests.ts fetches and verifies them. This class returns bytes in order while others still arrive. It finds the
  * sources itself: the blob's home (the node that fetches it for the others), the primary, and finally every connected peer.
  *
  * A download, from beginning to end:
@@ -25,14 +25,16 @@ import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import type { Pulse } from '../../../protocol/runtime/pulse.js'
 import type { IncomingBlob } from '../../cache/store.js'
 import { blobUnavailable } from './blob-unavailable.js'
+import { isHomeSlow } from './helping.js'
 import type { MemoryBudget } from './memory-budget.js'
-import { type Geometry, geometryOf, spanOf } from './pieces.js'
+import { PieceRequests } from './piece-requests.js'
+import { type Geometry, geometryOf } from './pieces.js'
 import type { PrimaryRanges } from './primary-bytes.js'
 import { PrimarySource } from './primary-source.js'
 import { ReceivedPieces, type VerifiedPiece } from './received-pieces.js'
-import { type Demand, type PieceRequest, PRIMARY, RequestPlan } from './request-plan.js'
+import { type Demand, PRIMARY, RequestPlan } from './request-plan.js'
 import { STANDSTILL_MS, Standstill } from './standstill.js'
-import { isGone, isRefusal, isRubbish, type Swarm } from './swarm.js'
+import type { Swarm } from './swarm.js'
 import { TransferPeers } from './transfer-peers.js'
 
 export interface TransferParts {
@@ -54,18 +56,13 @@ export interface TransferParts {
 
 export type TransferOutcome = 'complete' | 'failed' | 'stopped'
 
-/** A request in flight. */
-interface RunningRequest extends PieceRequest {
-  stop: AbortController
-}
-
 const LINGER_MS = 5000
 /** Maximum number of bytes requested from one peer at a time. */
 const UNDER_WAY_BYTES = 2_097_152
 /** With this many pieces in flight, updates from peers need no immediate reaction. */
 const BUSY = 4
-/** The home gets this much time alone. It is helped if the rest of the blob would take longer than the second value. */
-const [HELP_AFTER_MS, HELP_MS] = [2000, 10_000]
+/** Peers are told to go on waiting for this long after the last progress, which bridges a short outage. */
+const STALLED_MS = 12_000
 /** Buffer of a reader. With many readers, these buffers dominate the cost of a cold start. */
 const READ_BYTES = 131_072
 
@@ -81,10 +78,9 @@ export class Transfer {
   readonly #standstill: Standstill
   readonly #stop = new AbortController()
   readonly #work = new Set<Promise<void>>()
-  readonly #asks = new Set<RunningRequest>()
+  readonly #requests: PieceRequests
   readonly #endLeave: () => void
   readonly #begunMs: number
-  #aloneMs: number | undefined
   #settle: (outcome: TransferOutcome) => void = () => undefined
   #first: 'peer' | 'primary' | undefined
   #error: RegistryError | undefined
@@ -114,6 +110,16 @@ export class Transfer {
     this.#primary = new PrimarySource({ stored, scope, geometry, primary, clock, learn, signal })
     const [changed, run] = [() => this.#onUpdate(), (work: Promise<void>) => this.#run(work)]
     this.#peers = new TransferPeers({ stored, scope, geometry, plan, swarm, clock, changed, run })
+    const keep = this.#keep.bind(this)
+    this.#requests = new PieceRequests({
+      ...parts,
+      geometry,
+      plan,
+      primary: this.#primary,
+      peers: this.#peers,
+      keep,
+      signal,
+    })
     this.#standstill = new Standstill({
       clock,
       hasAnswered: (withinMs) => primary.reachable && (primary.quietMs ?? 0) < withinMs,
@@ -122,7 +128,9 @@ export class Transfer {
         this.#pump()
       },
     })
-    this.#endLeave = swarm.onLeave((peer) => this.#drop(peer))
+    this.#endLeave = swarm.onLeave((peer) => {
+      if (this.#requests.drop(peer)) this.#pump()
+    })
     this.done = new Promise((resolve) => {
       this.#settle = resolve
     })
@@ -147,6 +155,13 @@ export class Transfer {
   /** True if this node fetches from the primary in addition to the home. */
   get helps(): boolean {
     return this.#plan.helps
+  }
+
+  /** The source that this node is waiting for, as long as its peers should wait, too. */
+  get fetching(): 'primary' | 'peer' | undefined {
+    const quietMs = this.#parts.clock.now() - Math.max(this.#begunMs, this.#plan.progressMs)
+    if (this.#outcome || quietMs > STALLED_MS) return undefined
+    return this.#peers.hasHome ? 'peer' : 'primary'
   }
 
   /** True if nobody should wait for pieces that are not here yet. */
@@ -293,19 +308,20 @@ export class Transfer {
     if (this.#pumping || this.#outcome) return
     this.#pumping = true
     const nowMs = this.#parts.clock.now()
-    this.#plan.backup = this.#mayBackUpHome
-    this.#aloneMs ??= this.#slowness(nowMs)
-    this.#plan.hasFarWindow = this.#aloneMs !== undefined
-    // Whether this node is the home's successor is expensive to determine, and matters only in this case.
-    const mayHelp = this.#aloneMs !== undefined && this.#primary.helps && this.#peers.isSuccessor
-    this.#plan.aloneMs = mayHelp ? this.#aloneMs : undefined
-    this.#giveUp(nowMs)
+    const tookMs = nowMs - this.#begunMs
+    this.#plan.hasFarWindow ||= isHomeSlow(tookMs, this.#plan.have)
+    const mayHelp = this.#plan.hasFarWindow && this.#primary.helps && this.#peers.mayHelp
+    this.#plan.aloneMs = mayHelp ? tookMs / Math.max(this.#plan.fromPeers, 1) : undefined
+    for (const late of this.#plan.overdue(nowMs)) {
+      this.#wasPrimaryLate ||= late.source === PRIMARY
+      this.#requests.giveUp(late)
+    }
     let full = false
     const room = (): boolean => {
       full = !this.#parts.budget.take(this.#geometry.pieceBytes)
       return !full
     }
-    for (const ask of this.#plan.next(nowMs, room)) this.#begin(ask)
+    for (const ask of this.#plan.next(nowMs, room)) this.#run(this.#requests.send(ask))
     this.#pumping = false
     if (full) this.#awaitRoom()
     else if (this.#plan.isMissingPieces && (this.#peers.hasLostHome || this.#idle)) this.#seek()
@@ -319,14 +335,6 @@ export class Transfer {
   /** Updates from peers are frequent. While enough pieces are in flight, they are taken into account when the next piece arrives. */
   #onUpdate(): void {
     if (this.#plan.underWay < BUSY) this.#pump()
-  }
-
-  /** The time per piece if the whole blob would take long at the present rate, which means that the home or its line is slow. */
-  #slowness(nowMs: number): number | undefined {
-    const tookMs = nowMs - this.#begunMs
-    const { count, size } = this.#plan.have
-    const eachMs = tookMs / Math.max(count, 1)
-    return tookMs > HELP_AFTER_MS && eachMs * (size - count) > HELP_MS ? eachMs : undefined
   }
 
   #awaitRoom(): void {
@@ -364,12 +372,6 @@ export class Transfer {
     return blobUnavailable(this.#parts.stored, this.#parts.name, this.#primary.reachable)
   }
 
-  /** True if late pieces of the home may be requested from the primary. After an outage the home is late in any case. */
-  get #mayBackUpHome(): boolean {
-    const { hasStood, isGraceOver } = this.#standstill
-    return this.#primary.helps && (!hasStood || isGraceOver || this.#peers.isOwnHome)
-  }
-
   /** After an outage, the home tries the primary first, even if the primary is not yet known to be back. */
   get #mayAskPrimary(): boolean {
     const wasCutOff = this.#standstill.hasStood || (this.#peers.cutOff && this.#plan.have.count > 0)
@@ -383,19 +385,6 @@ export class Transfer {
     const found = this.#peers.seekStandIn()
     this.changed.beat()
     return found
-  }
-
-  #giveUp(nowMs: number): void {
-    for (const { source, first } of this.#plan.overdue(nowMs)) {
-      for (const asked of this.#asks) {
-        const late = asked.source === source && first >= asked.first && first < asked.first + asked.count
-        if (late) asked.stop.abort(new RegistryError('unavailable', 'It took too long'))
-      }
-      this.#wasPrimaryLate ||= source === PRIMARY
-      if (source === PRIMARY) continue
-      this.#parts.swarm.reportSilent(source)
-      this.#drop(source)
-    }
   }
 
   #watchTime(nowMs: number): void {
@@ -417,82 +406,6 @@ export class Transfer {
         this.#finish()
       })
     this.#work.add(tracked)
-  }
-
-  #begin(ask: PieceRequest): void {
-    const asked = { ...ask, stop: new AbortController() }
-    this.#asks.add(asked)
-    const work = ask.source === PRIMARY ? this.#askPrimary(asked) : this.#askPeer(asked)
-    this.#run(work.finally(() => this.#over(asked)))
-  }
-
-  #over(asked: RunningRequest): void {
-    const { source, first, count } = asked
-    this.#asks.delete(asked)
-    if (source === PRIMARY) this.#plan.runEnded()
-    for (let piece = first; piece < first + count; piece++) this.#plan.ended(source, piece)
-    this.#parts.budget.give(this.#geometry.pieceBytes)
-  }
-
-  async #askPrimary({ first, count, stop }: RunningRequest): Promise<void> {
-    let index = first
-    try {
-      const progress = (): void => this.#plan.progress(PRIMARY, this.#parts.clock.now())
-      for await (const piece of this.#primary.run(first, count, stop.signal, progress)) {
-        await this.#keep(PRIMARY, index, piece)
-        this.#plan.ended(PRIMARY, index++)
-      }
-    } catch {
-      // The reason does not matter here: missing pieces are requested elsewhere, and if no source has them the reader gets an error.
-      if (!this.#primary.helps) this.#plan.usesPrimary = false
-    }
-  }
-
-  async #askPeer({ source, first, stop }: RunningRequest): Promise<void> {
-    let piece: VerifiedPiece | undefined
-    try {
-      piece = await this.#pieceOf(source, first, stop.signal)
-    } catch (error) {
-      if (!this.#outcome) this.#failed(source, first, error)
-      return
-    }
-    if (piece) return this.#keep(source, first, piece)
-    this.#drop(source)
-    this.#parts.swarm.reportWrongPiece(source)
-  }
-
-  /** Returns undefined if the response does not belong to the blob. */
-  async #pieceOf(peer: string, index: number, signal: AbortSignal): Promise<VerifiedPiece | undefined> {
-    const { stored, scope, swarm, budget, clock, verify } = this.#parts
-    const { start, end, first, count } = spanOf(this.#geometry, index)
-    const ask = { digest: stored.digest, scope, first, count, ...this.#peers.requestFlags(peer) }
-    let memory: Uint8Array | undefined
-    const answer = await swarm.piece(peer, ask, end - start, signal, {
-      progress: () => this.#plan.progress(peer, clock.now()),
-      memory: () => {
-        memory = budget.memory(end - start)
-        return memory
-      },
-    })
-    const leaves = answer.first === first ? verify(stored, first, answer) : undefined
-    const { bytes, proof } = answer
-    // Only a complete piece in the provided buffer can be reused: other memory belongs to someone else, and an incomplete piece may still
-    // be written to.
-    return leaves && { bytes, proof, leaves, memory: bytes.buffer === memory?.buffer ? memory : undefined }
-  }
-
-  #failed(peer: string, piece: number, error: unknown): void {
-    if (isRubbish(error)) this.#parts.swarm.reportWrongPiece(peer)
-    else if (this.#peers.isHome(peer) && isRefusal(error)) this.#peers.homeRefused(peer)
-    const spent = this.#plan.failed(peer, piece)
-    if (spent || isGone(error) || isRubbish(error)) this.#drop(peer)
-  }
-
-  #drop(peer: string): void {
-    if (!this.#peers.drop(peer)) return
-    const gone = new RegistryError('unavailable', 'The peer is gone', { code: 'peer_gone' })
-    for (const { source, stop } of this.#asks) if (source === peer) stop.abort(gone)
-    this.#pump()
   }
 
   /** A disk error ends the transfer; no peer is to blame. */
@@ -527,7 +440,7 @@ export class Transfer {
     this.#endLeave()
     const reason = error ?? new RegistryError('unavailable', 'The transfer is complete')
     this.#stop.abort(reason)
-    for (const { stop } of this.#asks) stop.abort(reason)
+    this.#requests.close(reason)
     this.#peers.close(reason)
     this.changed.beat()
     this.#settle(outcome)

@@ -63,8 +63,10 @@ const WAITING = 64
 const ALL_AT_ONCE = 16
 const ALL_WAITING = 1024
 
-/** Updates are collected for this long before they are sent; the first ones are the most urgent. */
+/** The least time between two updates; the first ones are the most urgent. */
 const [FIRST_NEWS_MS, NEWS_MS] = [5, 100]
+/** A peer that waits for this node hears from it at least this often. */
+const SIGN_OF_LIFE_MS = 500
 const FIRST_PIECES = 16
 const NEWS_PIECES = 4096
 const NEWS_PEERS = 64
@@ -76,11 +78,7 @@ export class BlobServer {
   readonly #limits: BandwidthLimits
   readonly #clock: TimerClock
   readonly #slots = new Map<string, Slots>()
-  /**
-   * One for top-level nodes and one for the others: nodes of a region and hubs of other regions are not connected, and could not exchange
-   * pieces.
-   */
-  readonly #rosters = [new Rosters(), new Rosters()] as const
+  readonly #rosters = new Rosters()
   readonly #all = new Slots(ALL_AT_ONCE, ALL_WAITING)
   #served = 0
 
@@ -98,6 +96,7 @@ export class BlobServer {
     this.#entitled = entitled
     mesh.handle('piece', (from, payload, signal) => this.#piece(from, decodePieceAsk(payload), signal))
     mesh.handle('bundle', (from, payload, signal) => this.#bundle(from, decodeBundleAsk(payload), signal))
+    mesh.handle('working', (from) => this.#working(from))
     mesh.handle('swarm', (from, payload, signal) => this.#swarm(from, decodeSwarmAsk(payload), signal))
   }
 
@@ -145,6 +144,10 @@ export class BlobServer {
     } finally {
       leave()
     }
+  }
+
+  async *#working({ peer }: ConnectedPeer): AsyncGenerator<Uint8Array, void, undefined> {
+    yield Uint8Array.of(Number(this.#slots.has(peer) && this.#holdings.reachable))
   }
 
   /** Waits for a slot. The returned function releases it. */
@@ -209,15 +212,16 @@ export class BlobServer {
     const stored = await this.#check(from, ask)
     const fetch = ask.fetch && this.#mayMakeFetch(from, ask)
     const transfer = this.#holdings.holds(stored.digest) ? undefined : await this.#following(stored, ask.scope, fetch)
-    const rosters = this.#rosters[this.#mesh.isTopLevel(from.peer) ? 0 : 1]
-    const roster = rosters.join(stored.digest, from.peer)
+    // Pieces are not exchanged between a region and the hubs of others, nor between this site's nodes and those that fetch for other sites.
+    const group = `${stored.digest} ${this.#mesh.near(from.peer) ? 'near' : this.#mesh.isTopLevel(from.peer)}`
+    const roster = this.#rosters.join(group, from.peer)
     transfer?.meet(from.peer)
     const listening = withResolvers<void>()
     const whole = fetch ? transfer?.whole(listening.promise) : undefined
     try {
       yield* news(from.peer, { roster, transfer, stored, fetch, clock: this.#clock, signal })
     } finally {
-      rosters.leave(stored.digest, from.peer)
+      this.#rosters.leave(group, from.peer)
       listening.resolve()
       await whole
     }
@@ -271,10 +275,16 @@ async function* news(
     have: transfer ? transfer.map() : everything(stored),
     peers: first.flatMap((peer) => (peer === undefined || peer === to ? [] : [peer])),
   })
-  const pulses = transfer ? [roster.joined, transfer.changed] : [roster.joined]
+  const due = new Pulse()
+  const pulses = transfer ? [roster.joined, transfer.changed, due] : [roster.joined]
   const { pieces } = geometryOf(stored.size)
   // A complete transfer closes at once, before its last pieces have been reported.
   const whole = (): boolean => !transfer || transfer.arrivals.length === pieces
+  const change = async (): Promise<void> => {
+    const cancel = fetch && !whole() ? clock.after(SIGN_OF_LIFE_MS, () => due.beat()) : undefined
+    await Pulse.any(pulses, { signal })
+    cancel?.()
+  }
   while (!signal.aborted && (whole() || transfer?.open)) {
     if (fetch && transfer?.cutOff) throw cutOff()
     const add = transfer?.arrivals.slice(told, told + NEWS_PIECES) ?? []
@@ -282,10 +292,11 @@ async function* news(
     told += add.length
     introduced += others.length
     const peers = others.flatMap((peer) => (peer === undefined || peer === to ? [] : [peer]))
-    if (add.length + peers.length > 0) yield encodeSwarmNews({ add, peers, helps: transfer?.helps ?? false })
-    if (told < (transfer?.arrivals.length ?? 0) || introduced < roster.peers.length) continue
-    await Pulse.any(pulses, { signal })
-    await pause(clock, told < FIRST_PIECES ? FIRST_NEWS_MS : NEWS_MS, signal)
+    const fetching = fetch ? transfer?.fetching : undefined
+    const hasNews = add.length + peers.length > 0
+    if (hasNews || fetching) yield encodeSwarmNews({ add, peers, fetching, helps: transfer?.helps ?? false })
+    if (hasNews) await pause(clock, told < FIRST_PIECES ? FIRST_NEWS_MS : NEWS_MS, signal)
+    else if (told === (transfer?.arrivals.length ?? 0) && introduced === roster.peers.length) await change()
   }
 }
 

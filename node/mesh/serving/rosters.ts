@@ -1,5 +1,4 @@
 /** Records which peers follow which blob at this node. A home uses it to introduce nodes that want the same bytes to each other. */
-import type { Digest } from '../../../protocol/records/files.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
 
 export interface Roster {
@@ -10,22 +9,22 @@ export interface Roster {
 }
 
 export class Rosters {
-  readonly #rosters = new Map<Digest, Roster>()
+  readonly #rosters = new Map<string, Roster>()
 
-  /** The caller must call `leave` with the same arguments. */
-  join(digest: Digest, peer: string): Roster {
-    const roster = this.#rosters.get(digest) ?? { joined: new Pulse(), peers: [] }
-    this.#rosters.set(digest, roster)
+  /** `group` names a blob and the peers that can exchange it. The caller must call `leave` with the same arguments. */
+  join(group: string, peer: string): Roster {
+    const roster = this.#rosters.get(group) ?? { joined: new Pulse(), peers: [] }
+    this.#rosters.set(group, roster)
     roster.peers.push(peer)
     roster.joined.beat()
     return roster
   }
 
-  leave(digest: Digest, peer: string): void {
-    const roster = this.#rosters.get(digest)
+  leave(group: string, peer: string): void {
+    const roster = this.#rosters.get(group)
     const at = roster?.peers.indexOf(peer) ?? -1
     if (!roster || at < 0) return
     roster.peers[at] = undefined
-    if (roster.peers.every((other) => other === undefined)) this.#rosters.delete(digest)
+    if (roster.peers.every((other) => other === undefined)) this.#rosters.delete(group)
   }
 }

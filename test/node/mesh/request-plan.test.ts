@@ -140,7 +140,7 @@ test('without room in memory, nothing more is requested', () => {
 test('a piece of a silent source is requested from another peer, later from the primary, and then given up', () => {
   const plan = newPlan(1)
   give(plan, 'slow', [0])
-  plan.backup = true
+  plan.usesPrimary = true
   assert.equal(plan.next(0, room).length, 1)
   give(plan, 'other', [0])
   assert.deepEqual(plan.next(1000, room), [])
@@ -152,6 +152,18 @@ test('a piece of a silent source is requested from another peer, later from the 
     ['slow'],
   )
   assert.deepEqual(plan.next(4700, room), [{ source: PRIMARY, first: 0, count: 1 }])
+})
+
+test('a home that says that it is fetching is waited for, unless it withholds a piece that it has', () => {
+  for (const hasIt of [false, true]) {
+    const plan = newPlan(1)
+    plan.join('home', true)
+    if (hasIt) plan.has('home', 0)
+    assert.equal(plan.next(0, room).length, 1)
+    plan.excuse('home', 9000)
+    assert.equal(plan.overdue(10_000).length, Number(hasIt))
+    assert.equal(plan.overdue(13_000).length, 1)
+  }
 })
 
 test('if other peers answer fast, a silent newcomer is given no more time than they take', () => {
