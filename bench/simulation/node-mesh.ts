@@ -174,8 +174,13 @@ export class NodeMesh implements Neighbours {
     signal: AbortSignal,
     answer: PendingResponse,
   ): Promise<void> {
+    // A short message must not overtake a long one of the same response.
+    const inOrder: (() => void)[] = []
+    const next = (): void => inOrder.shift()?.()
     const say = (bytes: number, arrived: () => void): void => {
-      if (!signal.aborted) this.#network.message(this.host, from.host, FRAME_BYTES + bytes, arrived)
+      if (signal.aborted) return
+      inOrder.push(arrived)
+      this.#network.message(this.host, from.host, FRAME_BYTES + bytes, next)
     }
     try {
       let parts = 0
