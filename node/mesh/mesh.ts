@@ -25,7 +25,7 @@ import {
   MAX_GOSSIP_BYTES,
   validator,
 } from './connections/gossip.js'
-import { DIAL_MS, forgetOthers, type MeshNode, newMeshNode } from './connections/libp2p.js'
+import { DIAL_MS, type MeshNode, newMeshNode, peerStoreSweep } from './connections/libp2p.js'
 import { type NodeLocation, PeerLocations } from './connections/locations.js'
 import { isRelayed, relayedAddresses, relayForPeers } from './connections/relay.js'
 import { type Offence, type RateLimitedAction, Reputation } from './connections/reputation.js'
@@ -116,6 +116,7 @@ export class Mesh {
   #node: MeshNode | undefined
   #channels: BulkChannels | undefined
   #dialer: Dialer | undefined
+  #sweepPeerStore: (() => Promise<void>) | undefined
   #self: string | undefined
   #review: NodeJS.Timeout | undefined
 
@@ -158,6 +159,7 @@ export class Mesh {
     this.#node = node
     this.#self = node.peerId.toString()
     this.#dialer = this.#newDialer(node)
+    this.#sweepPeerStore = peerStoreSweep(node, this.#members)
     this.#relayed = relayForPeers(node)
     node.addEventListener('peer:connect', ({ detail }) => this.#connected(detail))
     node.addEventListener('peer:disconnect', ({ detail }) => this.#disconnected(detail))
@@ -197,6 +199,11 @@ export class Mesh {
   introduce(list: readonly PeerAddresses[], areAll = false): void {
     if (areAll) this.#dialer?.forgetOthers(list)
     this.#dialer?.introduce(list)
+  }
+
+  /** Dials the missing peers soon, however often that has failed. Call it when the network is back. */
+  redial(): void {
+    this.#dialer?.resetBackoff()
   }
 
   /** Makes a single attempt to connect. Throws if it fails or is refused. */
@@ -321,7 +328,7 @@ export class Mesh {
       if (isExpired(certificate, this.#options.logTime()) || this.#options.revoked(certificate)) this.expel(peer)
     }
     void this.#dialRelayed()
-    if (this.#node) void forgetOthers(this.#node, this.#members)
+    void this.#sweepPeerStore?.()
   }
 
   /** Tries a direct connection to one of the relayed peers, at the addresses that it announces: it may be reachable by now. */

@@ -105,6 +105,16 @@ export class Dialer {
     for (const [peer, { failures }] of this.#known) if (failures > 0 && !kept.has(peer)) this.#known.delete(peer)
   }
 
+  /** Treats every peer as if it had just been introduced. */
+  resetBackoff(): void {
+    const { clock, self } = this.#options
+    for (const [peer, known] of this.#known) {
+      known.failures = 0
+      known.nextMs = clock.now() + (self < peer ? 0 : POLITE_MS)
+    }
+    this.wake()
+  }
+
   /** Call this when a connection was opened or closed. */
   changed(peer: string): void {
     const known = this.#known.get(peer)

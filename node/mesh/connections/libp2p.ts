@@ -6,7 +6,6 @@ import { generateKeyPairFromSeed, privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { type GossipSub, type GossipsubOpts, gossipsub } from '@libp2p/gossipsub'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, PeerId } from '@libp2p/interface'
-import { mdns } from '@libp2p/mdns'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
@@ -14,6 +13,8 @@ import { createLibp2p } from 'libp2p'
 import { rawPublicKey } from '../../../protocol/log/checkpoint.js'
 import { provideWithResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { privateKeyOf } from '../../membership/key.js'
+import { corkWrites } from './corking.js'
+import { multicastDiscovery } from './multicast.js'
 import { speaksOther } from './negotiation.js'
 import { pingConnections } from './ping.js'
 import { type CertificateExchange, SECURED, secured } from './secured.js'
@@ -82,7 +83,7 @@ export async function newMeshNode(options: MeshNodeOptions): Promise<MeshNode> {
       reconnectRetries: 0,
     },
     connectionMonitor: { enabled: false },
-    peerDiscovery: options.mdns ? [mdns({ serviceTag: serviceTag(options.mdns.fleet) })] : [],
+    peerDiscovery: options.mdns ? [multicastDiscovery(options.mdns.fleet)] : [],
     services: {
       identify: identify(),
       gossip: gossipsub(options.gossip),
@@ -95,17 +96,21 @@ export async function newMeshNode(options: MeshNodeOptions): Promise<MeshNode> {
     start: false,
   })
   pingConnections(node)
+  node.addEventListener('connection:open', ({ detail }) => corkWrites(detail))
   return node
 }
 
-/** Clears the peer store, in which libp2p remembers every peer it ever dialled or met, except current members. */
-export async function forgetOthers(
-  { peerStore }: Pick<MeshNode, 'peerStore'>,
+/**
+ * libp2p remembers every peer that it ever dialled or met. The returned function makes it forget all except the current members. It keeps
+ * its own list, because listing the peer store decodes every record.
+ */
+export function peerStoreSweep(
+  node: Pick<MeshNode, 'peerStore' | 'addEventListener'>,
   members: { has(peer: string): boolean },
-): Promise<void> {
-  for (const { id } of await peerStore.all()) if (!members.has(id.toString())) await peerStore.delete(id)
-}
-
-function serviceTag(fleet: string): string {
-  return `_cairn-${fleet.toLowerCase().slice(0, 40)}._udp.local`
+): () => Promise<void> {
+  const stored = new Map<string, PeerId>()
+  node.addEventListener('peer:update', ({ detail: { peer } }) => stored.set(peer.id.toString(), peer.id))
+  return async () => {
+    for (const [peer, id] of stored) if (!members.has(peer) && stored.delete(peer)) await node.peerStore.delete(id)
+  }
 }

@@ -1,37 +1,93 @@
 /**
- * Pings every connection from time to time: a dead one is closed, and the round trip is measured. It replaces libp2p's monitor, which pings
- * all connections at the same moment, each over a new stream: sixteen nodes on one machine stood still for it every ten seconds.
+ * Closes dead connections, and measures round trips. Whatever arrives on a connection shows that the peer lives, so a ping is sent only
+ * when something that this node sent got no reply, when the connection was quiet for long, or when the round trip is due to be measured.
+ * libp2p's own monitor pings all connections at the same moment, each over a new stream.
  */
-import { setTimeout as pause } from 'node:timers/promises'
-import type { Connection, Libp2p } from '@libp2p/interface'
-import { deadline } from '../../../protocol/runtime/deadline.js'
+import type { Connection, Libp2p, MessageStream } from '@libp2p/interface'
 
-/** The part of yamux that libp2p's own type leaves out: `ping` sends one frame and waits for the reply. */
-interface Pinging {
-  muxer?: { ping(options: { signal: AbortSignal }): Promise<number> }
+/** The parts that libp2p's own type leaves out: the socket, and yamux's `ping`, which sends one frame and waits for the reply. */
+interface ConnectionInternals {
+  maConn?: MessageStream
+  muxer?: { ping(): Promise<number> }
 }
 
-const EVERY_MS = 10_000
+export const PING_TICK_MS = 2500
 const SILENCE_MS = 10_000
+/** The time for which a connection may be quiet grows with their number, so that a node handles a ping about every two seconds. */
+const [QUIET_MIN_MS, QUIET_EACH_MS, QUIET_MAX_MS] = [10_000, 2000, 60_000]
+/** The interval between two measurements of the round trip doubles from the first to the second. */
+const [MEASURE_MIN_MS, MEASURE_MAX_MS] = [7500, 600_000]
+
+/** Decides when one connection is pinged. */
+export class PingSchedule {
+  /** Keeps connections that were opened together, and the two ends of each, from being pinged together. */
+  readonly #jitter: number
+  #traffic: 'none' | 'sent' | 'heard' = 'none'
+  #quietMs = 0
+  #unmeasuredMs = 0
+  #measureMs = MEASURE_MIN_MS
+
+  constructor(random: () => number) {
+    this.#jitter = 0.75 + random() / 2
+  }
+
+  heard(): void {
+    this.#traffic = 'heard'
+  }
+
+  sent(): void {
+    if (this.#traffic === 'none') this.#traffic = 'sent'
+  }
+
+  /** Call this every PING_TICK_MS with the number of the node's connections. Returns true if a ping is due. */
+  tick(connections: number): boolean {
+    this.#quietMs = this.#traffic === 'heard' ? 0 : this.#quietMs + PING_TICK_MS
+    this.#unmeasuredMs += PING_TICK_MS
+    const idleMs = Math.min(QUIET_MAX_MS, Math.max(QUIET_MIN_MS, connections * QUIET_EACH_MS))
+    const isDoubted = this.#traffic === 'sent' || this.#quietMs >= idleMs * this.#jitter
+    this.#traffic = 'none'
+    if (!isDoubted && this.#unmeasuredMs < this.#measureMs * this.#jitter) return false
+    this.#unmeasuredMs = 0
+    this.#measureMs = Math.min(2 * this.#measureMs, MEASURE_MAX_MS)
+    return true
+  }
+}
 
 export function pingConnections(node: Pick<Libp2p, 'addEventListener'>): void {
-  node.addEventListener('connection:open', ({ detail }) => void attend(detail))
+  const schedules = new Map<Connection, PingSchedule>()
+  const timer = setInterval(() => {
+    for (const [connection, schedule] of schedules) {
+      if (connection.status !== 'open') schedules.delete(connection)
+      else if (schedule.tick(schedules.size)) void ping(connection)
+    }
+  }, PING_TICK_MS).unref()
+  node.addEventListener('connection:open', ({ detail }) => schedules.set(detail, watch(detail)))
+  node.addEventListener('stop', () => clearInterval(timer))
 }
 
-/**
- * Pings until the connection closes, or closes it when the peer is silent. `rtt`, in milliseconds, is the shortest measured so far, so that
- * a busy machine (for instance while many peers connect) makes no peer look more distant.
- */
-async function attend(connection: Connection & Pinging): Promise<void> {
-  const closed = new AbortController()
-  connection.addEventListener('close', () => closed.abort(), { once: true })
+function watch({ maConn: socket }: Connection & ConnectionInternals): PingSchedule {
+  const schedule = new PingSchedule(Math.random)
+  if (!socket) return schedule
+  socket.addEventListener('message', () => schedule.heard())
+  const send = socket.send.bind(socket)
+  socket.send = (data) => {
+    schedule.sent()
+    return send(data)
+  }
+  return schedule
+}
+
+/** `rtt`, in milliseconds, is the shortest measured so far, so that a busy machine makes no peer look more distant. */
+async function ping(connection: Connection & ConnectionInternals): Promise<void> {
+  if (!connection.muxer) return
+  const close = (error: Error) => connection.status === 'open' && connection.abort(error)
+  const timer = setTimeout(() => close(new Error('The peer does not answer a ping')), SILENCE_MS).unref()
   try {
-    while (connection.status === 'open' && connection.muxer) {
-      await pause(EVERY_MS * (0.5 + Math.random()), undefined, { signal: closed.signal, ref: false })
-      const rtt = await connection.muxer.ping({ signal: deadline(SILENCE_MS, closed.signal) })
-      connection.rtt = Math.min(rtt, connection.rtt ?? rtt)
-    }
+    const rtt = await connection.muxer.ping()
+    connection.rtt = Math.min(rtt, connection.rtt ?? rtt)
   } catch (error) {
-    if (connection.status === 'open') connection.abort(error as Error)
+    close(error as Error)
+  } finally {
+    clearTimeout(timer)
   }
 }

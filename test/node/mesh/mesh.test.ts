@@ -6,7 +6,7 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
-import { forgetOthers, peerOf } from '../../../node/mesh/connections/libp2p.js'
+import { peerOf, peerStoreSweep } from '../../../node/mesh/connections/libp2p.js'
 import type { ConnectedPeer, Mesh } from '../../../node/mesh/mesh.js'
 import { issueCertificate } from '../../../protocol/trust/certificate.js'
 import { until } from '../../support/fleet.js'
@@ -337,8 +337,9 @@ test('an expired certificate ends a connection, and a renewed one keeps it', () 
 test('libp2p forgets peers that are not members', async () => {
   const node = await bareNode(randomBytes(32), '')
   const [there, gone] = await Promise.all([peerOf(randomBytes(32)), peerOf(randomBytes(32))])
+  const sweep = peerStoreSweep(node, new Set([there]))
   for (const peer of [there, gone]) await node.peerStore.save(peerIdFromString(peer), { protocols: ['/a'] })
-  await forgetOthers(node, new Set([there]))
+  await sweep()
   assert.deepEqual(
     (await node.peerStore.all()).map(({ id }) => id.toString()),
     [there],

@@ -275,6 +275,9 @@ test('an unreachable peer is dialled again with growing delays, while others are
   const tries = dialled.filter((peer) => peer === 'z-dead').length
   assert.ok(tries > 10 && tries < 25, `${tries} tries in ten minutes`)
   assert.equal(dialled.length - tries, 2)
+  dialled.length = 0
+  dialling.resetBackoff()
+  assert.deepEqual(dialled, ['z-dead'], 'the backoff ends when the network is back')
   await dialling.close()
   assert.equal(
     backoffMs(0, () => 0.5),
