@@ -19,7 +19,7 @@ import { Lending } from './cache/lending.js'
 import type { PrimaryLink } from './link/link.js'
 import { Notices } from './link/notices.js'
 import { Rebroadcast } from './mesh/connections/rebroadcast.js'
-import type { Mesh } from './mesh/mesh.js'
+import type { ConnectedPeer, Mesh } from './mesh/mesh.js'
 import { NodeBaselines } from './replica/baselines.js'
 import { LogFollower } from './replica/follow.js'
 import { RecordLoading, type RecordLoadingParts } from './replica/loading.js'
@@ -66,7 +66,7 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
   const { state } = replica
   const seesAll = () => repositories().includes('*')
   const ranges = new RangeFetch({
-    sources: () => logSources(mesh, link, repositories(), replica),
+    sources: () => logSources(mesh, link, repositories(), replica, hub),
     held: (start, end) => replica.entries(start, end),
     blame: (name) => mesh.blame(name, 'wrong_range'),
     seesAll,
@@ -156,12 +156,13 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
     log: (sentence, error) => log.warn(errorFields(error), sentence),
   })
   mesh.onGossip((bytes) => rebroadcast.receive(bytes, (unknown) => follow.receive(unknown)))
-  serveLog(mesh, replica, (from, scope) => {
+  const sees = (from: ConnectedPeer, scope: string) => {
     if (!covers(from.certificate.repositories, scope)) return false
     // An entry that is left out would be missing at that peer for good.
     if (isStale(scope)) throw new RegistryError('unavailable', 'What is known here is too old to be passed on')
     return true
-  })
+  }
+  serveLog(mesh, replica, sees, hub)
   return {
     ranges,
     repairer,

@@ -58,11 +58,15 @@ const RETRY_MAX_MS = 5_000
 const SILENCE_MS = 15_000
 const GOSSIP_MAX_BYTES = 64 * 1024
 const CATCH_UP_MS = 60_000
-/** Number of peers that are asked for their newest checkpoint whenever the primary does not answer or is not asked. */
+/** Number of peers that are asked for their newest checkpoint when neither the primary nor a hub has news. */
 const ASKED = 3
 const NOTE_MS = 5_000
 const MAX_NOTE_BYTES = 65_536
-/** The primary signs the time every 15 s, so an older checkpoint means that news did not get through. */
+/** The primary signs the time this often. Such checkpoints are not gossiped, so the nodes of a region ask for them. */
+const SIGNED_EVERY_MS = 15_000
+/** At this age, a node has asked one hub for a newer checkpoint in vain. */
+const OVERDUE_MS = 25_000
+/** An older checkpoint means that news did not get through. */
 const YOUNG_MS = 40_000
 /**
  * Probability with which a node turns to the primary when its region's hubs are silent. Not all of them should do so at once: those that do
@@ -109,6 +113,8 @@ export class LogFollower {
       const taken = items.every((item) => 'body' in item) ? items : []
       const verdict = await this.#options.replica.receive(taken, note, false, beginnings)
       if (verdict === 'behind') this.catchUp()
+      // Entries after a gap cannot be verified, but their checkpoint can, and the rest of the region has no feed to learn of it.
+      if (verdict === 'behind' && taken.length > 0 && this.#options.hasHub()) await this.#publish([], note)
       return verdict === 'applied' || (verdict === 'behind' && taken.length === 0) ? 'accept' : 'ignore'
     } catch (error) {
       if (error instanceof RegistryError && error.code === 'epoch_ended') return 'ignore'
@@ -237,10 +243,7 @@ export class LogFollower {
 
   /** Asks peers for their newest checkpoint while the primary is silent. */
   async #askPeers(): Promise<void> {
-    const { peers, log } = this.#options
-    const asked = peers()
-      .sort((one, other) => Number(other.isHub) - Number(one.isHub) || this.#random() - 0.5)
-      .slice(0, ASKED)
+    const { log } = this.#options
     const ask = async (peer: LogPeer): Promise<void> => {
       try {
         await this.#ask(peer)
@@ -248,7 +251,18 @@ export class LogFollower {
         log(`The newest checkpoint of peer ${peer.name} was not taken`, error)
       }
     }
-    await Promise.all(asked.map(ask))
+    await Promise.all(this.#peersToAsk().map(ask))
+  }
+
+  /** Any one peer can tell of a change that gossip has lost. The hubs serve a whole region, so they are spared until a newer time is due. */
+  #peersToAsk(): LogPeer[] {
+    const { peers, hasHub, replica } = this.#options
+    const ageMs = hasHub() ? replica.ageMs : Number.POSITIVE_INFINITY
+    return peers()
+      .map((peer) => ({ peer, order: this.#random() - Number(peer.isHub && ageMs >= SIGNED_EVERY_MS) }))
+      .sort((one, other) => one.order - other.order)
+      .slice(0, ageMs < OVERDUE_MS ? 1 : ASKED)
+      .map(({ peer }) => peer)
   }
 
   async #ask({ note, tail }: LogPeer): Promise<void> {

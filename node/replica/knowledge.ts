@@ -44,7 +44,7 @@ interface Known {
 
 const NAME = 'knowledge'
 const SAVED_EVERY_MS = 60_000
-const LOOKED_AT_EVERY_MS = 1000
+const LOOKED_AT_EVERY_MS = 5000
 /** A correction of the wall clock by less than this does not count as setting it back. */
 const TOLERANCE_MS = 60_000
 /** 100 years: more than any limit allows. Stands for an unknown age. */

@@ -8,21 +8,25 @@ import type { ConnectedPeer, Mesh } from '../mesh/mesh.js'
 import type { Replica } from './replica.js'
 
 const MAX_TAIL = 5000
+const FEED_LAG_MS = 1000
 
 /**
  * `sees`: true if the peer may see a scope's changes. It must throw if that cannot be decided, since the peer would otherwise lack the
- * omitted entries.
+ * omitted entries. `isHub`: gossip can overtake this node's feed, so a request for entries that it lacks waits a moment for them.
  */
 export function serveLog(
   mesh: Pick<Mesh, 'handle'>,
   replica: Replica,
   sees: (from: ConnectedPeer, scope: string) => boolean,
+  isHub = false,
 ): void {
   const ranges = new RangeAnswerer(replica.ranges)
   const visible = (from: ConnectedPeer) => (item: LogItem) => shownTo(item, (scope) => sees(from, scope))
   mesh.handle('log', (from, payload) => tail(replica, visible(from), payload))
   mesh.handle('range', async function* (from, payload) {
-    yield await ranges.answer(decodeRangeAsk(payload), visible(from))
+    const ask = decodeRangeAsk(payload)
+    if (isHub) await replica.reached({ epoch: replica.head.epoch, number: ask.length }, FEED_LAG_MS)
+    yield await ranges.answer(ask, visible(from))
   })
   mesh.handle('note', async function* () {
     const { target } = replica

@@ -95,8 +95,11 @@ export class RangeFetch {
   }
 
   async #part(log: KnownLog, start: number, held: (LogItem | undefined)[], signal: AbortSignal): Promise<FetchedRange> {
+    // Among many distant peers, the first has rested before the last was asked, and the reserve's turn would never come.
+    const tried = new Set<string>()
     for (;;) {
-      const source = await this.#choose(signal)
+      const source = await this.#choose(tried, signal)
+      tried.add(source.name)
       this.#count(source.name, 1)
       try {
         return await this.#ask(source, log, start, held, signal)
@@ -149,12 +152,14 @@ export class RangeFetch {
     return answer
   }
 
-  /** Returns the least busy source. Throws `unavailable` if there is none. */
-  async #choose(signal: AbortSignal): Promise<LogSource> {
+  /** Returns the least busy source that was not tried. Throws `unavailable` if there is none. */
+  async #choose(tried: ReadonlySet<string>, signal: AbortSignal): Promise<LogSource> {
     for (;;) {
       signal.throwIfAborted()
       const nowMs = this.#clock.now()
-      const all = this.#options.sources().filter(({ name }) => (this.#resting.get(name) ?? 0) <= nowMs)
+      const all = this.#options
+        .sources()
+        .filter(({ name }) => !tried.has(name) && (this.#resting.get(name) ?? 0) <= nowMs)
       const others = all.filter(({ isReserve = false }) => !isReserve)
       const awake = others.length > 0 ? others : all
       if (awake.length === 0)

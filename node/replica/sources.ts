@@ -35,13 +35,14 @@ export function logPeers(mesh: Asked, repositories: readonly string[]): (LogPeer
 
 /**
  * Returns the sources, best first. The primary is asked for the newest few entries by nodes that listen to it, and for entries that no peer
- * has. So it need not serve every node that was away.
+ * has. So it need not serve every node that was away. A hub always asks the primary first, since its region is no further than itself.
  */
 export function logSources(
   mesh: Asked,
   link: Pick<PrimaryLink, 'request' | 'reachable'>,
   repositories: readonly string[],
   { target, head }: Pick<Replica, 'target' | 'head'>,
+  isHub = false,
 ): LogSource[] {
   const peers = logPeers(mesh, repositories)
   const primary: LogSource = {
@@ -55,6 +56,7 @@ export function logSources(
     baseline: (signal) => answerOf(link.request('GET', '/fleet/v1/snapshot', { signal, idleMs: IDLE_MS })),
   }
   if (!link.reachable) return peers
+  if (isHub) return [primary, ...peers.map((peer) => ({ ...peer, isReserve: true }))]
   const isNear = (target?.checkpoint.number ?? 0) - head.number <= MAX_RANGE
   return isNear && !peers[0]?.isHub ? [primary, ...peers] : [...peers, { ...primary, isReserve: true }]
 }

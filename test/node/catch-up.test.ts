@@ -5,13 +5,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
 import { Level } from 'level'
+import type { ConnectedPeer, PeerRequestHandler } from '../../node/mesh/mesh.js'
 import { catchUp } from '../../node/replica/catch-up.js'
 import { repairLog } from '../../node/replica/log-repair.js'
+import { serveLog } from '../../node/replica/log-server.js'
 import { type LogSource, RangeFetch, type RangeFetchOptions } from '../../node/replica/range-fetch.js'
 import { Replica } from '../../node/replica/replica.js'
+import { RegistryError } from '../../protocol/errors.js'
 import { bytesOf, type LogItem, leafOf } from '../../protocol/log/entry.js'
 import { Frontier } from '../../protocol/log/merkle.js'
 import { FLEET } from '../../protocol/records/changes.js'
+import { wallClock } from '../../protocol/runtime/clock.js'
+import { encodeRangeAsk } from '../../protocol/wire/range.js'
 import { publish, repositoryRecord } from '../contracts/metadata.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { counted, honest, lying } from '../support/range-sources.js'
@@ -123,6 +128,32 @@ describe('a replica that is behind', () => {
     await third.receive([], node.target?.note ?? '')
     assert.equal(await catchUp(third, fetching([honest('node', node)], third), signal), true)
     await equal(third, peer)
+  })
+
+  it('turns to the primary after asking many distant peers in vain', async () => {
+    let nowMs = 0
+    const behind = Array.from({ length: 100 }, (_, at) => ({
+      name: `behind-${at}`,
+      range: () => {
+        nowMs += 100
+        if (nowMs > 60_000) stop.abort()
+        throw new RegistryError('missing', 'The log is not so far here')
+      },
+    }))
+    const stop = new AbortController()
+    const sources = [...behind, { ...honest('primary', peer), isReserve: true }]
+    const ranges = fetching(sources, node, { clock: { ...wallClock, now: () => nowMs } })
+    assert.equal(await catchUp(node, ranges, stop.signal), true)
+  })
+
+  it('a hub waits for its feed before it refuses a request for entries that it lacks', async (t) => {
+    const hub = await replicaIn('hub')
+    t.mock.method(hub, 'reached', async () => (await hub.receive(log.items, peer.target?.note ?? '')) === 'applied')
+    const handlers = new Map<string, PeerRequestHandler>()
+    serveLog({ handle: (name, handler) => void handlers.set(name, handler) }, hub, () => true, true)
+    const answer = handlers.get('range') ?? assert.fail()
+    const source: LogSource = { name: 'hub', range: (ask) => answer({} as ConnectedPeer, encodeRangeAsk(ask), signal) }
+    assert.equal(await catchUp(node, fetching([source]), signal), true)
   })
 
   it('counts versions alike whether they arrived one by one or all at once', async () => {

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, it } from 'node:test'
-import { LogFollower } from '../../node/replica/follow.js'
+import { LogFollower, type LogPeer } from '../../node/replica/follow.js'
 import { Replica } from '../../node/replica/replica.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { FLEET } from '../../protocol/records/changes.js'
@@ -36,6 +36,7 @@ describe('a node that listens to the primary', () => {
   let drawn: number
   /** Number of requests to the primary, and of rounds in which peers were asked. */
   let counts: { requests: number; rounds: number }
+  let peers: LogPeer[]
   let told: Uint8Array[]
   /** All delays are short. */
   const clock: TimerClock = {
@@ -55,6 +56,7 @@ describe('a node that listens to the primary', () => {
     drawn = 0.5
     counts = { requests: 0, rounds: 0 }
     told = []
+    peers = []
     ledger = await MemoryLedger.open()
     log = new SignedLog(ledger)
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'repo', record }], by: 'admin' })
@@ -80,7 +82,7 @@ describe('a node that listens to the primary', () => {
       gossip: { publish: async (bytes) => void told.push(bytes) },
       peers: () => {
         counts.rounds++
-        return []
+        return peers
       },
       hasHub: () => hasHub,
       ranges: { fetch: () => Promise.reject(new RegistryError('unavailable', 'Nobody is there')) },
@@ -162,6 +164,40 @@ describe('a node that listens to the primary', () => {
     assert.equal(counts.requests, before)
     drawn = 0.1
     await until(async () => counts.requests > before)
+  })
+
+  it('a node of a region asks one peer for news, a hub once a newer time is due, and three when that is overdue', async () => {
+    hasHub = true
+    const asked = new Set<string>()
+    peers = ['first', 'second', 'third', 'hub'].map((name) => ({
+      name,
+      isHub: name === 'hub',
+      note: () => {
+        asked.add(name)
+        return singleChunk(Buffer.of())
+      },
+      tail: () => assert.fail(),
+    }))
+    feeds.push(singleChunk(batch(START)))
+    follow.start()
+    await until(async () => replica.ageMs === 0)
+    const askedAt = async (ageMs: number) => {
+      nowMs = START + ageMs
+      asked.clear()
+      await until(async () => asked.size > 0)
+      return [...asked]
+    }
+    assert.deepEqual(await askedAt(5000), ['first'])
+    assert.deepEqual(await askedAt(16_000), ['hub'])
+    assert.deepEqual(await askedAt(26_000), ['hub', 'first', 'second'])
+  })
+
+  it('a node of a region passes on the checkpoint of gossip whose entries follow a gap', async () => {
+    hasHub = true
+    batch(START)
+    await ledger.commit({ scope: record.scope, steps: [publish('p', '1', ['p'])], by: 'x' })
+    assert.equal(await follow.receive(batch(START)), 'ignore')
+    assert.deepEqual(told, [encodeFrame({ type: 'checkpoint', note: replica.target?.note ?? '' })])
   })
 
   it('does not blame a peer for a message of an epoch that has just ended', async () => {
