@@ -21,8 +21,11 @@ const FIRST_BYTE_MS = 30_000
 const WRITE_MS = 600_000
 const IDLE_MS = 30_000
 const REFRESH_BEFORE_MS = 60_000
-/** The primary closes connections that were idle for 10 s, and a request that is sent at that moment is lost. */
-const KEPT_MS = 5_000
+/**
+ * The primary closes connections that were idle for about 10 s, and a request that is sent at that moment is lost. Heartbeats are 5 s
+ * apart, and should not need a new TLS handshake each.
+ */
+const KEPT_MS = 6_500
 const OWN_CONNECTIONS = 64
 /** Further writes wait at the node. The primary takes 512 uploads of all nodes together at the same time. */
 const WRITE_CONNECTIONS = 128

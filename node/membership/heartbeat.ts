@@ -34,6 +34,8 @@ const replySchema = z.object({
       hub: z.boolean().optional(),
     }),
   ),
+  /** Names this list of peers. The primary leaves the list out if the node sends its tag. Older primaries have no tags. */
+  peersTag: z.string().max(64).optional(),
   policies: z.array(
     z.object({
       repository: z.string(),
@@ -51,6 +53,7 @@ const replySchema = z.object({
   /** A checkpoint for a witness to cosign. */
   cosign: z.string().max(4096).optional(),
 })
+const shortReplySchema = replySchema.partial({ peers: true })
 export type HeartbeatReply = z.infer<typeof replySchema>
 export type NodeSyncPolicy = HeartbeatReply['policies'][number]
 
@@ -58,6 +61,7 @@ export interface NodeStatus {
   position: Position
   addresses: string[]
   url: string
+  urls?: string[] | undefined
   cache: { used: number; limit: number }
   peers: number
   version: string
@@ -89,6 +93,8 @@ export interface HeartbeatOptions {
   learn: (learned: HeartbeatReply) => void | Promise<void>
   /** Called when the primary does not know this node, if the node can join again by itself. */
   rejoin?: (() => Promise<void>) | undefined
+  /** Called when a heartbeat is answered after one that was not. */
+  onReturn: () => void
   onError: (error: unknown) => void
 }
 
@@ -105,6 +111,8 @@ export class HeartbeatSender {
   /** Lets the primary notice that a copy of this node's data is running elsewhere. */
   readonly #start = randomUUID()
   #remembered = ''
+  #last: HeartbeatReply | undefined
+  #hasFailed = false
   #everyMs = EVERY_MS
 
   constructor(options: HeartbeatOptions) {
@@ -137,14 +145,18 @@ export class HeartbeatSender {
     const learned = await this.#sendHeartbeat()
       .catch((error: unknown) => this.#rejoinAfter(error))
       .catch(async (error: unknown) => {
+        this.#hasFailed = true
         if (error instanceof RegistryError && error.code === NODE_REVOKED) await removal.note(true)
         throw error
       })
+    if (this.#hasFailed) this.#options.onReturn()
+    this.#hasFailed = false
+    this.#last = learned
     await removal.note(false)
     this.#everyMs = learned.everyMs ?? EVERY_MS
     await this.#options.learn(learned)
-    const { cosign: _, everyMs: _pause, ...lasting } = learned
-    await this.#remember(JSON.stringify(lasting))
+    const { cosign: _, everyMs: _pause, peers, ...lasting } = learned
+    await this.#remember(JSON.stringify({ peers, ...lasting }))
   }
 
   async #rejoinAfter(error: unknown): Promise<HeartbeatReply> {
@@ -163,10 +175,12 @@ export class HeartbeatSender {
     const refused = refusals.take(MOST_REFUSALS)
     const tokenUses = uses.take()
     const sent = served.take()
+    const { peers = [], peersTag } = this.#last ?? {}
     try {
       const message = {
         ...status(),
         start: this.#start,
+        peersTag,
         downloads: counts.filter(({ count }) => count > 0),
         confirmed: counts.filter(({ count }) => count === 0).map(({ scope, path }) => ({ scope, path })),
         hasMoreDownloads: counts.length === MOST_COUNTS,
@@ -174,7 +188,10 @@ export class HeartbeatSender {
         tokenUses,
         served: sent,
       }
-      return replySchema.parse(await link.json('POST', '/fleet/v1/heartbeat', message, deadline(DEADLINE_MS)))
+      const reply = shortReplySchema.parse(
+        await link.json('POST', '/fleet/v1/heartbeat', message, deadline(DEADLINE_MS)),
+      )
+      return { ...reply, peers: reply.peers ?? peers }
     } catch (error) {
       for (const one of refused) refusals.add(one)
       uses.restore(tokenUses)

@@ -9,6 +9,8 @@ export class OwnIdentity {
   readonly #dir: string
   #current: NodeIdentity
   #isSaved = true
+  /** The circumstances under which the certificate was last found good. Its signature need not be verified at every heartbeat. */
+  #checked = ''
 
   private constructor(dir: string, current: NodeIdentity) {
     this.#dir = dir
@@ -36,7 +38,10 @@ export class OwnIdentity {
     repositories: string[],
     { onRenewed, ...parts }: CertificateRenewalParts & { onRenewed: () => Promise<void> },
   ): Promise<void> {
-    const next = await renewed(this.#current, repositories, parts)
+    const minute = Math.floor(parts.logTime().getTime() / 60_000)
+    const circumstances = [minute, parts.logKey, repositories].join(' ')
+    const next = circumstances === this.#checked ? undefined : await renewed(this.#current, repositories, parts)
+    this.#checked = next ? '' : circumstances
     if (next) {
       this.#current = next
       this.#isSaved = false

@@ -49,6 +49,8 @@ export interface ReportingParts {
   log: Logger
   /** Where clients reach this node. */
   url: string
+  /** All public URLs of this node. */
+  urls?: string[] | undefined
   version: string
 }
 
@@ -85,8 +87,9 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       refusesWrites: replica.refusal !== undefined || undefined,
       addresses: mesh.addresses.map((address) => address.replace(/\/p2p\/[^/]+$/, '')),
       url,
+      urls: parts.urls,
       cache: { used: cache.used, limit: cache.limit },
-      peers: mesh.peers().length,
+      peers: mesh.members().length,
       version,
       site: settings.site,
       links: linksOf(mesh.peers()),
@@ -103,6 +106,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       cosignature: witnessing.cosignature,
     }),
     learn,
+    onReturn: () => mesh.redial(),
     rejoin: sharedJoin && hasJoinedItself(node) ? () => rejoin(link, own.current, sharedJoin.secret) : undefined,
     onError: (error) => link.reachable && log.warn(errorFields(error), 'the heartbeat was not taken'),
   })

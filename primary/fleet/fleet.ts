@@ -6,7 +6,7 @@
  *     GET  keys                                            -> {logKey, tlsPin, proof}: self-joined.ts
  *     POST join          {secret, name, peer, publicKey}   -> {node, certificate, fleet, logKey, successions}
  *     POST renew                                           -> {certificate}
- *     POST heartbeat     {position, addresses, cache, …}   -> {peers, everyMs, policies, cosign?, …}
+ *     POST heartbeat     {position, addresses, cache, …}   -> {peers?, peersTag, everyMs, policies, cosign?, …}
  *     GET  feed?hub                                        -> frames without end; hub: the node passes notices on to others
  *     GET  log?after&limit                                 -> frames: entries, then a checkpoint that covers them
  *     POST range                                           wire/range.ts
@@ -42,6 +42,7 @@ import { FLEET } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { IndexProgress } from '../../protocol/serving/index-progress.js'
 import { peerIdOf } from '../../protocol/trust/peer-id.js'
 import { MAX_QUESTIONS_BYTES } from '../../protocol/wire/borrowed-rows.js'
@@ -281,15 +282,17 @@ export class Fleet {
   async #heartbeat(node: NodeRecord, request: HttpRequest): Promise<Reply> {
     const { members, witnesses } = this.#options
     const status = await readJson(request, heartbeatSchema, MAX_HEARTBEAT_BYTES)
-    const { cosignature, ...told } = this.#substantiated(status)
+    const { cosignature, peersTag: knownTag, ...told } = this.#substantiated(status)
     if (cosignature !== undefined) witnesses.receive(node, cosignature)
     await members.heartbeat(node, told, { remote: request.remote })
+    const peers = await members.peers(node.id, status)
+    const peersTag = sha256(JSON.stringify(peers)).slice(0, 32)
     return json({
-      peers: await members.peers(node.id, status),
+      peers: peersTag === knownTag ? undefined : peers,
+      peersTag,
       everyMs: members.pauseMs(status),
-      policies: await members.policies(node.id),
+      ...(await members.syncOrders(node.id)),
       repositories: node.repositories,
-      syncRequestedAt: await members.syncRequestedAt(node.id),
       cosign: witnesses.proposal(node),
     })
   }

@@ -14,9 +14,7 @@ export interface FleetMembers {
   peers(of: string, place: Pick<Heartbeat, 'site' | 'region' | 'hub'>): Promise<PeerAddress[]>
   /** The time that a node should wait after this heartbeat. */
   pauseMs(status: Pick<Heartbeat, 'hasMoreDownloads'>): number
-  policies(id: string): Promise<SyncPolicy[]>
-  /** When an administrator last asked the node to apply its sync policies at once. ISO 8601. */
-  syncRequestedAt(id: string): Promise<string | undefined>
+  syncOrders(id: string): Promise<SyncOrders>
 }
 
 /** Room for 1,000 downloads with the longest paths. A node repeats a heartbeat that was refused, so it would never be heard again. */
@@ -33,6 +31,8 @@ export const heartbeatSchema = z.object({
   /** Multiaddrs without the peer id. */
   addresses: z.array(z.string().max(256)).max(32),
   url: z.string().max(256),
+  /** All public URLs of the node. Older nodes send none. */
+  urls: z.array(z.string().max(256)).max(32).optional().catch(undefined),
   cache: z.object({ used: z.number().nonnegative(), limit: z.number().nonnegative() }),
   peers: z.number().int().nonnegative(),
   version: z.string().max(64),
@@ -59,6 +59,8 @@ export const heartbeatSchema = z.object({
   recentTraffic: recentTrafficSchema.optional().catch(undefined),
   /** Random id of this start of the node (clone-detector.ts). Older nodes send none. */
   start: z.string().max(64).optional(),
+  /** The tag of the list of peers that the node has. Older nodes send none, and always get the list. */
+  peersTag: z.string().max(64).optional(),
   /** Set when the node has found a contradiction in the signed log, and rejects it since. */
   contradiction: contradictionShape.optional(),
   /** The node's signature on the checkpoint that the last reply proposed (witnesses.ts). */
@@ -115,6 +117,12 @@ export interface PeerAddress {
   /** The peer is at the site of the node that gets this list. */
   near?: boolean
   hub?: boolean
+}
+
+export interface SyncOrders {
+  policies: SyncPolicy[]
+  /** When an administrator last asked the node to apply its sync policies at once. ISO 8601. */
+  syncRequestedAt: string | undefined
 }
 
 export interface SyncPolicy {

@@ -20,7 +20,7 @@ import type { Downloads } from '../packages/repositories/downloads.js'
 import type { TokenLastUses } from '../people/accounts/token-last-uses.js'
 import type { FleetTraffic } from '../storage/usage/traffic.js'
 import { CloneDetector } from './clone-detector.js'
-import type { FleetMembers, Heartbeat, PeerAddress, SyncPolicy } from './heartbeat.js'
+import type { FleetMembers, Heartbeat, PeerAddress, SyncOrders, SyncPolicy } from './heartbeat.js'
 import { ephemeralNode } from './node-authenticator.js'
 import { type NodeView, readNodeViews } from './node-views.js'
 import { PeerDirectory, shareSite } from './peer-directory.js'
@@ -199,6 +199,7 @@ export class Nodes implements FleetMembers {
              on conflict (id) do update set at = excluded.at, remote = excluded.remote, status = excluded.status`,
       values: [id, this.#now(), remote, JSON.stringify({ ...kept, downloads: [], log: this.#options.metadata.head })],
     })
+    this.#acquaintances.note({ ...kept, id })
   }
 
   async peers(of: string, place: Pick<Heartbeat, 'site' | 'region' | 'hub'> = {}): Promise<PeerAddress[]> {
@@ -214,13 +215,17 @@ export class Nodes implements FleetMembers {
     return hasMoreDownloads && this.#options.downloads.hasRoom ? BACKLOG_PAUSE_MS : this.#acquaintances.everyMs
   }
 
-  async policies(id: string): Promise<SyncPolicy[]> {
-    return (await this.#policyRow(id)).policies
-  }
-
-  /** When an administrator last asked the node to apply its sync policies at once. ISO 8601. */
-  async syncRequestedAt(id: string): Promise<string | undefined> {
-    return (await this.#policyRow(id)).syncRequestedAt
+  async syncOrders(id: string): Promise<SyncOrders> {
+    const { rows } = await this.#options.pool.query<{ policies: string; sync_requested_at: Date | null }>({
+      name: 'node_sync_orders',
+      text: 'select policies, sync_requested_at from node_policy where id = $1',
+      values: [id],
+    })
+    const row = rows[0]
+    return {
+      policies: JSON.parse(row?.policies ?? '[]') as SyncPolicy[],
+      syncRequestedAt: row?.sync_requested_at?.toISOString(),
+    }
   }
 
   /**
@@ -306,18 +311,6 @@ export class Nodes implements FleetMembers {
     const { pool, metadata } = this.#options
     const { everyMs } = this.#acquaintances
     return readNodeViews({ pool, metadata, alarms: this.#alarms, everyMs, nowMs: this.#nowMs() }, id)
-  }
-
-  async #policyRow(id: string): Promise<{ policies: SyncPolicy[]; syncRequestedAt: string | undefined }> {
-    const { rows } = await this.#options.pool.query<{ policies: string; sync_requested_at: Date | null }>(
-      'select policies, sync_requested_at from node_policy where id = $1',
-      [id],
-    )
-    const row = rows[0]
-    return {
-      policies: JSON.parse(row?.policies ?? '[]') as SyncPolicy[],
-      syncRequestedAt: row?.sync_requested_at?.toISOString(),
-    }
   }
 
   async #commit(record: NodeRecord, by: string): Promise<void> {

@@ -3,6 +3,7 @@
  * nodes, of which a large region names the node's own site and a sample, so that neither replies nor connections grow with the fleet.
  * The interval between heartbeats grows with the fleet instead, so that the primary's work stays the same.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
 import { hash32, mixed } from '../../protocol/runtime/hash32.js'
 
@@ -31,8 +32,10 @@ export class PeerDirectory {
   readonly #pool: Pick<pg.Pool, 'query'>
   readonly #nowMs: () => number
   #all: readonly ListedPeer[] = []
+  #byId = new Map<string, ListedPeer>()
   readonly #regions = new Map<string | undefined, ListedPeer[]>()
   #readMs = Number.NEGATIVE_INFINITY
+  #isOutdated = false
   #reading: Promise<void> | undefined
 
   constructor(pool: Pick<pg.Pool, 'query'>, nowMs: () => number) {
@@ -45,11 +48,18 @@ export class PeerDirectory {
     return Math.max(MIN_REPORT_MS, this.#all.length * REPORT_MS_PER_NODE)
   }
 
+  /** Call this when a node's heartbeat has been stored. */
+  note(node: ListedPeer): void {
+    this.#isOutdated ||= !isDeepStrictEqual(this.#byId.get(node.id), listed(node))
+  }
+
   /** The peers for a node, hubs first. */
   async of(self: Self): Promise<ListedPeer[]> {
-    // The list of a large fleet is cached for one millisecond per node.
-    const keptMs = this.#all.length > MAX_FULL_REGION ? this.#all.length : 0
-    if (this.#nowMs() - this.#readMs >= keptMs) {
+    // Even an outdated list of a large fleet is kept for one millisecond per node. Any list is read again after some seconds, since nodes
+    // fall silent, or report to another process of the primary.
+    const leastMs = this.#all.length > MAX_FULL_REGION ? this.#all.length : 0
+    const keptMs = this.#isOutdated ? leastMs : Math.max(leastMs, MIN_REPORT_MS)
+    if (this.#reading || Math.abs(this.#nowMs() - this.#readMs) >= keptMs) {
       this.#reading ??= this.#read().finally(() => {
         this.#reading = undefined
       })
@@ -60,14 +70,13 @@ export class PeerDirectory {
 
   async #read(): Promise<void> {
     const nowMs = this.#nowMs()
+    this.#isOutdated = false
     const { rows } = await this.#pool.query<{ id: string; status: string }>(
-      'select id, status from node_status where at > $1',
+      'select id, status from node_status where at > $1 order by id',
       [new Date(nowMs - RECENT_MS).toISOString()],
     )
-    this.#all = rows.map(({ id, status }) => {
-      const { addresses, site, region, hub } = JSON.parse(status) as ListedPeer
-      return { id, addresses, site, region, hub }
-    })
+    this.#all = rows.map(({ id, status }) => listed({ ...(JSON.parse(status) as ListedPeer), id }))
+    this.#byId = new Map(this.#all.map((node) => [node.id, node]))
     this.#readMs = nowMs
     this.#regions.clear()
     for (const node of this.#all) {
@@ -76,6 +85,11 @@ export class PeerDirectory {
       region.push(node)
     }
   }
+}
+
+/** Leaves out the rest of a heartbeat. */
+function listed({ id, addresses, site, region, hub }: ListedPeer): ListedPeer {
+  return { id, addresses, site, region, hub }
 }
 
 /** Hubs and nodes without a region know each other across regions; every other node knows its own region. */

@@ -238,15 +238,15 @@ describe('members of the fleet', () => {
     const id = await member(A)
     const policies = [{ repository: 'npm-*', mode: 'eager' as const, include: [], exclude: ['**/*.zip'] }]
     await nodes.update(id, { policies, name: 'Bergen', repositories: ['open'] }, 'admin')
-    assert.deepEqual(await nodes.policies(id), policies)
+    assert.deepEqual((await nodes.syncOrders(id)).policies, policies)
     assert.deepEqual(
       [ledger.state.access('node', id)?.name, ledger.state.access('node', id)?.repositories],
       ['Bergen', ['open']],
     )
-    assert.equal(await nodes.syncRequestedAt(id), undefined)
+    assert.equal((await nodes.syncOrders(id)).syncRequestedAt, undefined)
     assert.equal(await nodes.requestSync(id), '2026-01-01T12:00:00.000Z')
     assert.equal((await nodes.get(id)).syncRequestedAt, '2026-01-01T12:00:00.000Z')
-    assert.deepEqual(await nodes.policies(id), policies, 'the policies stay')
+    assert.deepEqual((await nodes.syncOrders(id)).policies, policies, 'the policies stay')
   })
 
   it('a revoked node stays revoked, in the log too, and revoking it twice changes nothing', async () => {

@@ -55,3 +55,20 @@ test('10,000 nodes report rarely, and the directory is not read again for each',
   await acquaintances.of({ id: 'north-1', region: 'north' })
   assert.equal(reads, 2)
 })
+
+test('the directory of a small fleet is read again when a node has moved or after five seconds, and not for every heartbeat', async (t) => {
+  let nowMs = 0
+  const node = { id: 'a', addresses: ['/ip4/192.0.2.1/tcp/1'] }
+  const query = t.mock.fn(async () => ({ rows: [{ id: node.id, status: JSON.stringify(node) }] }))
+  const directory = new PeerDirectory({ query } as never, () => nowMs)
+  const readsAfterHeartbeat = async () => {
+    directory.note(node)
+    await directory.of(node)
+    return query.mock.callCount()
+  }
+  assert.deepEqual([await readsAfterHeartbeat(), await readsAfterHeartbeat()], [1, 1])
+  node.addresses = ['/ip4/192.0.2.2/tcp/1']
+  assert.deepEqual([await readsAfterHeartbeat(), await readsAfterHeartbeat()], [2, 2])
+  nowMs += 5000
+  assert.equal(await readsAfterHeartbeat(), 3)
+})
