@@ -57,8 +57,10 @@ import { rescueHandler } from './membership/rescuing.js'
 import { TrafficHistory } from './membership/traffic-history.js'
 import { BandwidthLimits } from './mesh/bandwidth-limits.js'
 import { Mesh } from './mesh/mesh.js'
+import type { EntitlementCheck } from './mesh/serving/blob-server.js'
 import { cachedEntitlement } from './mesh/serving/entitlements.js'
 import { news } from './news.js'
+import { openPatches } from './patches/open.js'
 import { BorrowedRows } from './replica/borrowed-rows.js'
 import type { SystemClock } from './replica/knowledge.js'
 import { Replica } from './replica/replica.js'
@@ -178,7 +180,7 @@ async function compose(
     return repository !== undefined && gate.stale(repository) !== undefined
   }
   const primary = new LinkBytes(link)
-  const entitled = cachedEntitlement(
+  const recordedFor = cachedEntitlement(
     async ({ repositories }, scope, digest) => {
       if (!covers(repositories, scope)) return undefined
       const passes = await registry.passes(scope, digest, (member) => isWithinLimits(repositories, member))
@@ -186,14 +188,27 @@ async function compose(
     },
     () => state.head.epoch * 2 ** 40 + state.head.number,
   )
+  const entitled: EntitlementCheck = (...asked) => (isStale(asked[1]) ? undefined : recordedFor(...asked))
   const { uploadRate: upload, downloadRate: download, linkRate } = settings
   const limits = new BandwidthLimits({ upload, download, link: linkRate }, Date.now)
-  const blobs = new NodeBlobs({
+  const patches = openPatches(settings, {
+    link,
+    mesh,
+    limits,
+    entitled,
+    replica,
+    isCached: (digest) => cache.has(digest),
+    open: (blob, scope) => blobs.open(blob, scope),
+    log,
+    life,
+  })
+  const blobs: NodeBlobs = new NodeBlobs({
     cache,
     mesh: tracing?.mesh(mesh) ?? mesh,
     primary,
     limits,
-    entitled: (...asked) => (isStale(asked[1]) ? undefined : entitled(...asked)),
+    entitled,
+    rebuilder: settings.patches ? patches.patching : undefined,
     covers: (certificate, scope) => covers(certificate.repositories, scope),
   })
   life.onClose(() => blobs.close())
@@ -318,6 +333,7 @@ async function compose(
       onArrived: (bytes) => {
         relayed.fromUpstreams += bytes
       },
+      thinRate: patches.thinRate,
       absences,
       listings,
       onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
@@ -391,7 +407,7 @@ async function compose(
     life,
   })
 
-  gauges(metrics, { replica, mesh, link, cache, blobs, primary, pending, scrubber, ...logSources })
+  gauges(metrics, { replica, mesh, link, cache, blobs, primary, patches, pending, scrubber, ...logSources })
   observePart(metrics, settings.data, { version, fleet: self.fleet, name: self.name })
 
   // Port for clients
@@ -445,10 +461,12 @@ async function compose(
   observeDownloads(metrics, served)
   const counters = () => ({
     toClients: served.bytes,
-    toPeers: blobs.served,
-    fromPrimary: primary.received + relayed.fromPrimary,
+    toPeers: blobs.served + patches.supply.counts.toPeers,
+    fromPrimary: primary.received + relayed.fromPrimary + patches.supply.counts.fromPrimary,
     fromUpstreams: relayed.fromUpstreams,
-    fromPeers: blobs.received,
+    fromPeers: blobs.received + patches.supply.counts.fromPeers,
+    rebuilt: patches.patching.counts.rebuiltBytes,
+    patches: patches.patching.counts.patchBytes,
   })
   const history = new TrafficHistory({ dir: settings.data, disk: machineDisk, counters, nowMs: Date.now })
   await history.load()

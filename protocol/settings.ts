@@ -193,6 +193,8 @@ export interface NodeSettings extends PartSettings {
   downloadRate: Bandwidth | undefined
   /** Limit for each peer separately, in each direction. */
   linkRate: Bandwidth | undefined
+  /** Rebuild files from patches where that is faster than the line. */
+  patches: boolean
   /** Discover peers on the local network by multicast DNS. */
   mdns: boolean
   anonymous: boolean

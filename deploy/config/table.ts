@@ -217,6 +217,9 @@ export const SETTINGS = {
   linkRate: optional(kinds.bandwidth, ['node'], 'no limit', {
     help: 'Bandwidth limit for each peer, in each direction',
   }),
+  patches: setting(kinds.flag, ['node'], 'yes', {
+    help: 'Fetch only the differences from similar files where the line is thin',
+  }),
   mdns: optional(kinds.flag, ['up', 'node'], 'yes, unless the mesh listens on this machine only', {
     help: 'Find peers on the local network by multicast DNS',
   }),

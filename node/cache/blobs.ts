@@ -20,6 +20,7 @@ import { MemoryBudget } from '../mesh/fetching/memory-budget.js'
 import { type FetchedPiece, PieceFetcher, uncachedBytes } from '../mesh/fetching/piece-fetcher.js'
 import { isSmall } from '../mesh/fetching/pieces.js'
 import type { PrimaryBytes } from '../mesh/fetching/primary-bytes.js'
+import type { PieceRebuilder } from '../mesh/fetching/rebuilder.js'
 import { MeshSwarm } from '../mesh/fetching/swarm.js'
 import { Transfer } from '../mesh/fetching/transfer.js'
 import type { Neighbours } from '../mesh/neighbours.js'
@@ -36,6 +37,7 @@ export interface NodeBlobsOptions {
   entitled: EntitlementCheck
   /** True if the certificate's owner may hold the content of the scope. */
   covers: (certificate: NodeCertificate, scope: string) => boolean
+  rebuilder?: PieceRebuilder | undefined
   limits?: BandwidthLimits
   clock?: TimerClock
   random?: () => number
@@ -284,6 +286,7 @@ export class NodeBlobs implements Blobs {
       swarm: this.#swarm,
       primary: this.#primary,
       budget: this.#budget,
+      rebuilder: this.#options.rebuilder,
       clock,
       random,
       verify,

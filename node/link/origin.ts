@@ -35,6 +35,8 @@ export interface LinkOriginParts {
   ) => Promise<Digest>
   /** Called with a new file once `take` has begun to store it. */
   onStoring?: (scope: string, path: string, arrival: Arrival) => void
+  /** The bytes per second of the line, if it is thin and this file might be rebuilt from another. */
+  thinRate?: (scope: string, path: string) => Promise<number | undefined>
   /** Called with the size of each file that has arrived from an upstream. */
   onArrived?: (bytes: number) => void
 }
@@ -93,7 +95,9 @@ export class LinkOrigin implements RepositoryOrigin {
     { scope }: RepositoryRecord,
     { path, held, mustRevalidate }: OriginFileRequest,
   ): Promise<Arrival | UpstreamFreshness | undefined> {
-    const reply = await this.#get(`arriving?${new URLSearchParams({ scope, path, ...demand(mustRevalidate) })}`)
+    const rate = await this.#parts.thinRate?.(scope, path)
+    const asked = { scope, path, ...demand(mustRevalidate), ...(rate ? { rate: String(rate) } : {}) }
+    const reply = await this.#get(`arriving?${new URLSearchParams(asked)}`)
     if (reply.status === 404) {
       await reply.body.dump()
       return undefined

@@ -11,7 +11,15 @@ import { ifRefused } from '../disk/disk-refusal.js'
 
 const DAYS = 30
 const DAY_MS = 86_400_000
-const NOTHING: NodeTraffic = { toClients: 0, toPeers: 0, fromPrimary: 0, fromUpstreams: 0, fromPeers: 0 }
+const NOTHING: NodeTraffic = {
+  toClients: 0,
+  toPeers: 0,
+  fromPrimary: 0,
+  fromUpstreams: 0,
+  fromPeers: 0,
+  rebuilt: 0,
+  patches: 0,
+}
 /** `days`: by the beginning of the day. */
 const keptSchema = z.object({ since: z.iso.datetime(), days: z.record(z.string(), nodeTrafficSchema) })
 

@@ -7,6 +7,7 @@ import type { Pending } from '../lease/pending.js'
 import type { LinkBytes } from '../link/bytes.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { Mesh } from '../mesh/mesh.js'
+import type { NodePatches } from '../patches/open.js'
 import type { LogRepairer } from '../replica/log-repair.js'
 import type { RangeFetch } from '../replica/range-fetch.js'
 import type { Replica } from '../replica/replica.js'
@@ -19,6 +20,7 @@ export interface Gauged {
   blobs: NodeBlobs
   /** Source of blobs that come from the primary. */
   primary: LinkBytes
+  patches: NodePatches
   pending: Pending
   scrubber: Scrubber
   repairer: LogRepairer
@@ -62,6 +64,10 @@ export function gauges(metrics: Metrics, parts: Gauged): void {
   metrics.gauge('cairn_peer_received_bytes_total', 'Bytes of pieces that peers sent.', () => blobs.received)
   metrics.gauge('cairn_peer_sent_bytes_total', 'Bytes of pieces that peers were sent.', () => blobs.served)
   metrics.gauge('cairn_primary_received_bytes_total', 'Bytes of blobs that the primary sent.', () => primary.received)
+  const { counts } = parts.patches.patching
+  metrics.gauge('cairn_patch_rebuilt_bytes_total', 'Bytes of blobs that patches gave.', () => counts.rebuiltBytes)
+  metrics.gauge('cairn_patch_received_bytes_total', 'Bytes of those patches.', () => counts.patchBytes)
+  metrics.gauge('cairn_patch_failures_total', 'Patches that were wrong or broke off.', () => counts.failures)
   metrics.gauge('cairn_cache_used_bytes', 'Bytes that cached blobs take.', () => cache.used)
   metrics.gauge('cairn_cache_limit_bytes', 'Bytes that cached blobs may take.', () => cache.limit)
 }

@@ -9,7 +9,7 @@ import { RemoteRepository } from '../../protocol/kinds/remote.js'
 import type { RegistryOptions } from '../../protocol/serving/registry.js'
 import type { NodeBlobs } from '../cache/blobs.js'
 import type { PrimaryLink } from '../link/link.js'
-import { LinkOrigin } from '../link/origin.js'
+import { LinkOrigin, type LinkOriginParts } from '../link/origin.js'
 import type { Replica } from '../replica/replica.js'
 
 /** Time for which a missing file is remembered. The primary remembers it for longer. */
@@ -27,6 +27,7 @@ export interface NodeRepositoriesParts {
   onListingRead: (scope: string, name: string) => void
   /** See `LinkOriginParts`. */
   onArrived: (bytes: number) => void
+  thinRate: NonNullable<LinkOriginParts['thinRate']>
 }
 
 export function openRepositories({
@@ -38,6 +39,7 @@ export function openRepositories({
   listings,
   onListingRead,
   onArrived,
+  thinRate,
 }: NodeRepositoriesParts): Pick<RegistryOptions, 'open' | 'buildIndexes'> {
   const { state } = replica
   const licences = new FileLicences(archiveReader())
@@ -49,6 +51,7 @@ export function openRepositories({
     take: (body, size, onWriting) => blobs.take(body, size, onWriting),
     onStoring: (scope, path, arrival) => blobs.arrivals.add(scope, path, arrival),
     onArrived,
+    thinRate,
   })
   const open: RegistryOptions['open'] = (record) => {
     const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}

@@ -32,12 +32,12 @@ export class FleetBlobs {
 
   /** Throws `missing`, `forbidden`. */
   async open(digest: string, scope: string, sees: ScopeFilter): Promise<Bytes> {
-    return this.#counted(await this.#parts.blobs.open(await this.#file(digest, scope, sees), scope))
+    return this.#counted(await this.#parts.blobs.open(await this.permitted(digest, scope, sees), scope))
   }
 
   /** Throws `missing`, `forbidden`. */
   async leaves(digest: string, scope: string, sees: ScopeFilter): Promise<Uint8Array> {
-    return this.#parts.blobs.leaves(await this.#file(digest, scope, sees))
+    return this.#parts.blobs.leaves(await this.permitted(digest, scope, sees))
   }
 
   /**
@@ -65,7 +65,8 @@ export class FleetBlobs {
     return (await this.#recorded([{ scope, digest }]))[0]
   }
 
-  async #file(digest: string, scope: string, sees: ScopeFilter): Promise<StoredBlob> {
+  /** The record of a blob that the node may have. Throws `missing`, `forbidden`. */
+  async permitted(digest: string, scope: string, sees: ScopeFilter): Promise<StoredBlob> {
     if (!/^[0-9a-f]{64}$/.test(digest)) throw new RegistryError('invalid', 'That is no SHA-256 digest')
     const stored = sees(scope) ? await this.recordedIn(scope, digest as Digest) : undefined
     if (!stored) throw new RegistryError('missing', `No repository that this node may hold has the blob ${digest}`)

@@ -14,10 +14,11 @@
  *     GET  start, POST rows                                   for a node that has not loaded a baseline: wire/borrowed-rows.ts
  *     GET  blobs/{digest}?scope                            -> bytes, with ranges
  *     POST bundle                                             small blobs together: wire/swarm.ts
+ *     POST base, POST patch                                   a blob as its difference from another: wire/patch.ts
  *     GET  leaves/{digest}?scope                           -> 32 bytes for each 64 KiB
  *     GET  listing?scope&package&reference&anew            -> {known, stale, age, epoch, number}: recorded at that position of the log
  *     GET  indexes?scope                                   -> {listed, epoch, number}: waits for the index sets that are due
- *     GET  arriving?scope&path&anew                        -> bytes that are arriving from an upstream; 204: recorded already, with Age,
+ *     GET  arriving?scope&path&anew&rate                   -> bytes that are arriving from an upstream; 204: recorded already, with Age,
  *                                                             and Warning if it may be old; 404: there is no such file; 403: wire/withheld.ts
  *     PUT, POST leases/…                                      lease-returns.ts
  *     PUT  pieces/{digest}?scope, a piece with its proof   -> 204; 404: not requested, or wrong
@@ -48,6 +49,7 @@ import { peerIdOf } from '../../protocol/trust/peer-id.js'
 import { MAX_QUESTIONS_BYTES } from '../../protocol/wire/borrowed-rows.js'
 import { decodeHoldings, MAX_ANSWER_BYTES } from '../../protocol/wire/holdings.js'
 import { type LockQuestion, lockReportShape, MAX_REPORT_BYTES } from '../../protocol/wire/lock-survey.js'
+import { baseAskShape, patchAskShape } from '../../protocol/wire/patch.js'
 import { decodeRangeAsk } from '../../protocol/wire/range.js'
 import { decodeBundleAsk, decodePieceAnswer } from '../../protocol/wire/swarm.js'
 import { MOST_WANTED_LEAVES } from '../../protocol/wire/wanted.js'
@@ -64,6 +66,7 @@ import type { HoldingsSurvey } from './holdings-survey.js'
 import type { LeaseReturns } from './lease-returns.js'
 import type { LockSurveys } from './lock-surveys.js'
 import { NodeAuthenticator } from './node-authenticator.js'
+import type { FleetPatches, PermittedBlob } from './patches.js'
 import type { RowLender } from './row-lender.js'
 import type { SelfJoinedNodes } from './self-joined.js'
 import { FleetUpstreams, type FleetUpstreamsParts } from './upstreams.js'
@@ -91,6 +94,7 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   witnesses: Witnesses
   baselines: BaselinePublisher
   rowLender: RowLender
+  patches: FleetPatches
   /** Takes in what nodes published under their leases. */
   leaseReturns: Pick<LeaseReturns, 'handle'>
   /** Makes a certificate for a node. */
@@ -142,6 +146,7 @@ export class Fleet {
     // Evaluated for each entry of a feed, so that a change of the node's rights takes effect while the feed is open.
     const principal = this.#options.gate.node(node.id)
     const sees = (scope: string) => this.#covers(principal, node.id, scope)
+    const permitted: PermittedBlob = (digest, scope) => this.#blobs.permitted(digest, scope, sees)
     switch (`${request.method} ${verb}`) {
       case 'POST renew':
         return json({ certificate: await this.#options.issue(node) })
@@ -179,6 +184,14 @@ export class Fleet {
       case 'POST bundle': {
         const ask = decodeBundleAsk(await collect(request.body, MAX_BODY_BYTES))
         return { status: 200, headers: BYTES, body: await this.#blobs.bundle(ask, sees) }
+      }
+      case 'POST base': {
+        const ask = await readJson(request, baseAskShape, MAX_BODY_BYTES)
+        return json({ base: await this.#options.patches.base(ask, permitted) })
+      }
+      case 'POST patch': {
+        const ask = await readJson(request, patchAskShape, MAX_BODY_BYTES)
+        return { status: 200, headers: BYTES, body: await this.#options.patches.open(ask, permitted, request.signal) }
       }
       case 'PUT pieces':
         return this.#piece(argument, query.get('scope') ?? '', request, sees)

@@ -3,8 +3,13 @@
 import type { Metrics } from '../../protocol/observe/metrics.js'
 import type { OpenFleet } from './open.js'
 
-export function observeFleet(metrics: Metrics, { nodes, blobBytes }: Pick<OpenFleet, 'nodes' | 'blobBytes'>): void {
+export function observeFleet(
+  metrics: Metrics,
+  { nodes, blobBytes, patches }: Pick<OpenFleet, 'nodes' | 'blobBytes' | 'patches'>,
+): void {
   metrics.gauge('cairn_fleet_blob_bytes_total', 'Bytes of blobs sent to nodes.', blobBytes)
+  metrics.gauge('cairn_fleet_patch_bytes_total', 'Bytes of patches sent to nodes.', () => patches.counts.sentBytes)
+  metrics.gauge('cairn_patches_made_total', 'Patches that were made for nodes.', () => patches.counts.made)
   metrics.gauge('cairn_node_alarms', 'Nodes that reject the log signed here, or that run twice.', () => nodes.alarms)
   const inState = async (wanted: string) =>
     (await nodes.list()).filter(({ state, replacedBy }) => state === wanted && replacedBy === undefined)

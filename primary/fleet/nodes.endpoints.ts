@@ -195,7 +195,9 @@ export function nodeJson(node: NodeView): z.input<typeof nodeShape> {
   }
 }
 
-function trafficJson({ since, toClients, toPeers, fromPrimary, fromUpstreams, fromPeers }: RecentTraffic) {
+function trafficJson(traffic: RecentTraffic) {
+  // A heartbeat that an earlier version stored says nothing of patches.
+  const { since, toClients, toPeers, fromPrimary, fromUpstreams, fromPeers, rebuilt = 0, patches = 0 } = traffic
   return {
     since,
     to_clients_bytes: toClients,
@@ -203,6 +205,8 @@ function trafficJson({ since, toClients, toPeers, fromPrimary, fromUpstreams, fr
     from_primary_bytes: fromPrimary,
     from_upstreams_bytes: fromUpstreams,
     from_peers_bytes: fromPeers,
+    rebuilt_bytes: rebuilt,
+    patch_bytes: patches,
     saved_bytes: toClients - fromPrimary - fromUpstreams - fromPeers,
   }
 }

@@ -1,6 +1,8 @@
 /** The fleet as the primary runs it: who belongs to it, leases, reports about copies, and the endpoints that nodes call. */
 
+import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
+import { KeptPatches } from '../../protocol/deltas/kept-patches.js'
 import type { Logger } from '../../protocol/observe/log.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
@@ -23,12 +25,14 @@ import { LeaseReturns } from './lease-returns.js'
 import { Leases } from './leases.js'
 import { LockSurveys } from './lock-surveys.js'
 import { Nodes } from './nodes.js'
+import { FleetPatches } from './patches.js'
 import { RowLender } from './row-lender.js'
 import type { SelfJoinedNodes, SelfJoinedOptions } from './self-joined.js'
 import { onlyAt, type Whereabouts, type WhereaboutsOptions, whereabouts } from './whereabouts.js'
 import { Witnesses } from './witnesses.js'
 
 const CERTIFICATE_SECONDS = 24 * 3600
+const KEPT_PATCHES_BYTES = 4 * 1024 ** 3
 const GONE_NODES_MS = 15_000
 
 export interface OpenFleet {
@@ -44,6 +48,7 @@ export interface OpenFleet {
   lockSurveys: LockSurveys
   holdings: HoldingsSurvey
   witnesses: Witnesses
+  patches: FleetPatches
   /** Answers below `/fleet/v1/`. */
   endpoints: Fleet
   /** Bytes of blobs that were sent to nodes. */
@@ -117,6 +122,10 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   const lockSurveys = new LockSurveys()
   const witnesses = new Witnesses({ signer, keys: signing.publicKeys, nowMs: Date.now })
 
+  const keptPatches = new KeptPatches(join(settings.data, 'patches'), KEPT_PATCHES_BYTES)
+  life.onClose(() => keptPatches.close())
+  const patches = new FleetPatches(upstreams.blobs, keptPatches)
+
   let blobBytes = 0
   const endpoints = new Fleet({
     pieceRequests,
@@ -132,6 +141,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     selfJoined,
     witnesses,
     baselines,
+    patches,
     rowLender: new RowLender({ pool, rows, metadata: state, signing, signer }),
     open: (record) => registry.repository(record, gate.anonymous),
     listed: (record) => indexer.listed(record),
@@ -160,6 +170,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     holdings,
     lockSurveys,
     witnesses,
+    patches,
     endpoints,
     blobBytes: () => blobBytes,
   }

@@ -1,6 +1,8 @@
 /** Lets nodes read remote repositories: they ask for an upstream's listing, and for files that are still arriving from there. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Bytes } from '../../protocol/blobs/store.js'
+import { LEAST_PATCHED_BYTES } from '../../protocol/deltas/similar-files.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { ageHeaders } from '../../protocol/http/age.js'
@@ -24,6 +26,8 @@ export interface FleetUpstreamsParts {
 
 /** Longest wait for an upstream. It is shorter than the time after which a node considers the primary unreachable. */
 const UPSTREAM_MS = 20_000
+/** Longest wait for a record, and the same as a share of the time that the whole file would need on the node's line. */
+const [RECORD_MS, RECORD_SHARE] = [5000, 0.2]
 
 export class FleetUpstreams {
   readonly #parts: FleetUpstreamsParts
@@ -66,7 +70,7 @@ export class FleetUpstreams {
   async arriving(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
     const repository = this.#remote(query, sees)
     const path = query.get('path') ?? ''
-    const { found, file } = await withinUpstreamTimeout(openArrival(repository, path))
+    const { found, file } = await withinUpstreamTimeout(openArrival(repository, path, Number(query.get('rate'))))
     if (file) return empty(204, { etag: `"${file.digest}"`, ...ageHeaders(repository.freshness?.(path)) })
     if (!found) throw new RegistryError('missing', `There is no ${path}`)
     const { size } = found
@@ -92,10 +96,23 @@ export class FleetUpstreams {
 async function openArrival(
   repository: Repository,
   path: string,
+  rate: number,
 ): Promise<{ found?: Arrival; file?: FileRecord | undefined }> {
   const found = await repository.fileOrArrival?.(path)
   if (!found) return {}
-  return 'digest' in found ? { file: found } : { found, file: await found.begun() }
+  return 'digest' in found
+    ? { file: found }
+    : { found, file: (await found.begun()) ?? (await recordedSoon(found, rate)) }
+}
+
+/**
+ * A node behind a thin line names its `rate`, in bytes per second. A large file is then worth a short wait: once it is recorded, it can travel
+ * as a patch, and once for the whole site.
+ */
+async function recordedSoon({ size = 0, done }: Arrival, rate: number): Promise<FileRecord | undefined> {
+  if (!(rate > 0) || size < LEAST_PATCHED_BYTES) return undefined
+  const waitMs = Math.min(RECORD_MS, (1000 * RECORD_SHARE * size) / rate)
+  return Promise.race([done, sleep(waitMs, undefined, { ref: false })])
 }
 
 /** Throws `unavailable` when the time is up. The work goes on, and a request that is repeated finds it further along. */

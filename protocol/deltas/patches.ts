@@ -130,12 +130,16 @@ function ranges(input: PatchInput): InputFiller {
   }
 }
 
+/** The first chunk is requested at once, so that the sender starts while this side does. */
 function inOrder(chunks: AsyncIterator<Uint8Array>): InputFiller {
+  let first: Promise<IteratorResult<Uint8Array>> | undefined = chunks.next()
+  first.catch(() => undefined)
   let rest: Uint8Array = new Uint8Array()
   return async (into) => {
     for (let filled = 0; filled < into.length; ) {
       if (rest.length === 0) {
-        const next = await chunks.next()
+        const next = await (first ?? chunks.next())
+        first = undefined
         if (next.done) throw damagedPatch('it ends too early')
         rest = next.value
       }

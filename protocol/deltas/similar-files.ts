@@ -10,14 +10,15 @@ import type { FileRecord } from '../records/packages.js'
 export interface SimilarFilesParts {
   metadata: Pick<Metadata, 'files' | 'versions'>
   scope: string
-  format: Pick<Format, 'parts' | 'composition'> | undefined
+  format: Pick<Format, 'parts'> | undefined
 }
 
 /** A smaller file crosses a thin line in about the time that a patch needs to begin. */
 export const LEAST_PATCHED_BYTES = 1_048_576
 /** A base that is so many times smaller than the file saves too little. */
 const SMALLER = 6
-const [PAGE, MOST_RECORDS] = [1000, 20_000]
+const [GLANCE, PAGE, MOST_RECORDS] = [64, 1000, 20_000]
+const NUMBER = /^v?[a-f\d]*$/
 const LATEST_IMAGES = 4
 
 /** Returns the most promising file first. */
@@ -37,6 +38,16 @@ export async function similarFiles(file: FileRecord, parts: SimilarFilesParts): 
   return sortedBy(byTime, unlikeness)
 }
 
+/** A quick guess for a file that has no record yet: whether a large one with such a path is recorded. */
+export async function hasLargeNeighbour(
+  metadata: Pick<Metadata, 'files'>,
+  scope: string,
+  path: string,
+): Promise<boolean> {
+  const files = await metadata.files(scope, { prefix: beforeVersion({ path, version: '' }), limit: GLANCE })
+  return files.some((other) => other.size >= LEAST_PATCHED_BYTES && other.path !== path)
+}
+
 async function neighbours(file: FileRecord, { metadata, scope }: SimilarFilesParts): Promise<FileRecord[]> {
   const found = new Map<string, FileRecord>()
   const prefix = beforeVersion(file)
@@ -50,16 +61,17 @@ async function neighbours(file: FileRecord, { metadata, scope }: SimilarFilesPar
   return [...found.values()]
 }
 
-/** Without a recorded version, the first word with a digit is taken for one, or else the name of the file. */
-function beforeVersion({ path, version }: FileRecord): string {
+/** Without a recorded version, the first number or hash is taken for one, or else the first word with a digit, or the file's name. */
+function beforeVersion({ path, version }: Pick<FileRecord, 'path' | 'version'>): string {
   if (version !== '' && path.includes(version)) return path.slice(0, path.indexOf(version))
-  const numbered = [...path.matchAll(/[a-z\d]+/gi)].find(([word]) => /\d/.test(word))
+  const words = [...path.matchAll(/[a-z\d]+/gi)].filter(([word]) => /\d/.test(word))
+  const numbered = words.find(([word]) => NUMBER.test(word)) ?? words[0]
   return path.slice(0, numbered?.index ?? path.lastIndexOf('/') + 1)
 }
 
 /** The words that tell a platform or a type of file. Numbers and hashes do not. */
 function wordsOf(path: string): Set<string> {
-  return new Set(path.split(/[^a-z\d]+/i).filter((word) => !/^v?[a-f\d]*$/.test(word)))
+  return new Set(path.split(/[^a-z\d]+/i).filter((word) => !NUMBER.test(word)))
 }
 
 /** The parts that have the file's place in the latest of those images that share most with its own. A layer may precede its image. */
@@ -67,10 +79,10 @@ async function inSamePlace(
   file: FileRecord,
   { metadata, scope, format }: SimilarFilesParts,
 ): Promise<Set<string | undefined>> {
-  if (!format?.parts || !format.composition || format.composition.treeOf) return new Set()
+  if (!format?.parts?.composition || format.parts.composition.treeOf) return new Set()
   const images: (readonly string[])[] = []
   for await (const version of metadata.versions(scope, format.parts.packageOf(file.package))) {
-    if (images.push(format.composition.linksOf(version).uses) === MOST_RECORDS) break
+    if (images.push(format.parts.composition.linksOf(version).uses) === MOST_RECORDS) break
     if (pace.isDue) await pace.rest()
   }
   const own = images.find((uses) => uses.includes(file.version)) ?? []

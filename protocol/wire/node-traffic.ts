@@ -10,6 +10,9 @@ export const nodeTrafficSchema = z.object({
   /** Files that the primary passed on while it fetched them from an upstream. */
   fromUpstreams: bytes,
   fromPeers: bytes,
+  /** What patches gave, and their own size, which the sums above include. Earlier versions have neither. */
+  rebuilt: bytes.default(0),
+  patches: bytes.default(0),
 })
 
 export const recentTrafficSchema = nodeTrafficSchema.extend({ since: z.iso.datetime() })

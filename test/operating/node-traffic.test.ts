@@ -64,7 +64,7 @@ it('the record of a node’s traffic begins anew after damage, and forgets days 
   const history = new TrafficHistory({
     dir: '',
     disk: { read: async () => '{"since":', replace: async () => undefined },
-    counters: () => ({ toClients, toPeers: 0, fromPrimary: 0, fromUpstreams: 0, fromPeers: 0 }),
+    counters: () => ({ toClients, toPeers: 0, fromPrimary: 0, fromUpstreams: 0, fromPeers: 0, rebuilt: 0, patches: 0 }),
     nowMs: () => Date.parse(now),
   })
   await history.load()

@@ -25,6 +25,7 @@ const LONG = [
   'node/catch-up.',
   'node/mesh/simulation.',
   'node/mesh/swarm.',
+  'node/patches/fleet.',
   'operating/',
   'plugins.',
   'primary/console.',

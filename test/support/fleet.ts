@@ -175,6 +175,8 @@ export async function nodeAt(dir: string, index: number, joinToken: string): Pro
     uploadRate: undefined,
     downloadRate: undefined,
     linkRate: undefined,
+    // A busy machine looks like a thin line, and many tests count bytes.
+    patches: false,
     mdns: false,
     anonymous: true,
     reverifySeconds: 3600,

@@ -17,9 +17,15 @@ export function trafficSection({ recent_traffic: traffic, last_heartbeat }: z.ou
       'Fetched',
       `${bytes(traffic.from_primary_bytes)} from the primary, ${bytes(traffic.from_upstreams_bytes)} from upstreams through it, and ${bytes(fromPeers)} from other nodes`,
     ],
+    ['Patches', patchWords(traffic.rebuilt_bytes, traffic.patch_bytes)],
     ['Saved', savedWords(saved, served)],
   )}
 <p class="note">The saving is what clients received, less all that the node fetched. The figures cover 30 days at most.</p></section>`
+}
+
+function patchWords(rebuilt: number, patches: number): string {
+  if (rebuilt <= patches) return 'none has saved anything yet'
+  return `${bytes(rebuilt)} of files came as ${bytes(patches)} of patches, so ${bytes(rebuilt - patches)} stayed off the line`
 }
 
 function savedWords(saved: number, served: number): string {

@@ -6,6 +6,7 @@ import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import type { MemoryBudget } from './memory-budget.js'
 import { type Geometry, spanOf } from './pieces.js'
 import type { PrimarySource } from './primary-source.js'
+import type { PieceRebuilder } from './rebuilder.js'
 import type { VerifiedPiece } from './received-pieces.js'
 import { type PieceRequest, PRIMARY, type RequestPlan } from './request-plan.js'
 import { isGone, isRefusal, isRubbish, type Swarm } from './swarm.js'
@@ -22,6 +23,7 @@ export interface PieceRequestsParts {
   budget: MemoryBudget
   clock: TimerClock
   verify: typeof verifyPiece
+  rebuilder?: Pick<PieceRebuilder, 'crossedLine'> | undefined
   keep: (source: string, index: number, piece: VerifiedPiece) => Promise<void>
   /** Aborted when the transfer ends. */
   signal: AbortSignal
@@ -30,6 +32,7 @@ export interface PieceRequestsParts {
 /** A request in flight. */
 interface RunningRequest extends PieceRequest {
   stop: AbortController
+  askedMs: number
 }
 
 export class PieceRequests {
@@ -42,7 +45,7 @@ export class PieceRequests {
 
   /** The caller has taken the room for one piece from the budget. It is returned when the request is over. */
   async send({ source, first, count }: PieceRequest): Promise<void> {
-    const asked = { source, first, count, stop: new AbortController() }
+    const asked = { source, first, count, stop: new AbortController(), askedMs: this.#parts.clock.now() }
     this.#asks.add(asked)
     try {
       await (source === PRIMARY ? this.#askPrimary(asked) : this.#askPeer(asked))
@@ -81,11 +84,12 @@ export class PieceRequests {
     this.#parts.budget.give(this.#parts.geometry.pieceBytes)
   }
 
-  async #askPrimary({ first, count, stop }: RunningRequest): Promise<void> {
+  async #askPrimary({ first, count, stop, askedMs }: RunningRequest): Promise<void> {
     let index = first
     try {
       const progress = (): void => this.#parts.plan.progress(PRIMARY, this.#parts.clock.now())
       for await (const piece of this.#parts.primary.run(first, count, stop.signal, progress)) {
+        this.#parts.rebuilder?.crossedLine(piece.bytes.length, askedMs)
         await this.#parts.keep(PRIMARY, index, piece)
         this.#parts.plan.ended(PRIMARY, index++)
       }
@@ -95,7 +99,7 @@ export class PieceRequests {
     }
   }
 
-  async #askPeer({ source, first, stop }: RunningRequest): Promise<void> {
+  async #askPeer({ source, first, stop, askedMs }: RunningRequest): Promise<void> {
     let piece: VerifiedPiece | undefined
     try {
       piece = await this.#pieceOf(source, first, stop.signal)
@@ -103,6 +107,7 @@ export class PieceRequests {
       if (!this.#parts.signal.aborted) this.#failed(source, first, error)
       return
     }
+    if (piece && !this.#parts.swarm.near(source)) this.#parts.rebuilder?.crossedLine(piece.bytes.length, askedMs)
     if (piece) return this.#parts.keep(source, first, piece)
     this.drop(source)
     this.#parts.swarm.reportWrongPiece(source)

@@ -77,6 +77,12 @@ export class PrimarySource {
     }
   }
 
+  /** Returns a function that checks a piece which came without a proof. That throws `corrupt`. */
+  async verifier(): Promise<(index: number, bytes: Uint8Array) => VerifiedPiece> {
+    const all = await this.#allLeaves()
+    return (index, bytes) => ({ bytes, leaves: this.#leavesIn(all, index, bytes), proof: undefined })
+  }
+
   #allLeaves(): Promise<Uint8Array> {
     if (this.#leaves) return this.#leaves
     const { stored, scope, primary, learn, signal } = this.#parts
@@ -96,7 +102,7 @@ export class PrimarySource {
     const { first, count } = spanOf(this.#parts.geometry, index)
     const leaves = leavesOf(bytes)
     const right = Buffer.compare(leaves, all.subarray(first * HASH_BYTES, (first + count) * HASH_BYTES)) === 0
-    if (!right) throw new RegistryError('corrupt', `The primary sent other bytes than ${this.#parts.stored.digest}`)
+    if (!right) throw new RegistryError('corrupt', `Piece ${index} has other bytes than ${this.#parts.stored.digest}`)
     return leaves
   }
 }

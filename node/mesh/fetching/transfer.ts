@@ -15,6 +15,7 @@
  * 7. If a source is late, a second one is asked. If the home fails, the next home is chosen; then come the primary and every other peer.
  * 8. Without any source, the transfer keeps its pieces and searches again every second (standstill.ts).
  *
+ * Behind a thin line, the home of a site may rebuild pieces instead of fetching them (rebuilder.ts).
  * Small blobs skip the transfer (piece-fetcher.ts).
  */
 import { setMaxListeners } from 'node:events'
@@ -31,6 +32,7 @@ import { PieceRequests } from './piece-requests.js'
 import { type Geometry, geometryOf } from './pieces.js'
 import type { PrimaryRanges } from './primary-bytes.js'
 import { PrimarySource } from './primary-source.js'
+import { type PieceRebuilder, releasedPart } from './rebuilder.js'
 import { ReceivedPieces, type VerifiedPiece } from './received-pieces.js'
 import { type Demand, PRIMARY, RequestPlan } from './request-plan.js'
 import { STANDSTILL_MS, Standstill } from './standstill.js'
@@ -50,6 +52,7 @@ export interface TransferParts {
   clock: TimerClock
   random: () => number
   verify: typeof verifyPiece
+  rebuilder?: PieceRebuilder | undefined
   /** How long the transfer continues without readers. Default 5 s. */
   lingerMs?: number
 }
@@ -86,6 +89,8 @@ export class Transfer {
   #error: RegistryError | undefined
   #outcome: TransferOutcome | undefined
   #readers = 0
+  /** The pieces from this one on are left to the rebuilder. */
+  #released = Number.POSITIVE_INFINITY
   #cancelTimer: () => void = () => undefined
   #cancelLinger: (() => void) | undefined
   #wasPrimaryLate = false
@@ -135,6 +140,7 @@ export class Transfer {
       this.#settle = resolve
     })
     this.#scheduleEnd()
+    this.#rebuild()
   }
 
   /** True if the blob can be read from this transfer. */
@@ -161,7 +167,8 @@ export class Transfer {
   get fetching(): 'primary' | 'peer' | undefined {
     const quietMs = this.#parts.clock.now() - Math.max(this.#begunMs, this.#plan.progressMs)
     if (this.#outcome || quietMs > STALLED_MS) return undefined
-    return this.#peers.hasHome ? 'peer' : 'primary'
+    // A node that fetches from the primary may be helped, and one that rebuilds the blob needs no help.
+    return this.#peers.hasHome || this.#released < this.#geometry.pieces ? 'peer' : 'primary'
   }
 
   /** True if nobody should wait for pieces that are not here yet. */
@@ -183,7 +190,7 @@ export class Transfer {
     const demand = { next: Math.floor(start / pieceBytes), end: Math.ceil(end / pieceBytes) }
     const buffer = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, end - start))
     this.#readers++
-    this.#want(demand)
+    const unwant = this.#want(demand)
     try {
       for (let at = start; at < end; ) {
         demand.next = Math.floor(at / pieceBytes)
@@ -196,7 +203,7 @@ export class Transfer {
       }
     } finally {
       this.#readers--
-      this.#unwant(demand)
+      unwant()
       this.#finish()
     }
   }
@@ -205,7 +212,7 @@ export class Transfer {
   async begun(): Promise<'peer' | 'primary'> {
     if (this.#standstill.isActive) throw this.#nobodyHas()
     const demand = { next: 0, end: 1 }
-    this.#want(demand)
+    const unwant = this.#want(demand)
     try {
       while (!this.#first) {
         if (this.#outcome) throw this.#ended()
@@ -213,7 +220,7 @@ export class Transfer {
       }
       return this.#first
     } finally {
-      this.#unwant(demand)
+      unwant()
     }
   }
 
@@ -225,20 +232,20 @@ export class Transfer {
   async arrival(firstLeaf: number, signal: AbortSignal): Promise<void> {
     const next = Math.floor(firstLeaf / this.#geometry.pieceLeaves)
     const demand = { next, end: next + 1 }
-    this.#want(demand)
+    const unwant = this.#want(demand)
     try {
       await this.#until(next, signal, () => this.cutOff)
     } finally {
-      this.#unwant(demand)
+      unwant()
     }
   }
 
   /** Fetches the whole blob for peers that follow it, until `stay` resolves. */
   async whole(stay: Promise<void>): Promise<void> {
     const demand = { next: 0, end: this.#geometry.pieces }
-    this.#want(demand)
+    const unwant = this.#want(demand)
     await stay
-    this.#unwant(demand)
+    unwant()
   }
 
   /** Returns a piece for a peer, or undefined if it is not here. */
@@ -267,16 +274,17 @@ export class Transfer {
 
   // Demand
 
-  #want(demand: Demand): void {
+  /** The returned function ends the demand. */
+  #want(whole: Demand): () => void {
+    const demand = releasedPart(whole, () => this.#released)
     this.#cancelLinger?.()
     this.#cancelLinger = undefined
     this.#plan.want(demand)
     this.#pump()
-  }
-
-  #unwant(demand: Demand): void {
-    this.#plan.unwant(demand)
-    this.#scheduleEnd()
+    return () => {
+      this.#plan.unwant(demand)
+      this.#scheduleEnd()
+    }
   }
 
   #scheduleEnd(): void {
@@ -302,6 +310,26 @@ export class Transfer {
   }
 
   // Requests
+
+  #rebuild(): void {
+    const release = (end: number): void => {
+      this.#released = end
+      this.#pump()
+    }
+    const work = this.#parts.rebuilder?.rebuild({
+      ...this.#parts,
+      signal: this.#stop.signal,
+      verifier: () => this.#primary.verifier(),
+      keep: (index, piece) => {
+        this.#plan.progress(PRIMARY, this.#parts.clock.now())
+        return this.#keep(PRIMARY, index, piece)
+      },
+      release,
+    })
+    if (!work) return
+    this.#released = 0
+    this.#run(work.then(() => release(Number.POSITIVE_INFINITY)))
+  }
 
   /** Sends the requests that the plan asks for, and looks for more sources if there are none to send. Called after every change. */
   #pump(): void {

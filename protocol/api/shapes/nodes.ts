@@ -50,6 +50,8 @@ export const nodeShape = z
         from_primary_bytes: z.number(),
         from_upstreams_bytes: z.number(),
         from_peers_bytes: z.number(),
+        rebuilt_bytes: z.number().default(0).meta({ description: 'Bytes of files that the node rebuilt from patches' }),
+        patch_bytes: z.number().default(0).meta({ description: 'Bytes of those patches. They count as fetched' }),
         saved_bytes: z
           .number()
           .meta({ description: 'Bytes to clients, less all that were fetched. It can be negative' }),

@@ -1,0 +1,72 @@
+/** Puts together what a node needs for patches. */
+import { join } from 'node:path'
+import { formats } from '../../formats/index.js'
+import { KeptPatches } from '../../protocol/deltas/kept-patches.js'
+import { hasLargeNeighbour, similarFiles } from '../../protocol/deltas/similar-files.js'
+import { errorFields, type Logger } from '../../protocol/observe/log.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
+import { wallClock } from '../../protocol/runtime/clock.js'
+import type { Lifetime } from '../../protocol/runtime/lifetime.js'
+import type { NodeSettings } from '../../protocol/settings.js'
+import { bytesPerSecond } from '../mesh/rate-limiter.js'
+import type { Replica } from '../replica/replica.js'
+import { LineSpeed } from './line-speed.js'
+import { PatchSupply, type PatchSupplyParts } from './patch-supply.js'
+import { Patching, type PatchingParts } from './patching.js'
+
+export interface NodePatches {
+  supply: PatchSupply
+  patching: Patching
+  /** The bytes per second of the line, if an upstream's file under this path might come faster as a patch. */
+  thinRate: (scope: string, path: string) => Promise<number | undefined>
+}
+
+export interface NodePatchesParts extends Omit<PatchSupplyParts, 'kept'>, Pick<PatchingParts, 'isCached' | 'open'> {
+  replica: Replica
+  log: Logger
+  life: Lifetime
+}
+
+/** The room for a hub's patches, as a share of its cache. */
+const KEPT_SHARE = 0.05
+/** The size that is assumed of a large file that has not arrived yet. */
+const USUAL_BYTES = 8_388_608
+
+export function openPatches(
+  { data, hub, cacheBytes, downloadRate, patches }: NodeSettings,
+  parts: NodePatchesParts,
+): NodePatches {
+  const { replica, log, life } = parts
+  const kept = hub ? new KeptPatches(join(data, 'patches'), cacheBytes * KEPT_SHARE) : undefined
+  life.onClose(async () => kept?.close())
+  const supply = new PatchSupply({ ...parts, kept })
+  const line = new LineSpeed(() => downloadRate && bytesPerSecond(downloadRate, Date.now()))
+  const patching = new Patching({
+    ...parts,
+    supply,
+    line,
+    similar: (blob, scope) => similarBlobs(replica, blob, scope),
+    clock: wallClock,
+    onFailure: (error, { digest }) =>
+      log.warn({ digest, ...errorFields(error) }, 'a patch failed; the rest of the blob is fetched whole'),
+  })
+  const thinRate: NodePatches['thinRate'] = async (scope, path) => {
+    if (!patches || replica.isBorrowing || !line.isSlowerThanPatch(USUAL_BYTES)) return undefined
+    return (await hasLargeNeighbour(replica.state, scope, path)) ? Math.ceil(1000 / line.msFor(1)) : undefined
+  }
+  return { supply, patching, thinRate }
+}
+
+/** A node that borrows its records would have to read them over the line. */
+async function similarBlobs(
+  replica: Replica,
+  blob: StoredBlob & { path?: string },
+  scope: string,
+): Promise<StoredBlob[]> {
+  if (replica.isBorrowing) return []
+  const { state: metadata } = replica
+  const path = blob.path ?? (await replica.holders(blob.digest)).find((holder) => holder.scope === scope)?.path
+  const file = path === undefined ? undefined : await metadata.file(scope, path)
+  const format = formats.find(({ name }) => name === metadata.scope(scope)?.format)
+  return file?.digest === blob.digest ? similarFiles(file, { metadata, scope, format }) : []
+}

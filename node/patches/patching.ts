@@ -1,0 +1,137 @@
+/**
+ * Rebuilds a blob from a similar one that the site holds, where that is faster than the line. Only the blob's home in the site does so, and
+ * the other nodes take the pieces from it as usual. Each piece is verified like one that was fetched, so a patch needs no trust. Whatever
+ * goes wrong, the transfer fetches the remaining pieces.
+ */
+import type { Bytes } from '../../protocol/blobs/store.js'
+import { LEAST_PATCHED_BYTES } from '../../protocol/deltas/similar-files.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { TimerClock } from '../../protocol/runtime/clock.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
+import { MOST_BASES } from '../../protocol/wire/patch.js'
+import { geometryOf } from '../mesh/fetching/pieces.js'
+import type { PieceRebuilder, RebuiltTransfer } from '../mesh/fetching/rebuilder.js'
+import { Frontier } from './frontier.js'
+import type { LineSpeed } from './line-speed.js'
+import type { PatchSupply } from './patch-supply.js'
+import { rebuiltPieces } from './rebuilt-pieces.js'
+import { isAtNearPeer, siteHomes } from './site-holdings.js'
+
+export interface PatchingParts {
+  supply: Pick<PatchSupply, 'isAvailable' | 'choose' | 'read'>
+  line: LineSpeed
+  /** The blobs of the scope that may resemble this one, the most promising first. */
+  similar: (blob: StoredBlob, scope: string) => Promise<StoredBlob[]>
+  isCached: (digest: Digest) => boolean
+  open: (blob: StoredBlob, scope: string) => Promise<Bytes>
+  clock: TimerClock
+  onFailure: (error: unknown, blob: StoredBlob) => void
+}
+
+/** An unknown line is measured with this many pieces. If they take longer than this, it is thin. */
+const [PROBE_PIECES, PROBE_MS] = [4, 1000]
+
+export class Patching implements PieceRebuilder {
+  /** `rebuiltBytes` did not cross the line, and `patchBytes` came in their place. */
+  readonly counts = { rebuiltBytes: 0, patchBytes: 0, failures: 0 }
+  readonly #parts: PatchingParts
+
+  constructor(parts: PatchingParts) {
+    this.#parts = parts
+  }
+
+  crossedLine(bytes: number, askedMs: number): void {
+    this.#parts.line.arrived(bytes, askedMs, this.#parts.clock.now())
+  }
+
+  rebuild(transfer: RebuiltTransfer): Promise<void> | undefined {
+    const { stored, swarm } = transfer
+    if (stored.size < LEAST_PATCHED_BYTES || !this.#parts.supply.isAvailable || this.#isLineFaster(stored))
+      return undefined
+    return siteHomes(stored, transfer)[0] === swarm.self ? this.#attempt(transfer) : undefined
+  }
+
+  #isLineFaster({ size }: StoredBlob): boolean {
+    return this.#parts.line.isKnown && !this.#parts.line.isSlowerThanPatch(size)
+  }
+
+  async #attempt(transfer: RebuiltTransfer): Promise<void> {
+    const { supply, line, clock, onFailure } = this.#parts
+    const { stored, scope, signal, release } = transfer
+    const frontier = new Frontier({ release, clock, pieceMs: () => line.msFor(geometryOf(stored.size).pieceBytes) })
+    try {
+      const bases = await this.#basesAtSite(transfer)
+      if (bases.length === 0 || (await isAtNearPeer(stored, transfer))) return
+      if (!line.isKnown && !line.isSlowerThanPatch(stored.size)) await this.#probe(frontier, signal)
+      if (this.#isLineFaster(stored) || signal.aborted) return
+      const chosen = await supply.choose(
+        { digest: stored.digest, scope, bases: bases.map(({ digest }) => digest) },
+        signal,
+      )
+      const base = bases.find(({ digest }) => digest === chosen)
+      if (base) await this.#apply(base, transfer, frontier)
+    } catch (error) {
+      if (signal.aborted || isDeclined(error)) return
+      this.counts.failures++
+      onFailure(error, stored)
+    } finally {
+      frontier.close()
+    }
+  }
+
+  async #basesAtSite(transfer: RebuiltTransfer): Promise<StoredBlob[]> {
+    const similar = await this.#parts.similar(transfer.stored, transfer.scope)
+    const isCached = ({ digest }: StoredBlob): boolean => this.#parts.isCached(digest)
+    const isNear = await Promise.all(
+      similar.slice(0, MOST_BASES).map(async (blob) => isCached(blob) || isAtNearPeer(blob, transfer)),
+    )
+    return similar.filter((blob, at) => isNear[at] ?? isCached(blob)).slice(0, MOST_BASES)
+  }
+
+  async #probe(frontier: Frontier, ended: AbortSignal): Promise<void> {
+    const signal = deadline(PROBE_MS, ended)
+    frontier.advance(PROBE_PIECES)
+    while (!this.#parts.line.isKnown && !signal.aborted) await this.#parts.line.measured.next({ signal })
+  }
+
+  async #apply(base: StoredBlob, transfer: RebuiltTransfer, frontier: Frontier): Promise<void> {
+    const { supply, line, open } = this.#parts
+    const { stored, scope, signal } = transfer
+    const geometry = geometryOf(stored.size)
+    const verifier = transfer.verifier()
+    // The hashes travel beside the patch. If they fail, the first piece reports it.
+    verifier.catch(() => undefined)
+    const { applyPatch } = await import('../../protocol/deltas/patches.js')
+    const patch = supply.read(
+      { digest: stored.digest, scope, base: base.digest, gapBytes: geometry.pieceBytes },
+      transfer,
+    )
+    const parts = applyPatch(await open(base, scope), this.#counted(patch), { size: stored.size, signal })
+    for await (const piece of rebuiltPieces(parts, geometry)) {
+      if ('gapEnd' in piece) {
+        frontier.skipped(piece.gapEnd)
+        continue
+      }
+      signal.throwIfAborted()
+      const { index, bytes } = piece
+      const verified = (await verifier)(index, bytes)
+      if (frontier.awaits(index)) this.counts.rebuiltBytes += bytes.length
+      await transfer.keep(index, verified)
+      frontier.rebuilt(index)
+      line.rebuilt(bytes.length)
+    }
+  }
+
+  async *#counted(patch: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const chunk of patch) {
+      this.counts.patchBytes += chunk.length
+      yield chunk
+    }
+  }
+}
+
+/** True if the sender is of an earlier version, or withholds the base. */
+function isDeclined(error: unknown): boolean {
+  return error instanceof RegistryError && ['missing', 'forbidden', 'unsupported'].includes(error.kind)
+}

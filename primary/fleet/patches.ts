@@ -1,0 +1,55 @@
+/** Makes patches for nodes. A patch tells something of its base, so the node must be entitled to both blobs, as if it fetched them whole. */
+import type { Blobs } from '../../protocol/blobs/store.js'
+import type { KeptPatches } from '../../protocol/deltas/kept-patches.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { BaseAsk, PatchAsk } from '../../protocol/wire/patch.js'
+
+/** Returns the record of a blob if the node may have it. Throws `missing`, `forbidden`. */
+export type PermittedBlob = (digest: Digest, scope: string) => Promise<StoredBlob>
+
+export class FleetPatches {
+  /** The patches that were made since the start, and the bytes of patches that were sent. */
+  readonly counts = { made: 0, sentBytes: 0 }
+  readonly #blobs: Pick<Blobs, 'open'>
+  readonly #kept: KeptPatches
+
+  constructor(blobs: Pick<Blobs, 'open'>, kept: KeptPatches) {
+    this.#blobs = blobs
+    this.#kept = kept
+  }
+
+  /** Chooses among the bases that a node has. */
+  async base({ digest, scope, bases }: BaseAsk, permitted: PermittedBlob): Promise<Digest> {
+    const file = await permitted(digest, scope)
+    const found = await Promise.allSettled(bases.map((base) => permitted(base, scope)))
+    const candidates = found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+    const { bestBases } = await import('../../protocol/deltas/best-bases.js')
+    const [best] = await bestBases(file, candidates, (blob) => this.#blobs.open(blob, scope))
+    if (!best) throw new RegistryError('missing', 'None of these blobs can be the base of a patch')
+    return best.digest
+  }
+
+  async open(ask: PatchAsk, permitted: PermittedBlob, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+    const [base, file] = await Promise.all([permitted(ask.base, ask.scope), permitted(ask.digest, ask.scope)])
+    return this.#counted(this.#kept.read(ask, (stop) => this.#make(base, file, ask, stop), signal))
+  }
+
+  async *#make(
+    base: StoredBlob,
+    file: StoredBlob,
+    { scope, gapBytes }: PatchAsk,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array, void, undefined> {
+    const { makePatch } = await import('../../protocol/deltas/patches.js')
+    this.counts.made++
+    yield* makePatch(await this.#blobs.open(base, scope), await this.#blobs.open(file, scope), { gapBytes, signal })
+  }
+
+  async *#counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const chunk of chunks) {
+      this.counts.sentBytes += chunk.length
+      yield chunk
+    }
+  }
+}

@@ -1,0 +1,38 @@
+/**
+ * Requests for patches (../deltas/README.md). The asker must be entitled to the blob and to each base, all in one scope.
+ *
+ *     POST /fleet/v1/base    JSON {"digest","scope","bases":["…"]}      → JSON {"base"}: the best of those that it may have
+ *     POST /fleet/v1/patch   JSON {"digest","scope","base","gapBytes"}  → the patch, while it is made
+ *
+ * A hub answers the second one too, as the request `patch` of the peer wire. Earlier versions refuse both.
+ */
+import { z } from 'zod'
+import { RegistryError } from '../errors.js'
+import { checked } from '../reading/checked.js'
+import type { Digest } from '../records/files.js'
+import { jsonIn } from '../runtime/json-in.js'
+
+export const MOST_BASES = 12
+
+const digest = z
+  .string()
+  .regex(/^[0-9a-f]{64}$/)
+  .transform((text) => text as Digest)
+const wanted = z.object({ digest, scope: z.string().min(1).max(256) })
+export const baseAskShape = wanted.extend({ bases: z.array(digest).min(1).max(MOST_BASES) })
+export const baseAnswerShape = z.object({ base: digest })
+/** `gapBytes` is the size of the blob's pieces. */
+export const patchAskShape = wanted.extend({
+  base: digest,
+  gapBytes: z.literal([262_144, 524_288, 1_048_576] as number[]),
+})
+
+export type BaseAsk = z.output<typeof baseAskShape>
+export type PatchAsk = z.output<typeof patchAskShape>
+
+/** Throws `invalid`. */
+export function decodePatchAsk(payload: Uint8Array): PatchAsk {
+  const { data, problems } = checked(patchAskShape, jsonIn(payload))
+  if (!problems) return data
+  throw new RegistryError('invalid', 'That is no request for a patch', { code: 'malformed_message' })
+}

@@ -1,0 +1,54 @@
+/** When a node prefers a patch to its line, and when it stops waiting for one. */
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { Timeline } from '../../../bench/simulation/timeline.js'
+import { releasedPart } from '../../../node/mesh/fetching/rebuilder.js'
+import { Frontier } from '../../../node/patches/frontier.js'
+import { LineSpeed } from '../../../node/patches/line-speed.js'
+
+const [PIECE, LAYER] = [262_144, 30_000_000]
+
+/** Four pieces arrive after a pause and a long round trip. */
+function measured(mbit: number, line = new LineSpeed(() => undefined), startMs = 0): LineSpeed {
+  for (const piece of [1, 2, 3, 4]) line.arrived(PIECE, startMs, startMs + 500 + (piece * PIECE) / (mbit * 125))
+  return line
+}
+
+it('a patch is preferred on a thin or limited line, and never on a fast one', () => {
+  const lines = [
+    measured(20),
+    measured(1000, new LineSpeed(() => 2e6)),
+    measured(1000),
+    measured(1000, measured(1000), 60_000),
+  ]
+  assert.deepEqual(
+    lines.map((line) => line.isSlowerThanPatch(LAYER)),
+    [true, true, false, false],
+  )
+})
+
+it('a line is measured again after much has come as patches', () => {
+  const line = measured(20)
+  line.rebuilt(10 * LAYER)
+  assert.equal(line.isKnown, false)
+  assert.equal(measured(1000, line, 60_000).isSlowerThanPatch(LAYER), false)
+})
+
+it('the line takes over ever more pieces while a patch stalls or does not help', async () => {
+  const [clock, ends] = [new Timeline(), [] as number[]]
+  const frontier = () => new Frontier({ clock, pieceMs: () => 100, release: (end) => ends.push(end) })
+  const useless = frontier()
+  for (const end of [1, 2, 3]) useless.skipped(end)
+  useless.close()
+  assert.deepEqual(ends.splice(0), [1, 4, 7])
+  frontier().rebuilt(0)
+  await clock.run(() => false, 10_000)
+  assert.deepEqual(ends, [1, 2, 6, 22, 66])
+})
+
+it('a reader far into a blob does not wait for its patch', () => {
+  assert.deepEqual(
+    [0, 90].map((next) => releasedPart({ next, end: 100 }, () => 3).end),
+    [3, 100],
+  )
+})
