@@ -4,6 +4,7 @@
  * goes wrong, the transfer fetches the remaining pieces.
  */
 import type { Bytes } from '../../protocol/blobs/store.js'
+import type { PatchInput } from '../../protocol/deltas/patches.js'
 import { LEAST_PATCHED_BYTES } from '../../protocol/deltas/similar-files.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
@@ -96,7 +97,7 @@ export class Patching implements PieceRebuilder {
   }
 
   async #apply(base: StoredBlob, transfer: RebuiltTransfer, frontier: Frontier): Promise<void> {
-    const { supply, line, open } = this.#parts
+    const { supply, line } = this.#parts
     const { stored, scope, signal } = transfer
     const geometry = geometryOf(stored.size)
     const verifier = transfer.verifier()
@@ -107,7 +108,7 @@ export class Patching implements PieceRebuilder {
       { digest: stored.digest, scope, base: base.digest, gapBytes: geometry.pieceBytes },
       transfer,
     )
-    const parts = applyPatch(await open(base, scope), this.#counted(patch), { size: stored.size, signal })
+    const parts = applyPatch(await this.#opened(base, scope), this.#counted(patch), { size: stored.size, signal })
     for await (const piece of rebuiltPieces(parts, geometry)) {
       if ('gapEnd' in piece) {
         frontier.skipped(piece.gapEnd)
@@ -120,6 +121,19 @@ export class Patching implements PieceRebuilder {
       await transfer.keep(index, verified)
       frontier.rebuilt(index)
       line.rebuilt(bytes.length)
+    }
+  }
+
+  /** A peer's blob is fetched only if the patch refers to it, since it takes room in the cache. */
+  async #opened(base: StoredBlob, scope: string): Promise<PatchInput> {
+    const { isCached, open } = this.#parts
+    let bytes = isCached(base.digest) ? await open(base, scope) : undefined
+    return {
+      size: base.size,
+      async *read(range, signal) {
+        bytes ??= await open(base, scope)
+        yield* bytes.read(range, signal)
+      },
     }
   }
 
