@@ -4,20 +4,23 @@ import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type { Command } from 'commander'
+import { LEAST_PATCHED_BYTES } from '../../protocol/deltas/similar-files.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { crossedWith } from '../../protocol/export/crossed-files.js'
 import { MANIFEST_NAME } from '../../protocol/export/manifest.js'
 import { type ExportSummary, type ReadLine, readManifest, summarize } from '../../protocol/export/read-manifest.js'
 import { momentIn } from '../../protocol/moment.js'
 import { bodyBytes, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, size, type Terminal } from '../terminal.js'
-import { ExportFolder } from '../transfer/export-folder.js'
+import { ExportFolder, type ExportSavings } from '../transfer/export-folder.js'
 import { progress } from '../transfer/progress.js'
 import { clientCommand, repeatable } from './options.js'
 
 interface ExportFlags extends ClientFlags {
   package?: string[]
   since?: string
+  deltas?: boolean
   withoutImported?: boolean
 }
 
@@ -30,7 +33,10 @@ deprecations, yanks, properties and all checksums, and is signed by the key of t
 the disk cannot hold lies in .cairn/sha256. Versions that are blocked or quarantined stay out.
 
 An increment has the versions that were published or changed, and names those that were removed. After an
-earlier export, it keeps that export's --package.
+earlier export, it keeps that export's --package and --deltas.
+
+With --deltas, a large file travels as a patch if a similar one has crossed before it. Only Cairn can read such
+an export.
 
   cairn export all
   cairn export week-1 maven-local 'docker-*' --package 'com.example:*' --package 'shop/*'
@@ -42,6 +48,8 @@ export function exportCommand(terminal: Terminal): Command {
     .argument('[repositories...]', 'keys or globs; default: all')
     .option('--package <glob>', 'only packages with such a name; can be repeated', repeatable)
     .option('--since <when>', 'only changes after a moment (2026-01-31T18:00Z), or after the export in that folder')
+    .option('--deltas', 'carry patches instead of large files, for a Cairn at the other side')
+    .option('--no-deltas', 'carry whole files, although the earlier export had --deltas')
     .option('--without-imported', 'leave out the versions that imports have brought')
     .addHelpText('after', HELP)
     .action(async (name: string, repositories: string[], flags: ExportFlags) => {
@@ -65,9 +73,12 @@ export function exportCommand(terminal: Terminal): Command {
       await folder.finish()
       const { versions, files, bytes } = summary
       const { withheld, key } = summary.signature
-      print(terminal, flags, { folder: root, versions, files, bytes, withheld, key }, () =>
+      const saved = summary.head.deltas && folder.saved
+      const aboutDeltas = saved ? [savingsLine(saved, bytes)] : await deltasHint(root, flags, terminal)
+      print(terminal, flags, { folder: root, versions, files, bytes, saved, withheld, key }, () =>
         [
           `Exported to ${root}: versions ${versions}, files ${files}, ${size(bytes)}`,
+          ...aboutDeltas,
           ...(withheld === 0 ? [] : [`Left out because they are blocked or quarantined: versions ${withheld}`]),
           `Signed by ${printable(key)}`,
         ].join('\n'),
@@ -75,19 +86,48 @@ export function exportCommand(terminal: Terminal): Command {
     })
 }
 
-async function selectionOf({ since, package: packages }: ExportFlags, terminal: Terminal): Promise<object> {
-  if (since === undefined) return { packages }
+function savingsLine({ patched, omitted, bytes }: ExportSavings, whole: number): string {
+  return `Deltas saved ${size(bytes)} and leave ${size(whole - bytes)} to carry: patches ${patched}, files that cross only once ${omitted}`
+}
+
+/** Suggests --deltas if an increment has large files of packages that had large files before. Plain files have versions in their names. */
+async function deltasHint(root: string, flags: ExportFlags, terminal: Terminal): Promise<string[]> {
+  const earlier = earlierManifest(flags, terminal)
+  if (earlier === undefined || flags.deltas === false || flags.withoutImported) return []
+  const seen = new Set<string>()
+  let bytes = 0
+  for (const manifest of [earlier, join(root, MANIFEST_NAME)])
+    for await (const { repository, name, file } of filesIn(manifest)) {
+      if (file.size < LEAST_PATCHED_BYTES) continue
+      const family = `${repository}/${name.replace(/\d/g, '')}`
+      if (manifest !== earlier && seen.has(family)) bytes += file.size
+      seen.add(family)
+    }
+  return bytes === 0 ? [] : [`If the other side is a Cairn, --deltas may replace up to ${size(bytes)} with patches`]
+}
+
+function earlierManifest({ since }: ExportFlags, terminal: Terminal): string | undefined {
+  if (since === undefined) return undefined
   const given = resolve(terminal.folder, since)
   const manifest = given.endsWith(MANIFEST_NAME) ? given : join(given, MANIFEST_NAME)
-  if (existsSync(manifest)) {
-    const { fleet, epoch, number, at, packages: before } = (await summarize(linesOf(manifest))).head
+  return existsSync(manifest) ? manifest : undefined
+}
+
+async function selectionOf(flags: ExportFlags, terminal: Terminal): Promise<object> {
+  const { since, package: packages } = flags
+  const newChain = { packages, deltas: flags.deltas ? { crossed: [] } : undefined }
+  if (since === undefined) return newChain
+  const manifest = earlierManifest(flags, terminal)
+  if (manifest !== undefined) {
+    const { fleet, epoch, number, at, packages: before, deltas: inherited } = (await summarize(linesOf(manifest))).head
     if (packages && packages.join('\n') !== before.join('\n'))
       throw usageError('An increment has the same --package as the export before it')
-    return { packages: before, since: { fleet, epoch, number, at } }
+    const deltas = (flags.deltas ?? inherited) ? { crossed: await crossedWith(linesOf(manifest)) } : undefined
+    return { packages: before, deltas, since: { fleet, epoch, number, at } }
   }
-  const moment = existsSync(given) ? undefined : momentIn(since)
+  const moment = existsSync(resolve(terminal.folder, since)) ? undefined : momentIn(since)
   if (moment === undefined) throw usageError(`--since ${since} is neither a moment nor the folder of a complete export`)
-  return { packages, since: moment }
+  return { ...newChain, since: moment }
 }
 
 /** A file that the registry refuses does not stop the others. A registry that does not answer, or a full disk, does. */
@@ -120,7 +160,7 @@ async function* filesIn(manifest: string) {
   for await (const { line } of linesOf(manifest))
     if (line.kind === 'version')
       for (const file of line.files)
-        yield { repository: line.repository, file, publishedAt: new Date(line.published_at) }
+        yield { repository: line.repository, name: line.package, file, publishedAt: new Date(line.published_at) }
 }
 
 function linesOf(manifest: string): AsyncIterable<ReadLine> {

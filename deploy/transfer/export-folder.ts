@@ -7,7 +7,15 @@ import { createReadStream, existsSync, mkdirSync, renameSync } from 'node:fs'
 import { copyFile, link, lstat, mkdir, readdir, rename, rm, rmdir, utimes, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { RegistryError } from '../../protocol/errors.js'
-import { type ExportedFile, MANIFEST_NAME, placesOf, UNFINISHED } from '../../protocol/export/manifest.js'
+import {
+  type ExportedFile,
+  MANIFEST_NAME,
+  PATCHES,
+  patchPlace,
+  placesOf,
+  UNFINISHED,
+} from '../../protocol/export/manifest.js'
+import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { Client } from '../client.js'
 import { getFile } from './get.js'
@@ -16,8 +24,18 @@ import { getFile } from './get.js'
 const SHARED_BYTES = 1024 * 1024
 /** How file systems refuse a name. */
 const NO_SUCH_NAME = ['EEXIST', 'ENOTDIR', 'EISDIR', 'ENAMETOOLONG', 'EINVAL', 'EILSEQ', 'ENOENT']
+/** Each patch needs a thread, and room for its file and its base. */
+const PATCHES_AT_ONCE = 2
+
+/** The numbers of files that travel as patches or not at all, and the bytes that this saves. */
+export interface ExportSavings {
+  patched: number
+  omitted: number
+  bytes: number
+}
 
 export class ExportFolder {
+  readonly saved: ExportSavings = { patched: 0, omitted: 0, bytes: 0 }
   /** Where the manifest lies until the export is complete. */
   readonly manifest: string
   readonly #root: string
@@ -26,6 +44,9 @@ export class ExportFolder {
   readonly #shared = new Map<string, string>()
   /** The newest task for each digest that is being worked on. */
   readonly #busy = new Map<string, Promise<unknown>>()
+  readonly #patching = new ParallelQueue(PATCHES_AT_ONCE)
+  /** Places of the patches that the manifest needs. */
+  readonly #patches = new Set<string>()
 
   private constructor(root: string, client: Client) {
     this.#root = root
@@ -66,18 +87,23 @@ export class ExportFolder {
   }
 
   async finish(): Promise<void> {
+    // An interrupted attempt may have chosen other bases.
+    for (const name of await readdir(join(this.#root, PATCHES)).catch(() => []))
+      if (!this.#patches.has(`${PATCHES}/${name}`)) await rm(join(this.#root, PATCHES, name))
     await rename(this.manifest, join(this.#root, MANIFEST_NAME))
     await rm(join(this.#root, UNFINISHED), { recursive: true })
-    // The folder stays if it has files under their digests.
+    // The folder stays if it has patches, or files under their digests.
     await rmdir(join(this.#root, dirname(UNFINISHED))).catch(() => undefined)
   }
 
   async #add(repository: string, file: ExportedFile, publishedAt: Date): Promise<void> {
     const place = (await this.#find(repository, file)) ?? (await this.#fetch(repository, file, publishedAt))
-    if (file.size >= SHARED_BYTES) this.#shared.set(file.sha256, place)
+    if (place !== undefined && file.size >= SHARED_BYTES) this.#shared.set(file.sha256, place)
   }
 
-  async #fetch(repository: string, file: ExportedFile, publishedAt: Date): Promise<string> {
+  /** Returns the file's place, or undefined if the other side can rebuild the file. */
+  async #fetch(repository: string, file: ExportedFile, publishedAt: Date): Promise<string | undefined> {
+    if (await this.#countIfRebuildable(file)) return undefined
     const staged = join(this.#root, UNFINISHED, file.sha256)
     const twin = this.#shared.get(file.sha256)
     if (twin !== undefined) {
@@ -85,11 +111,50 @@ export class ExportFolder {
       await link(twin, staged).catch(() => copyFile(twin, staged))
       return this.#settle(staged, repository, file)
     }
+    const download = async (): Promise<string | undefined> => {
+      await this.#download(repository, file, staged)
+      await this.#tryPatch(repository, file, staged)
+      if (await this.#countIfRebuildable(file)) return rm(staged).then(() => undefined)
+      await utimes(staged, publishedAt, publishedAt)
+      return this.#settle(staged, repository, file)
+    }
+    return file.base ? this.#patching.run(download) : download()
+  }
+
+  /** Returns true, and counts the saving, if the file is identical to its base or the folder has its patch. */
+  async #countIfRebuildable({ base, sha256, size }: ExportedFile): Promise<boolean> {
+    if (!base) return false
+    const place = patchPlace(base.sha256, sha256)
+    const patch = await lstat(join(this.#root, place)).catch(() => undefined)
+    if (!patch && base.sha256 !== sha256) return false
+    this.#patches.add(place)
+    this.saved[patch ? 'patched' : 'omitted']++
+    this.saved.bytes += size - (patch?.size ?? 0)
+    return true
+  }
+
+  /** Leaves no patch if the base cannot be downloaded or is no help. */
+  async #tryPatch(repository: string, file: ExportedFile, whole: string): Promise<void> {
+    if (!file.base) return
+    const { writePatch } = await import('./export-patch.js')
+    const [downloaded, patch] = [`${whole}.base`, `${whole}.patch`]
+    const base = this.#shared.get(file.base.sha256) ?? downloaded
+    try {
+      if (base === downloaded) await this.#download(repository, file.base, base)
+      if (!(await writePatch(file, { base, whole, patch }))) return
+      await mkdir(join(this.#root, PATCHES), { recursive: true })
+      await rename(patch, join(this.#root, patchPlace(file.base.sha256, file.sha256)))
+    } catch (error) {
+      if (!(error instanceof RegistryError)) throw error
+    } finally {
+      for (const path of [downloaded, patch]) await rm(path, { force: true })
+    }
+  }
+
+  async #download(repository: string, file: Pick<ExportedFile, 'path' | 'sha256'>, staged: string): Promise<void> {
     const path = file.path.split('/').map(encodeURIComponent).join('/')
     const { digest } = await getFile(this.#client, `/api/v1/repositories/${repository}/download/${path}`, staged)
     if (digest !== file.sha256) throw new RegistryError('corrupt', 'The file has other bytes than the manifest says')
-    await utimes(staged, publishedAt, publishedAt)
-    return this.#settle(staged, repository, file)
   }
 
   /** The place where an earlier attempt left the file. */

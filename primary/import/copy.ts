@@ -21,6 +21,8 @@ export interface CopyParts {
   destination: Destination
   journal: Journal
   read: (item: SourceItem) => AsyncIterable<Uint8Array>
+  /** Why packages of an export cannot be imported in this round, by name. */
+  heldBack: ReadonlyMap<string, string> | undefined
   /** The plan's limit. */
   requests: number
   progress: RoundProgress
@@ -155,6 +157,8 @@ export class Copy {
       return () => this.#publish(row, stored)
     }
     const { record } = item.exported
+    const reason = this.#parts.heldBack?.get(record.part_of ?? record.package)
+    if (reason !== undefined) throw new RegistryError('missing', reason)
     const files = await fetchRecord(destination, record, (file) => this.#fetch(file, item))
     return async () => {
       const notes = await destination.commitIncrement(await stepsFor(destination, record, files))

@@ -5,7 +5,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Digest, PromisedHashes, StoredBlob } from '../../protocol/records/files.js'
 import type { Destination } from './destination.js'
 import { DIGITS } from './placed-item.js'
-import type { SourceItem } from './source.js'
+import type { RebuildStore, SourceItem } from './source.js'
 
 /** In bytes. An operator can set a lower limit (`CAIRN_MAX_UPLOAD_BYTES`). */
 const FILE_LIMIT = 1024 ** 4
@@ -41,6 +41,16 @@ async function presentBytes(destination: Destination, { size, digests }: SourceI
   if (digests?.sha256 === undefined || (size ?? LOOK_FROM_BYTES) < LOOK_FROM_BYTES) return undefined
   const [file] = await destination.filesWith(digests.sha256 as Digest)
   return file && { digest: file.digest, size: file.size, root: file.root, hashes: file.hashes }
+}
+
+export function rebuildStore(destination: Destination): RebuildStore {
+  return {
+    find: async (sha256) => {
+      const present = await presentBytes(destination, { path: '', digests: { sha256 } })
+      return present && fetchedBytes(destination, present)
+    },
+    keep: async (body, size) => fetchedBytes(destination, await fetchItem(destination, { path: '', size }, () => body)),
+  }
 }
 
 /** Opens the blob only when it is read. A route that stores the whole body as it is does not read it. */

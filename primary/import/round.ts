@@ -12,6 +12,7 @@ import { tagsChangedHere } from './changed-tags.js'
 import { Copy } from './copy.js'
 import { Destination, type ImportWriter } from './destination.js'
 import { compareRepositories, lossAsDifference, type RepositoryDifference } from './differences.js'
+import { rebuildStore } from './fetch.js'
 import type { RoundInput } from './job-inputs.js'
 import { type ItemState, Journal } from './journal.js'
 import { listRepository, listVanished } from './listing.js'
@@ -83,6 +84,7 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
     : { notes: [], losses: [...round.knownLosses] }
   if (progress.done.files > 1000) await transfers[0]?.journal.analyse()
   progress.beginCopying(await sumOf(transfers, ['pending', 'early']))
+  const heldBack = await rebuildAll(round, transfers)
   let files = 0
   let removed = await followVanished(parts, round, offered)
   for (const { repository, journal, destination } of transfers) {
@@ -92,6 +94,7 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
       journal,
       progress,
       read: (item) => source.read(repository, item),
+      heldBack: heldBack.get(repository.name),
       requests: plan.limits.requests,
       isQuick: input.quick === true,
       onUnexpected: (error) => parts.log.warn(errorFields(error), 'a file was not imported'),
@@ -122,6 +125,20 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
     notes: [...notes.values(), ...people.notes],
     differences,
   }
+}
+
+/** Applies the patches of an export. Returns the packages that must wait, for each repository. */
+async function rebuildAll(
+  { source, progress }: RoundParts,
+  transfers: readonly Transfer[],
+): Promise<Map<string, ReadonlyMap<string, string>>> {
+  const heldBack = new Map<string, ReadonlyMap<string, string>>()
+  for (const { repository, journal, destination } of transfers) {
+    if (!source.rebuild || (await journal.counts()).every(({ state }) => state === 'done')) continue
+    progress.repository = repository.name
+    heldBack.set(repository.name, await source.rebuild(repository, rebuildStore(destination)))
+  }
+  return heldBack
 }
 
 /** Removes the files that the source has deleted, and returns their number. A revision gets its new files in the same commit. */

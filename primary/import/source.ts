@@ -2,6 +2,7 @@
  * The contract of a source: an adapter that lists what another registry or a folder holds. A source only reads. The plan, limits, journal,
  * verification and publishing are common to all sources. A source throws `RegistryError`s whose sentences an administrator can act on.
  */
+import type { Bytes } from '../../protocol/blobs/store.js'
 import type { ExportedRecord } from '../../protocol/export/manifest.js'
 import type { CopiedFiles } from '../../protocol/format/inventory.js'
 import type { PromisedHashes } from '../../protocol/records/files.js'
@@ -68,8 +69,20 @@ export interface Source {
    * next one is requested. The core verifies size and digests.
    */
   read(repository: SourceRepository, item: SourceItem): AsyncIterable<Uint8Array>
+  /**
+   * For an export with patches. A round calls it for all repositories before it publishes anything, and `read` then gives the rebuilt files.
+   * Returns why packages cannot be imported, by name.
+   */
+  rebuild?(repository: SourceRepository, store: RebuildStore): Promise<ReadonlyMap<string, string>>
   /** All users and rights. What is missing was withdrawn at the source, so a list that cannot be completed must throw. */
   people?(): Promise<SourcePeople>
+}
+
+/** The bytes of the one repository that files are imported into. */
+export interface RebuildStore {
+  find(sha256: string): Promise<Bytes | undefined>
+  /** Stores bytes without publishing them. */
+  keep(body: AsyncIterable<Uint8Array>, size: number): Promise<Bytes>
 }
 
 export interface SourceRepository {

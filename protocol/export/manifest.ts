@@ -6,10 +6,13 @@ import { z } from 'zod'
 
 export const MANIFEST_NAME = 'cairn-export.jsonl'
 /** A file lies here under its SHA-256 if the file system has no room for its name, as for both `a` and `a/b`. */
-const BY_DIGEST = '.cairn/sha256'
+export const BY_DIGEST = '.cairn/sha256'
+export const PATCHES = '.cairn/patches'
 /** The manifest and partial files lie here until the export is complete. */
 export const UNFINISHED = '.cairn/unfinished'
 export const SIGNATURE_CONTEXT = 'cairn export\n'
+/** So many fingerprints of this length fit into the body of a request (crossed-files.ts). */
+export const [MOST_CROSSED, FINGERPRINT_LENGTH] = [50_000, 16]
 
 const text = z.string().regex(/^[^\0]*$/)
 const time = z.iso.datetime({ offset: true })
@@ -34,9 +37,12 @@ const repositoryShape = z.object({
   created_at: time,
 })
 
+export const deltasShape = z.object({ crossed: z.array(z.string().length(FINGERPRINT_LENGTH)).max(MOST_CROSSED) })
+
 const headShape = z.object({
   kind: z.literal('export'),
-  layout: z.literal(1),
+  /** An export with `deltas` has layout 2, which a Cairn that cannot apply patches refuses. */
+  layout: z.literal([1, 2]),
   fleet: text,
   at: time,
   /** The export has the changes of the log up to this place. */
@@ -47,6 +53,7 @@ const headShape = z.object({
   /** Globs for the names of packages. Empty: all. */
   packages: z.array(text),
   repositories: z.array(repositoryShape),
+  deltas: deltasShape.optional(),
 })
 
 /** `part_of`: the package that people know, if this one only holds its layers or revisions. */
@@ -61,6 +68,11 @@ const fileShape = z.object({
   sha256,
   /** The further hashes that the format keeps. */
   hashes: z.partialRecord(z.enum(['md5', 'sha1', 'sha512']), z.string().regex(/^[0-9a-f]{32,128}$/)),
+  /**
+   * A file of the same repository that has crossed before this one. If it has the same digest, the folder has nothing for this file.
+   * Otherwise the folder has either a patch or the whole file.
+   */
+  base: z.object({ path, size: count, sha256 }).optional(),
 })
 
 const versionShape = z.object({
@@ -126,6 +138,11 @@ export type ExportSignature = z.infer<typeof signatureShape>
 
 export function isPlainPath(path: string): boolean {
   return path.split('/').every((segment) => !['', '.', '..'].includes(segment))
+}
+
+/** Where the patch between two digests lies. Patches are not signed: the digest of the result vouches for them. */
+export function patchPlace(base: string, sha256: string): string {
+  return `${PATCHES}/${base}-${sha256}`
 }
 
 /** Where a file may lie in the folder of an export. The usual place comes first. Windows reads a backslash as a slash. */

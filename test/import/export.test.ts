@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { cp, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { writePatch } from '../../deploy/transfer/export-patch.js'
 import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
 import { type ExportLine, lineShape, MANIFEST_NAME } from '../../protocol/export/manifest.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
@@ -16,7 +17,7 @@ import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fle
 import { packed } from '../support/npm-package.js'
 import { writeLayout } from '../support/oci-layout.js'
 import { tgz } from '../support/tar-writer.js'
-import { artifactsOf, cairn, download, importAll } from './command.js'
+import { artifactsOf, cairn, download, importAll, writeFiles } from './command.js'
 
 const SKOPEO = program('skopeo')
 
@@ -282,6 +283,193 @@ describe('cairn export', () => {
     const packument = JSON.parse(await download(to, 'gap/moss'))
     assert.deepEqual(Object.keys(packument.versions), ['1.1.0', '2.0.0'])
     assert.deepEqual(packument['dist-tags'], { latest: '2.0.0' })
+  })
+
+  describe('with deltas', () => {
+    const COMMON = randomBytes(1_100_000)
+    const build = (number: number) =>
+      tgz([
+        { name: 'a', content: COMMON },
+        { name: 'b', content: `build ${number}` },
+      ])
+    const publish = (key: string, number: number) => put(`${key}/app-${number}.tgz`, build(number))
+    const next = (key: string, week: number, ...args: string[]) =>
+      exported(`${key}-${week}`, key, ...(week === 1 ? ['--deltas'] : ['--since', at(`${key}-${week - 1}`)]), ...args)
+    const carry = (name: string) => importAll(to, name, [name, ...trust])
+    const digestsAt = async (fleet: TestFleet, key: string) =>
+      (await artifactsOf(fleet, key)).map(({ path, digest }) => `${path} ${digest}`).sort()
+    const assertArrived = async (key: string) => assert.deepEqual(await digestsAt(to, key), await digestsAt(from, key))
+    const patchesOf = async (name: string) =>
+      (await readdir(at(name, '.cairn/patches'))).map((patch) => at(name, '.cairn/patches', patch))
+    const basesIn = (lines: ExportLine[]) =>
+      lines.flatMap((line) => (line.kind === 'version' ? line.files.flatMap(({ base }) => base?.path ?? []) : []))
+    const begin = async (key: string) => {
+      await create(key)
+      await publish(key, 1)
+      await next(key, 1)
+      await carry(`${key}-1`)
+    }
+
+    it('patches have bases in any earlier export or in the same one, and known bytes do not travel', async () => {
+      await create('chain')
+      for (const number of [1, 2, 3]) await publish('chain', number)
+      const [head] = await next('chain', 1)
+      // Earlier releases accept only layout 1.
+      assert.equal(head?.kind === 'export' && head.layout, 2)
+      assert.deepEqual(await readdir(at('chain-1/chain')), ['app-1.tgz'])
+      await next('chain', 2)
+      await carry('chain-1')
+      await carry('chain-2')
+      await rm(at('chain-1'), { recursive: true })
+      assert.deepEqual(await readdir(at('chain-2')), [MANIFEST_NAME])
+      await publish('chain', 4)
+      await put('chain/copy.tgz', build(2))
+      await put('chain/app-5.tgz', randomBytes(COMMON.length))
+      const { out } = await cairn(from, ['export', at('chain-3'), 'chain', '--since', at('chain-2')])
+      assert.match(out, /Deltas saved 2\.\d.*patches 1, files that cross only once 1/)
+      assert.deepEqual(await readdir(at('chain-3/chain')), ['app-5.tgz'])
+      await carry('chain-3')
+      await assertArrived('chain')
+    })
+
+    it('an increment without --deltas has ordinary files, and mentions the flag', async () => {
+      await create('plain')
+      await publish('plain', 1)
+      await exported('plain-1', 'plain')
+      await publish('plain', 2)
+      const { out } = await cairn(from, ['export', at('plain-2'), 'plain', '--since', at('plain-1')])
+      assert.match(out, /--deltas may replace/)
+      assert.equal(sha256(await readFile(at('plain-2/plain/app-2.tgz'))), sha256(build(2)))
+      assert.match(await readFile(at('plain-2', MANIFEST_NAME), 'utf8'), /"layout":1/)
+      await publish('plain', 3)
+      assert.deepEqual(basesIn(await next('plain', 3, '--deltas')), ['app-2.tgz'])
+    })
+
+    it('a file that never crossed, or that the exporter may not download, is no base', async () => {
+      const block = (name: string) =>
+        from.api('PATCH', '/api/v1/repositories/unseen', { blocked: [{ name, reason: 'Malware' }] })
+      await create('unseen')
+      for (const number of [1, 2]) await put(`unseen/${number}/app.tgz`, build(number))
+      await block('1/app.tgz')
+      await next('unseen', 1)
+      await put('unseen/3/app.tgz', build(1))
+      const draft = { name: 'third', scopes: ['read:unseen/3/'] }
+      const { value: token } = (await from.api('POST', '/api/v1/auth/tokens', draft)) as { value: string }
+      await cairn(from, ['export', at('unseen-narrow'), 'unseen', '--since', at('unseen-1')], { token })
+      assert.deepEqual(basesIn(await linesIn(at('unseen-narrow'))), [])
+      assert.deepEqual(basesIn(await exported('unseen-wide', 'unseen', '--since', at('unseen-1'))), ['2/app.tgz'])
+      await block('2/app.tgz')
+      assert.deepEqual(basesIn(await next('unseen', 2)), [])
+    })
+
+    it('a restored file travels again, and a deprecated one does not', async () => {
+      await create('back', 'npm')
+      const tarball = tgz([
+        { name: 'package/package.json', content: '{"name":"moss","version":"1.0.0"}' },
+        { name: 'package/a', content: COMMON },
+      ])
+      await send('PUT', '/api/v1/repositories/back/upload/moss-1.0.0.tgz', tarball)
+      await next('back', 1)
+      const packument = JSON.parse(await download(from, 'back/moss?write=true'))
+      packument.versions['1.0.0'].deprecated = 'Too old'
+      await put('back/moss', JSON.stringify(packument))
+      const [path] = basesIn(await next('back', 2))
+      assert.deepEqual(await readdir(at('back-2')), [MANIFEST_NAME])
+      await from.api('DELETE', `/api/v1/repositories/back/artifacts/${path}`)
+      await next('back', 3)
+      await send('POST', `/api/v1/repositories/back/artifacts/${path}/restore`)
+      assert.deepEqual(basesIn(await next('back', 4)), [])
+    })
+
+    it('a damaged or missing patch stops the import before it publishes anything', async () => {
+      await begin('torn')
+      await put('torn/a', 'a')
+      await publish('torn', 2)
+      await next('torn', 2)
+      const [patch = ''] = await patchesOf('torn-2')
+      await rm(patch)
+      assert.match(await refusal('torn-2', ...trust), /app-2.tgz is missing/)
+      const verbatim = Buffer.alloc(7 + build(2).length, 'V')
+      verbatim.writeUIntBE(build(2).length, 1, 6)
+      for (const frames of [Buffer.from('E'), verbatim]) {
+        await writeFile(patch, ['CAIRNP1\n', frames])
+        assert.match(await refusal('torn-2', '--name', 'torn-2', ...trust), /refused: torn.app-2.tgz cannot be rebuilt/)
+      }
+      assert.equal((await artifactsOf(to, 'torn')).length, 1)
+    })
+
+    it('a base is not taken from another repository, and an export without deltas makes up for it', async () => {
+      await begin('neighbour')
+      await begin('pruned')
+      await to.api('DELETE', '/api/v1/repositories/pruned/artifacts/app-1.tgz')
+      await put('pruned/notes', 'notes')
+      await publish('pruned', 2)
+      await next('pruned', 2)
+      await refusal('pruned-2', '--name', 'pruned-2', ...trust)
+      const { out } = await cairn(to, ['import', 'report', 'pruned-2'])
+      assert.match(out, /base app-1.tgz is not in the repository here. Export again with --no-deltas/)
+      assert.deepEqual(await digestsAt(to, 'pruned'), [`notes ${sha256('notes')}`])
+      await next('pruned', 3)
+      assert.match(await refusal('pruned-3', ...trust), /An export is missing/)
+      await exported('pruned-whole', 'pruned', '--since', at('pruned-1'), '--no-deltas')
+      await carry('pruned-whole')
+      assert.equal((await digestsAt(to, 'pruned'))[0], `app-2.tgz ${sha256(build(2))}`)
+    })
+
+    it('an image whose layer lacks its base waits until the whole layer is brought', missing(SKOPEO), async () => {
+      await create('nightly', 'oci')
+      const options = { cwd: from.dir, home: await newHome(from.dir) }
+      for (const week of [1, 2]) {
+        await writeLayout(at(`night-${week}`), build(week))
+        const image = `docker://${new URL(from.primaryUrl).host}/nightly/web:latest`
+        const login = ['--dest-tls-verify=false', '--dest-creds', `admin:${ADMIN_PASSWORD}`]
+        await succeeds(
+          SKOPEO,
+          ['--insecure-policy', 'copy', ...login, `oci:${at(`night-${week}`)}:image`, image],
+          options,
+        )
+        await next('nightly', week)
+      }
+      await refusal('nightly-2', '--name', 'nightly-2', '--option', 'gaps=allow', ...trust)
+      assert.deepEqual(await artifactsOf(to, 'nightly'), [])
+      const roundWith = async (layer: Uint8Array) => {
+        await writeFiles(at('nightly-2/.cairn/sha256'), { [sha256(build(2))]: layer })
+        return cairn(to, ['import', 'round', 'nightly-2'])
+      }
+      assert.notEqual((await roundWith(build(1))).code, 0)
+      assert.deepEqual(await artifactsOf(to, 'nightly'), [])
+      assert.equal((await roundWith(build(2))).code, 0)
+      const reply = await fetch(`${to.primaryUrl}/v2/nightly/web/manifests/latest`, {
+        headers: { authorization: to.admin },
+      })
+      assert.ok((await reply.text()).includes(sha256(build(2))))
+    })
+
+    it('an interrupted export keeps its finished patches, and drops those that it no longer needs', async () => {
+      await create('paused')
+      for (const number of [1, 2]) await publish('paused', number)
+      await next('paused', 1)
+      const [patch = ''] = await patchesOf('paused-1')
+      const { ino } = await stat(patch)
+      await rm(at('paused-1', MANIFEST_NAME))
+      await writeFiles(at('paused-1/.cairn'), {
+        'patches/stale': '',
+        [`unfinished/${sha256(build(3))}.patch`]: 'CAIRN',
+      })
+      await publish('paused', 3)
+      await next('paused', 1)
+      assert.deepEqual([(await stat(patch)).ino, (await patchesOf('paused-1')).length], [ino, 2])
+      await carry('paused-1')
+      await assertArrived('paused')
+    })
+
+    it('a patch that does not give the signed file is not used', async () => {
+      await writeFiles(at('tried'), { base: build(1), whole: build(2) })
+      const paths = { base: at('tried/base'), whole: at('tried/whole'), patch: at('tried/patch') }
+      const file = { path: 'a', size: build(2).length, sha256: sha256(build(2)), hashes: {} }
+      assert.equal(await writePatch(file, paths), true)
+      assert.equal(await writePatch({ ...file, sha256: sha256('') }, paths), false)
+    })
   })
 })
 

@@ -16,6 +16,15 @@ export async function numberAt(pool: Pool, moment: string): Promise<number> {
   return Number(rows[0]?.number ?? 0)
 }
 
+/** Whether a file was neither recorded, removed nor restored after the number `since`. */
+export async function isFileUnchanged(pool: Pool, scope: string, path: string, since: number): Promise<boolean> {
+  const { rows } = await pool.query(
+    `select from record where kind = 'file' and scope = $1 and name = $2 and sub = '' and until is null and since <= $3`,
+    [scope, path, since],
+  )
+  return rows.length > 0
+}
+
 /** Packages in byte order, with their notes. Those without versions are included. */
 export async function* changedPackages(
   pool: Pool,

@@ -5,15 +5,14 @@ import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { API, seenMembers } from '../../../protocol/api/reads.js'
 import { repositoryJson } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { ExportedRepository, ExportHead } from '../../../protocol/export/manifest.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
+import { deltasShape, type ExportedRepository, type ExportHead } from '../../../protocol/export/manifest.js'
+import type { Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { matches, matchesAny } from '../../../protocol/runtime/glob.js'
 import { numberAt } from './changes.js'
 import { type ExportParts, manifestBytes } from './manifest-lines.js'
 
 interface ExportEndpointParts extends ExportParts {
-  metadata: Metadata
   nowMs: () => number
 }
 
@@ -49,6 +48,9 @@ export function exportEndpoint(parts: ExportEndpointParts): ApiEndpoint {
         .boolean()
         .default(false)
         .meta({ description: 'Leave out versions that imports have brought' }),
+      deltas: deltasShape.optional().meta({
+        description: 'Name a base for each large file. `crossed` has the fingerprints of the files in earlier exports',
+      }),
     }),
     reply: 'raw',
     handle: async ({ body, principal, request, note }) => {
@@ -62,7 +64,7 @@ export function exportEndpoint(parts: ExportEndpointParts): ApiEndpoint {
       const since = moment === undefined ? (after?.number ?? 0) : await numberAt(pool, moment)
       const head: ExportHead = {
         kind: 'export',
-        layout: 1,
+        layout: body.deltas ? 2 : 1,
         fleet,
         at: new Date(nowMs()).toISOString(),
         epoch,
@@ -70,6 +72,7 @@ export function exportEndpoint(parts: ExportEndpointParts): ApiEndpoint {
         since: moment === undefined ? after && { at: after.at, number: since } : { at: moment },
         packages: body.packages,
         repositories: repositories.map((record) => describe(parts, principal, record)),
+        deltas: body.deltas,
       }
       note.repositories = repositories.length
       return {

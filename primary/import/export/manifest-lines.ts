@@ -9,6 +9,7 @@ import type { Gate } from '../../../protocol/access/gate.js'
 import { readProperties } from '../../../protocol/api/properties.js'
 import { judgeOf } from '../../../protocol/catalogue/refused.js'
 import {
+  type ExportedFile,
   type ExportedVersion,
   type ExportHead,
   type ExportLine,
@@ -17,7 +18,7 @@ import {
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import { verifierKey } from '../../../protocol/log/checkpoint.js'
-import type { Principal } from '../../../protocol/ports.js'
+import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Package, VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -27,9 +28,11 @@ import { signed } from '../../../protocol/trust/signed.js'
 import type { SigningKeys } from '../../database/log/signing.js'
 import { ImportedRecords } from '../imported-records.js'
 import { changedPackages, changesIn } from './changes.js'
+import type { ExportBases } from './export-bases.js'
 
 export interface ExportParts {
   pool: Pick<pg.Pool, 'query'>
+  metadata: Metadata
   gate: Gate
   formats: readonly Format[]
   members: (record: RepositoryRecord) => RepositoryMember[]
@@ -56,9 +59,11 @@ export async function* manifestBytes(parts: ExportParts, order: ExportOrder): As
   }
   yield encode(order.head)
   let withheld = 0
+  const crossed = order.head.deltas && new Set(order.head.deltas.crossed)
   for (const record of order.repositories) {
     if (record.type !== 'local') continue
     const exported = new RepositoryExport(parts, order, record)
+    if (crossed) await exported.useBases(crossed)
     for await (const line of exported.lines()) yield encode(line)
     withheld += exported.withheld
   }
@@ -82,6 +87,7 @@ class RepositoryExport {
   readonly #repository: RepositoryMember['repository']
   /** The places of the exported documents, if the layout has a root that names them. */
   readonly #places: string[] = []
+  #bases: ExportBases | undefined
 
   constructor(parts: ExportParts, order: ExportOrder, record: RepositoryRecord) {
     const format = parts.formats.find(({ name }) => name === record.format)
@@ -92,6 +98,21 @@ class RepositoryExport {
     this.#record = record
     this.#format = format
     this.#repository = member.repository
+  }
+
+  async useBases(crossed: ReadonlySet<string>): Promise<void> {
+    const { ExportBases } = await import('./export-bases.js')
+    this.#bases = new ExportBases({
+      pool: this.#parts.pool,
+      metadata: this.#parts.metadata,
+      key: this.#record.key,
+      scope: this.#record.scope,
+      format: this.#format,
+      repository: this.#repository,
+      crossed,
+      since: this.#order.since,
+      mayDownload: (file) => this.#isUsable(file.package, file.version),
+    })
   }
 
   /** Parts, such as layers, come first, so that an import never shows a version without them. */
@@ -129,7 +150,7 @@ class RepositoryExport {
       } else if (judge(version)) this.withheld++
       else {
         versions.push(version)
-        yield { kind: 'version', ...of, ...this.#describe(version, known) }
+        yield { kind: 'version', ...of, ...(await this.#describe(version, known)) }
       }
     }
     if (versions.length === 0 && (since === 0 || !this.#mayRead({ package: name, files: [] }))) return
@@ -146,16 +167,23 @@ class RepositoryExport {
     }
   }
 
-  #describe(version: VersionRecord, known: Package): Omit<ExportedVersion, 'kind' | 'repository' | 'package'> {
+  async #describe(
+    version: VersionRecord,
+    known: Package,
+  ): Promise<Omit<ExportedVersion, 'kind' | 'repository' | 'package'>> {
     const { deprecated, withdrawn } = this.#format.facts?.(version, known) ?? {}
     const properties = readProperties(version.meta)
+    const files: ExportedFile[] = []
+    for (const file of recordedFiles(version)) {
+      const { path, size, digest, hashes } = file
+      const place = this.#format.layout?.place?.(path)
+      const base = await this.#bases?.next({ ...version, ...file })
+      files.push({ path, place: place === path ? undefined : place, size, sha256: digest, hashes, base })
+    }
     return {
       version: version.version,
       published_at: version.publishedAt,
-      files: recordedFiles(version).map(({ path, size, digest, hashes }) => {
-        const place = this.#format.layout?.place?.(path)
-        return { path, place: place === path ? undefined : place, size, sha256: digest, hashes }
-      }),
+      files,
       deprecated,
       withdrawn,
       properties: Object.keys(properties).length === 0 ? undefined : properties,

@@ -1,11 +1,14 @@
 /**
  * The folder that `cairn export` wrote. Nothing is listed before the signature and every file have been verified. Its versions are
- * published as their records say, so the formats do not read their files again.
+ * published as their records say, so the formats do not read their files again. Files that come as patches are verified when a round
+ * rebuilds them, before it publishes anything.
  */
 import { createHash } from 'node:crypto'
 import { basename, dirname } from 'node:path'
+import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import {
+  BY_DIGEST,
   type ExportedRecord,
   type ExportedRepository,
   type ExportHead,
@@ -16,9 +19,10 @@ import {
 } from '../../../protocol/export/manifest.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
-import type { Source, SourceFolder, SourceItem, SourceKind, SourceRepository } from '../source.js'
+import type { RebuildStore, Source, SourceFolder, SourceItem, SourceKind, SourceRepository } from '../source.js'
+import { needsBase, rebuildFiles } from './bundle/rebuilt-files.js'
 import { SignedManifest } from './bundle/signed-manifest.js'
-import { Tree } from './folder/tree.js'
+import { Tree, type TreeFile } from './folder/tree.js'
 
 /** Exports whose files were verified. Each file is compared with its digest again when it is copied, so a plan and its round share one pass. */
 const verified = lru<true>(100, 3_600_000)
@@ -38,6 +42,8 @@ export const bundle: SourceKind = {
 class BundleSource implements Source {
   readonly #tree: Tree
   readonly #place: SourceFolder
+  /** The rebuilt files of each repository, by digest. */
+  readonly #rebuilt = new Map<string, ReadonlyMap<string, Bytes>>()
   #manifest: Promise<SignedManifest> | undefined
 
   constructor(tree: Tree, place: SourceFolder) {
@@ -80,7 +86,27 @@ class BundleSource implements Source {
   /** An item of `items` stands for all files of its version, and has no bytes of its own. */
   async *read({ name }: SourceRepository, { path, location, digests }: SourceItem): AsyncIterable<Uint8Array> {
     const sha256 = digests?.sha256
-    if (sha256 !== undefined) yield* this.#tree.read(await this.#placeOf(name, { path, place: location, sha256 }))
+    if (sha256 === undefined) return
+    const bytes =
+      this.#rebuilt.get(name)?.get(sha256) ??
+      this.#tree.bytes(await this.#find(name, { path, place: location, sha256 }))
+    // With a range, a rebuilt blob is written again, which renews its protection from the garbage collector.
+    yield* bytes.read({ start: 0, end: bytes.size })
+  }
+
+  async rebuild({ name }: SourceRepository, store: RebuildStore): Promise<ReadonlyMap<string, string>> {
+    const manifest = await this.#verified()
+    if (!manifest.head.deltas) return new Map()
+    const { byDigest, heldBack } = await rebuildFiles({
+      tree: this.#tree,
+      manifest,
+      repository: name,
+      store,
+      whole: async (file) => this.#tree.bytes(await this.#find(name, file)),
+      signal: this.#place.signal,
+    })
+    this.#rebuilt.set(name, byDigest)
+    return heldBack
   }
 
   #verified(): Promise<SignedManifest> {
@@ -91,26 +117,32 @@ class BundleSource implements Source {
   async #verify(): Promise<SignedManifest> {
     const manifest = await SignedManifest.read(this.#tree, this.#place.options.trust)
     const key = `${this.#place.path} ${manifest.signature}`
-    if (verified.has(key)) return manifest
+    // A whole file may have been added in the place of a patch.
+    if (verified.has(key) && !(manifest.head.deltas && (await this.#tree.list(`${BY_DIGEST}/`)).files.length > 0))
+      return manifest
     for (const { key: repository } of manifest.head.repositories)
       for await (const line of manifest.linesOf(repository)) {
         if (line.kind === 'document') await this.#check(repository, { path: line.place, sha256: sha256(line.text) })
-        if (line.kind === 'version') for (const file of line.files) await this.#check(repository, file)
+        for (const file of line.kind === 'version' ? line.files : [])
+          if (!(await needsBase(this.#tree, file))) await this.#check(repository, file)
       }
     verified.set(key, true)
     return manifest
   }
 
   async #check(repository: string, file: PlacedFile): Promise<void> {
-    const place = await this.#placeOf(repository, file)
+    const { path: place } = await this.#find(repository, file)
     const hash = createHash('sha256')
     for await (const chunk of this.#tree.read(place)) hash.update(chunk)
     if (hash.digest('hex') !== file.sha256) throw damaged(`${place} has other bytes than were signed`)
   }
 
   /** The usual place may belong to a file whose name differs only in case, so a file under its digest comes first. */
-  async #placeOf(repository: string, file: PlacedFile): Promise<string> {
-    for (const place of placesOf(repository, file).reverse()) if (await this.#tree.file(place)) return place
+  async #find(repository: string, file: PlacedFile): Promise<TreeFile> {
+    for (const place of placesOf(repository, file).reverse()) {
+      const found = await this.#tree.file(place)
+      if (found) return found
+    }
     throw damaged(`${repository}/${file.place ?? file.path} is missing`)
   }
 }
