@@ -33,6 +33,9 @@ export async function examineLocal(local: LocalPart, terminal: Terminal, isServi
   const start = isService
     ? `Fix the other failures, and run \`systemctl start cairn-${part}\`. \`journalctl -u cairn-${part}\` says why it ended`
     : `Fix the other failures, and start it. If there are none, the last line that \`cairn ${part}\` prints says why it ends`
+  // The node's unit may listen on privileged ports, which this process cannot try.
+  const wanted = portsOf(settings)
+  const tried = isService && part === 'node' ? wanted.filter(({ port }) => port === 0 || port > 1023) : wanted
   const findings = await examine({
     process: () => [failure(`No ${part} runs on ${settings.data}`, start)],
     data: () =>
@@ -41,8 +44,8 @@ export async function examineLocal(local: LocalPart, terminal: Terminal, isServi
         failedWith('Correct the folder, or CAIRN_DATA'),
       ),
     ports: () =>
-      requireFreePorts(portsOf(settings)).then(
-        () => [ok('The ports are free')],
+      requireFreePorts(tried).then(
+        () => [ok(tried.length < wanted.length ? 'The ports above 1023 are free' : 'The ports are free')],
         failedWith('End the program that has the port, unless it is the socket unit of Cairn'),
       ),
     ...machine,

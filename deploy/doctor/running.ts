@@ -57,11 +57,16 @@ export async function examineRunning(client: Client, machine?: DoctorChecks): Pr
   } catch (error) {
     const isRefused = exitCodeOf(error) === EXIT.refused
     const logIn = 'Log in as an administrator or auditor with `cairn login`, or set CAIRN_TOKEN'
+    const remedy = isRefused ? logIn : 'Check again when it is ready, and of the same version as this program'
+    // The error suggests a log-in at the loopback address, for which the certificate is seldom valid.
+    const needsName = isRefused && machine !== undefined && client.url.startsWith('https:')
     const access = () => [
-      warning(
-        `Only some checks were made: ${reasonOf(error)}`,
-        isRefused ? logIn : 'Check again when it is ready, and of the same version as this program',
-      ),
+      needsName
+        ? warning(
+            'Only some checks were made: the others need credentials',
+            `${logIn}, and give --url a name from the certificate`,
+          )
+        : warning(`Only some checks were made: ${reasonOf(error)}`, remedy),
     ]
     const findings = await examine({ process, access, ...machine, ...(await publicChecks(client, health)) })
     // On its own machine, a node has been checked nearly in full.

@@ -61,6 +61,11 @@ describe('the doctor of installed services', () => {
     assert.doesNotMatch(text, /planted/)
   })
 
+  it("does not blame port 443 for a stopped node, since the node's unit may listen there", async () => {
+    await configure('node', 'CAIRN_PORT=443\n')
+    finds(await plain({ for: 'node' }), 'ports', 'ok', /above 1023/)
+  })
+
   it('names the file that has a wrong setting', async () => {
     await configure('node', 'CAIRN_CACHE_BITES=1\n')
     assert.match((await plain({ for: 'node' })).findings[0]?.remedy ?? '', /cairn\/node\.env/)

@@ -47,6 +47,8 @@ describe('the Debian package', engineMissing, () => {
     await docker('run', '-d', '--network', 'office', ...registry)
     const rights = ['--cap-add', 'SYS_ADMIN', '--security-opt', 'apparmor=unconfined', '--cgroupns', 'private']
     const options = ['--tmpfs', '/run', '-e', 'container=docker', '-p', '8080:8080', '-p', '8081:8081', '-h', 'machine']
+    // Docker would let every user listen on every port.
+    options.push('--sysctl', 'net.ipv4.ip_unprivileged_port_start=1024')
     await docker(
       'run',
       '-d',
@@ -118,6 +120,12 @@ describe('the Debian package', engineMissing, () => {
     await machine(`kill -9 ${killed}; while [ -e /proc/${killed} ]; do sleep 0.1; done`)
     assert.equal(await textAt(PRIMARY + FILE), 'kept')
     assert.equal(await socket(), opened)
+  })
+
+  it("the node's unit may listen on port 443", async () => {
+    await machine('echo CAIRN_PORT=443 >>/etc/cairn/node.env; systemctl restart cairn-node')
+    await awaitMachine(async () => (await machine('journalctl -u cairn-node')).includes('"port":443,'))
+    await machine('sed -i /=443$/d /etc/cairn/node.env')
   })
 
   it('holds the port of a node that is set up as its settings describe', async () => {
