@@ -10,7 +10,13 @@ const read = (path: string): string => readFileSync(join(packageRoot(), path), '
 
 it('every block of commands on the pages about installing is pasted by a test', () => {
   const platforms = readdirSync(join(packageRoot(), 'test/platforms')).filter((name) => name.endsWith('.test.ts'))
-  const sources = ['.ci/platforms', 'test/deploy/package.test.ts', ...platforms.map((name) => `test/platforms/${name}`)]
+  const sources = [
+    '.ci/platforms',
+    'test/deploy/package.test.ts',
+    'test/clients/offices.ts',
+    'test/clients/one-name.test.ts',
+    ...platforms.map((name) => `test/platforms/${name}`),
+  ]
   const pasted = sources.flatMap((path) => [...read(path).matchAll(/manualBlock\('(.+?)'\)/g)].map(([, name]) => name))
   assert.deepEqual([...new Set(pasted)].sort(), [...manualBlocks().keys()].sort())
 })

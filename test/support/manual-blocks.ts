@@ -4,7 +4,15 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { packageRoot } from '../../deploy/root.js'
 
-const PAGES = ['first-steps/install', 'operating/compose', 'operating/kubernetes', 'operating/kubernetes-volumes']
+const PAGES = [
+  'first-steps/install',
+  'operating/compose',
+  'operating/kubernetes',
+  'operating/kubernetes-volumes',
+  'nodes/new-office',
+  'nodes/one-name',
+  'nodes/certificates',
+]
 const HEADING_OR_BLOCK = /^#+ (.+)$|^ *```(\w*)\n([\s\S]*?)^ *```/gm
 
 /** A block is named by its page, its heading and its number below that heading: 'install: Docker 2'. Examples of output are left out. */
