@@ -6,6 +6,8 @@ import type { TimerClock } from '../../protocol/runtime/clock.js'
 
 /** After this long without a piece, the line gets one. Then it gets ever more, up to twice what it can carry. */
 const PATIENCE_MS = 2000
+/** A patch needs about this long to show whether it helps. */
+const VERDICT_MS = 750
 
 export interface FrontierParts {
   release: (end: number) => void
@@ -42,6 +44,11 @@ export class Frontier {
     const gaps = end - this.#rebuilt
     this.advance(end + 2 * Math.max(0, gaps - this.#rebuilt - 1))
     this.#watch(0)
+  }
+
+  /** The patch will probably not help, so the line begins at once. */
+  doubt(): void {
+    this.advance(this.#end + Math.ceil(VERDICT_MS / (this.#parts.pieceMs() || VERDICT_MS)))
   }
 
   advance(end: number): void {

@@ -7,41 +7,78 @@ const [LEAST_BYTES, RECENT_BYTES] = [786_432, 16_777_216]
 const STALE_BYTES = 268_435_456
 /** What a patch takes on a modest processor, including its making. */
 const [PATCH_START_MS, PATCH_BYTES_PER_MS] = [250, 14_000]
+/** A patch has lost if it takes so many times as long as the line would, and this much more. Its rate then counts for a while. */
+const [SLOWER, GRACE_MS, REMEMBERED_MS] = [1.5, 1000, 60_000]
 
 export class LineSpeed {
   /** Beats when a piece has been measured. */
   readonly measured = new Pulse()
   readonly #limit: () => number | undefined
+  readonly #now: () => number
   #bytes = 0
   #ms = 0
   #lastMs = Number.NEGATIVE_INFINITY
   #rebuilt = 0
+  /** The bytes of all pieces that were fetched or rebuilt. */
+  #gained = 0
+  #lost = { bytesPerMs: 0, untilMs: 0 }
 
   /** `limit` returns the bytes per second that the node's settings allow at present. */
-  constructor(limit: () => number | undefined) {
+  constructor(limit: () => number | undefined, now: () => number) {
+    this.#now = now
     this.#limit = limit
   }
 
   get isKnown(): boolean {
-    return this.#bytes >= LEAST_BYTES
+    return this.#bytes >= LEAST_BYTES && this.#rebuilt < STALE_BYTES
+  }
+
+  /** True if only a measurement can tell whether a patch is faster. */
+  needsProbe(bytes: number): boolean {
+    return !this.isKnown && this.#limitedMs(bytes) <= this.#patchMs(bytes)
   }
 
   /** The time that so many bytes take at least, as far as that is known. */
   msFor(bytes: number): number {
-    const limit = this.#limit()
-    return bytes * Math.max(this.isKnown ? this.#ms / this.#bytes : 0, limit === undefined ? 0 : 1000 / limit)
+    return Math.max(this.#bytes < LEAST_BYTES ? 0 : (bytes * this.#ms) / this.#bytes, this.#limitedMs(bytes))
   }
 
   isSlowerThanPatch(bytes: number): boolean {
-    return this.msFor(bytes) > PATCH_START_MS + bytes / PATCH_BYTES_PER_MS
+    return this.msFor(bytes) > this.#patchMs(bytes)
+  }
+
+  #limitedMs(bytes: number): number {
+    return (1000 * bytes) / (this.#limit() ?? Number.POSITIVE_INFINITY)
+  }
+
+  #patchMs(bytes: number): number {
+    const bytesPerMs = this.#now() < this.#lost.untilMs ? this.#lost.bytesPerMs : PATCH_BYTES_PER_MS
+    return PATCH_START_MS + bytes / bytesPerMs
+  }
+
+  /**
+   * Returns a function that tells whether the line alone would have brought clearly more from now on. That happens on a busy processor, which
+   * makes the line look thin and slows patches even more. All transfers count together, since they share both.
+   */
+  race(): () => boolean {
+    const [begunMs, before] = [this.#now(), this.#gained]
+    return () => {
+      const [tookMs, bytes] = [this.#now() - begunMs, this.#gained - before]
+      const lineMs = this.msFor(bytes)
+      if (lineMs === 0 || tookMs <= GRACE_MS + SLOWER * lineMs) return false
+      this.#lost = { bytesPerMs: bytes / tookMs, untilMs: this.#now() + REMEMBERED_MS }
+      return true
+    }
   }
 
   /** A piece counts only if it was on its way when the one before arrived, so that pauses and round trips do not look like a thin line. */
-  arrived(bytes: number, askedMs: number, nowMs: number): void {
+  arrived(bytes: number, askedMs: number): void {
+    const nowMs = this.#now()
+    this.#gained += bytes
     if (askedMs <= this.#lastMs && nowMs >= this.#lastMs) {
-      const kept = 1 - bytes / RECENT_BYTES
-      this.#ms = this.#ms * (this.isKnown ? kept : 1) + nowMs - this.#lastMs
-      this.#bytes = this.#bytes * (this.isKnown ? kept : 1) + bytes
+      const kept = this.isKnown ? 1 - bytes / RECENT_BYTES : Number(this.#rebuilt < STALE_BYTES)
+      this.#ms = this.#ms * kept + nowMs - this.#lastMs
+      this.#bytes = this.#bytes * kept + bytes
       this.#rebuilt = 0
     }
     this.#lastMs = nowMs
@@ -49,9 +86,7 @@ export class LineSpeed {
   }
 
   rebuilt(bytes: number): void {
+    this.#gained += bytes
     this.#rebuilt += bytes
-    if (this.#rebuilt < STALE_BYTES) return
-    this.#bytes = 0
-    this.#ms = 0
   }
 }

@@ -40,7 +40,7 @@ export function openPatches(
   const kept = hub ? new KeptPatches(join(data, 'patches'), cacheBytes * KEPT_SHARE) : undefined
   life.onClose(async () => kept?.close())
   const supply = new PatchSupply({ ...parts, kept })
-  const line = new LineSpeed(() => downloadRate && bytesPerSecond(downloadRate, Date.now()))
+  const line = new LineSpeed(() => downloadRate && bytesPerSecond(downloadRate, Date.now()), Date.now)
   const patching = new Patching({
     ...parts,
     supply,

@@ -1,8 +1,13 @@
 /** Fetches patches, unverified. The nodes of a region ask a hub, which keeps each patch for a while, and all others ask the primary. */
 import type { KeptPatches } from '../../protocol/deltas/kept-patches.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Digest } from '../../protocol/records/files.js'
-import { type BaseAsk, baseAnswerShape, decodePatchAsk, type PatchAsk } from '../../protocol/wire/patch.js'
+import {
+  type BaseAnswer,
+  type BaseAsk,
+  baseAnswerShape,
+  decodePatchAsk,
+  type PatchAsk,
+} from '../../protocol/wire/patch.js'
 import { limited, type PrimaryLink, refusal } from '../link/link.js'
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import { homes } from '../mesh/fetching/homes.js'
@@ -40,10 +45,9 @@ export class PatchSupply {
     return this.#parts.link.reachable
   }
 
-  /** Lets the primary choose among several bases, since it can look into the new blob. */
-  async choose(ask: BaseAsk, signal: AbortSignal): Promise<Digest | undefined> {
-    if (ask.bases.length < 2) return ask.bases[0]
-    return baseAnswerShape.parse(await this.#parts.link.json('POST', '/fleet/v1/base', ask, signal)).base
+  /** Lets the primary choose among the bases, since it can look into the new blob. */
+  async choose(ask: BaseAsk, signal: AbortSignal): Promise<BaseAnswer> {
+    return baseAnswerShape.parse(await this.#parts.link.json('POST', '/fleet/v1/base', ask, signal))
   }
 
   async *read(

@@ -43,7 +43,7 @@ export class Patching implements PieceRebuilder {
   }
 
   crossedLine(bytes: number, askedMs: number): void {
-    this.#parts.line.arrived(bytes, askedMs, this.#parts.clock.now())
+    this.#parts.line.arrived(bytes, askedMs)
   }
 
   rebuild(transfer: RebuiltTransfer): Promise<void> | undefined {
@@ -64,13 +64,14 @@ export class Patching implements PieceRebuilder {
     try {
       const bases = await this.#basesAtSite(transfer)
       if (bases.length === 0 || (await isAtNearPeer(stored, transfer))) return
-      if (!line.isKnown && !line.isSlowerThanPatch(stored.size)) await this.#probe(frontier, signal)
+      if (line.needsProbe(stored.size)) await this.#probe(frontier, signal)
       if (this.#isLineFaster(stored) || signal.aborted) return
       const chosen = await supply.choose(
         { digest: stored.digest, scope, bases: bases.map(({ digest }) => digest) },
         signal,
       )
-      const base = bases.find(({ digest }) => digest === chosen)
+      if (!chosen.isAlike) frontier.doubt()
+      const base = bases.find(({ digest }) => digest === chosen.base)
       if (base) await this.#apply(base, transfer, frontier)
     } catch (error) {
       if (signal.aborted || isDeclined(error)) return
@@ -109,9 +110,11 @@ export class Patching implements PieceRebuilder {
       transfer,
     )
     const parts = applyPatch(await this.#opened(base, scope), this.#counted(patch), { size: stored.size, signal })
+    let hasLost: (() => boolean) | undefined
     for await (const piece of rebuiltPieces(parts, geometry)) {
       if ('gapEnd' in piece) {
         frontier.skipped(piece.gapEnd)
+        hasLost = undefined
         continue
       }
       signal.throwIfAborted()
@@ -121,6 +124,8 @@ export class Patching implements PieceRebuilder {
       await transfer.keep(index, verified)
       frontier.rebuilt(index)
       line.rebuilt(bytes.length)
+      hasLost ??= line.race()
+      if (hasLost()) return
     }
   }
 

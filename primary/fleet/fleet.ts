@@ -187,7 +187,7 @@ export class Fleet {
       }
       case 'POST base': {
         const ask = await readJson(request, baseAskShape, MAX_BODY_BYTES)
-        return json({ base: await this.#options.patches.base(ask, permitted) })
+        return json(await this.#options.patches.base(ask, permitted))
       }
       case 'POST patch': {
         const ask = await readJson(request, patchAskShape, MAX_BODY_BYTES)

@@ -3,7 +3,7 @@ import type { Blobs } from '../../protocol/blobs/store.js'
 import type { KeptPatches } from '../../protocol/deltas/kept-patches.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import type { BaseAsk, PatchAsk } from '../../protocol/wire/patch.js'
+import type { BaseAnswer, BaseAsk, PatchAsk } from '../../protocol/wire/patch.js'
 
 /** Returns the record of a blob if the node may have it. Throws `missing`, `forbidden`. */
 export type PermittedBlob = (digest: Digest, scope: string) => Promise<StoredBlob>
@@ -20,14 +20,14 @@ export class FleetPatches {
   }
 
   /** Chooses among the bases that a node has. */
-  async base({ digest, scope, bases }: BaseAsk, permitted: PermittedBlob): Promise<Digest> {
+  async base({ digest, scope, bases }: BaseAsk, permitted: PermittedBlob): Promise<BaseAnswer> {
     const file = await permitted(digest, scope)
     const found = await Promise.allSettled(bases.map((base) => permitted(base, scope)))
     const candidates = found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
-    const { bestBases } = await import('../../protocol/deltas/best-bases.js')
-    const [best] = await bestBases(file, candidates, (blob) => this.#blobs.open(blob, scope))
+    const { bestBase } = await import('../../protocol/deltas/best-base.js')
+    const best = await bestBase(file, candidates, (blob) => this.#blobs.open(blob, scope))
     if (!best) throw new RegistryError('missing', 'None of these blobs can be the base of a patch')
-    return best.digest
+    return { base: best.base.digest, isAlike: best.isAlike }
   }
 
   async open(ask: PatchAsk, permitted: PermittedBlob, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {

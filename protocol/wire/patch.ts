@@ -1,7 +1,7 @@
 /**
  * Requests for patches (../deltas/README.md). The asker must be entitled to the blob and to each base, all in one scope.
  *
- *     POST /fleet/v1/base    JSON {"digest","scope","bases":["…"]}      → JSON {"base"}: the best of those that it may have
+ *     POST /fleet/v1/base    JSON {"digest","scope","bases":["…"]}      → JSON {"base","isAlike"}: the best one, and whether it begins alike
  *     POST /fleet/v1/patch   JSON {"digest","scope","base","gapBytes"}  → the patch, while it is made
  *
  * A hub answers the second one too, as the request `patch` of the peer wire. Earlier versions refuse both.
@@ -20,7 +20,7 @@ const digest = z
   .transform((text) => text as Digest)
 const wanted = z.object({ digest, scope: z.string().min(1).max(256) })
 export const baseAskShape = wanted.extend({ bases: z.array(digest).min(1).max(MOST_BASES) })
-export const baseAnswerShape = z.object({ base: digest })
+export const baseAnswerShape = z.object({ base: digest, isAlike: z.boolean() })
 /** `gapBytes` is the size of the blob's pieces. */
 export const patchAskShape = wanted.extend({
   base: digest,
@@ -28,6 +28,7 @@ export const patchAskShape = wanted.extend({
 })
 
 export type BaseAsk = z.output<typeof baseAskShape>
+export type BaseAnswer = z.output<typeof baseAnswerShape>
 export type PatchAsk = z.output<typeof patchAskShape>
 
 /** Throws `invalid`. */

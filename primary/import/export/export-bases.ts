@@ -3,7 +3,7 @@
  * and the exporter may still download it. `cairn export` makes the patches.
  */
 import type pg from 'pg'
-import { bestBases } from '../../../protocol/deltas/best-bases.js'
+import { bestBase } from '../../../protocol/deltas/best-base.js'
 import { LEAST_PATCHED_BYTES, type SimilarFilesParts, similarFiles } from '../../../protocol/deltas/similar-files.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { crossingFingerprint } from '../../../protocol/export/crossed-files.js'
@@ -59,7 +59,7 @@ export class ExportBases {
     for (const other of await similarFiles(file, this.#parts))
       if ((await this.#isEligible(other)) && candidates.push(other) === COMPARED) break
     try {
-      return (await bestBases(file, candidates, (one) => this.#parts.repository.open(one)))[0]
+      return (await bestBase(file, candidates, (one) => this.#parts.repository.open(one)))?.base
     } catch (error) {
       // The command reports an unreadable file when it downloads it.
       if (error instanceof RegistryError) return undefined

@@ -8,19 +8,25 @@ import { LineSpeed } from '../../../node/patches/line-speed.js'
 
 const [PIECE, LAYER] = [262_144, 30_000_000]
 
+let nowMs = 0
+const newLine = (limit?: number) =>
+  new LineSpeed(
+    () => limit,
+    () => nowMs,
+  )
+
 /** Four pieces arrive after a pause and a long round trip. */
-function measured(mbit: number, line = new LineSpeed(() => undefined), startMs = 0): LineSpeed {
-  for (const piece of [1, 2, 3, 4]) line.arrived(PIECE, startMs, startMs + 500 + (piece * PIECE) / (mbit * 125))
+function measured(mbit: number, line = newLine()): LineSpeed {
+  const askedMs = nowMs + 60_000
+  for (const piece of [1, 2, 3, 4]) {
+    nowMs = askedMs + 500 + (piece * PIECE) / (mbit * 125)
+    line.arrived(PIECE, askedMs)
+  }
   return line
 }
 
 it('a patch is preferred on a thin or limited line, and never on a fast one', () => {
-  const lines = [
-    measured(20),
-    measured(1000, new LineSpeed(() => 2e6)),
-    measured(1000),
-    measured(1000, measured(1000), 60_000),
-  ]
+  const lines = [measured(20), measured(1000, newLine(2e6)), measured(1000), measured(1000, measured(1000))]
   assert.deepEqual(
     lines.map((line) => line.isSlowerThanPatch(LAYER)),
     [true, true, false, false],
@@ -29,9 +35,29 @@ it('a patch is preferred on a thin or limited line, and never on a fast one', ()
 
 it('a line is measured again after much has come as patches', () => {
   const line = measured(20)
+  assert.equal(line.needsProbe(LAYER), false)
   line.rebuilt(10 * LAYER)
-  assert.equal(line.isKnown, false)
-  assert.equal(measured(1000, line, 60_000).isSlowerThanPatch(LAYER), false)
+  assert.equal(line.needsProbe(LAYER), true)
+  assert.equal(measured(1000, line).isSlowerThanPatch(LAYER), false)
+})
+
+it('a patch that is clearly slower than the line is given up, and none is tried for a minute', () => {
+  const line = measured(80)
+  const hasLost = line.race()
+  const after = (ms: number, bytes: number) => {
+    nowMs += ms
+    line.rebuilt(bytes)
+    return [hasLost(), line.isSlowerThanPatch(LAYER)]
+  }
+  assert.deepEqual(
+    [after(1000, 8e6), after(3000, 2e6)],
+    [
+      [false, true],
+      [true, false],
+    ],
+  )
+  nowMs += 60_000
+  assert.equal(line.isSlowerThanPatch(LAYER), true)
 })
 
 it('the line takes over ever more pieces while a patch stalls or does not help', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { formats } from '../../../formats/index.js'
-import { bestBases } from '../../../protocol/deltas/best-bases.js'
+import { bestBase } from '../../../protocol/deltas/best-base.js'
 import { similarFiles } from '../../../protocol/deltas/similar-files.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
@@ -61,14 +61,13 @@ it('the beginnings of files decide between bases that their records cannot tell 
   }
   const best = async (...names: string[]) => {
     const open = async ({ path }: FileRecord) => inMemory(gzipSync(texts[path] ?? assert.fail('lost')))
-    return (
-      await bestBases(
-        record('new'),
-        names.map((name) => record(name)),
-        open,
-      )
-    ).map(({ path }) => path)
+    const found = await bestBase(
+      record('new'),
+      names.map((name) => record(name)),
+      open,
+    )
+    return [found?.base.path, found?.isAlike]
   }
-  assert.deepEqual(await best('other', 'old', 'third'), ['old'])
-  assert.deepEqual(await best('lost', 'other', 'third'), ['other', 'third'])
+  assert.deepEqual(await best('other', 'old', 'third'), ['old', true])
+  assert.deepEqual(await best('lost', 'other', 'third'), ['other', false])
 })

@@ -13,13 +13,13 @@ const CHANCE = 0.03
 const MOST_SAMPLES = 2048
 const known = new LRUCache<Digest, Int32Array>({ max: 256 })
 
-/** Returns those of the candidates that begin most like the file, in their order; all of them if none does. */
-export async function bestBases<Blob extends StoredBlob>(
+/** Returns the first of the candidates that begin most like the file. If none is alike, that is the first readable one. */
+export async function bestBase<Blob extends StoredBlob>(
   file: Blob,
   candidates: readonly Blob[],
   open: (blob: Blob) => Promise<PatchInput>,
-): Promise<Blob[]> {
-  if (candidates.length < 2) return [...candidates]
+): Promise<{ base: Blob; isAlike: boolean } | undefined> {
+  if (candidates.length === 0) return undefined
   const samplesOf = async (blob: Blob): Promise<Int32Array> => {
     const samples = known.get(blob.digest) ?? (await sample(await open(blob)))
     known.set(blob.digest, samples)
@@ -33,7 +33,9 @@ export async function bestBases<Blob extends StoredBlob>(
     common.push(samples?.filter((hash) => own.has(hash)).length ?? -1)
   }
   const most = Math.max(...common)
-  return candidates.filter((_, at) => (common[at] ?? 0) >= (most > own.size * CHANCE ? most * AS_GOOD : 0))
+  const isAlike = most > own.size * CHANCE
+  const base = candidates.find((_, at) => (common[at] ?? 0) >= (isAlike ? most * AS_GOOD : 0))
+  return base && { base, isAlike }
 }
 
 /** One in 32 of the hashes over eight symbols in a row. */
