@@ -55,10 +55,14 @@ export class PingSchedule {
 
 export function pingConnections(node: Pick<Libp2p, 'addEventListener'>): void {
   const schedules = new Map<Connection, PingSchedule>()
+  const pinging = new WeakSet<Connection>()
   const timer = setInterval(() => {
     for (const [connection, schedule] of schedules) {
       if (connection.status !== 'open') schedules.delete(connection)
-      else if (schedule.tick(schedules.size)) void ping(connection)
+      else if (schedule.tick(schedules.size) && !pinging.has(connection)) {
+        pinging.add(connection)
+        void ping(connection).then(() => pinging.delete(connection))
+      }
     }
   }, PING_TICK_MS).unref()
   node.addEventListener('connection:open', ({ detail }) => schedules.set(detail, watch(detail)))
@@ -77,17 +81,27 @@ function watch({ maConn: socket }: Connection & ConnectionInternals): PingSchedu
   return schedule
 }
 
-/** `rtt`, in milliseconds, is the shortest measured so far, so that a busy machine makes no peer look more distant. */
-async function ping(connection: Connection & ConnectionInternals): Promise<void> {
+/**
+ * Closes the connection after ten seconds without any byte; the reply itself may take longer behind data on a thin line. `rtt`, in
+ * milliseconds, is the shortest measured so far, so that a busy machine makes no peer look more distant.
+ */
+export async function ping(connection: Connection & ConnectionInternals): Promise<void> {
   if (!connection.muxer) return
   const close = (error: Error) => connection.status === 'open' && connection.abort(error)
-  const timer = setTimeout(() => close(new Error('The peer does not answer a ping')), SILENCE_MS).unref()
+  let timer: NodeJS.Timeout | undefined
+  const restartTimer = () => {
+    clearTimeout(timer)
+    timer = setTimeout(() => close(new Error('The peer does not answer a ping')), SILENCE_MS).unref()
+  }
+  restartTimer()
+  connection.maConn?.addEventListener('message', restartTimer)
   try {
     const rtt = await connection.muxer.ping()
     connection.rtt = Math.min(rtt, connection.rtt ?? rtt)
   } catch (error) {
     close(error as Error)
   } finally {
+    connection.maConn?.removeEventListener('message', restartTimer)
     clearTimeout(timer)
   }
 }
