@@ -254,12 +254,17 @@ export class LogFollower {
     await Promise.all(this.#peersToAsk().map(ask))
   }
 
-  /** Any one peer can tell of a change that gossip has lost. The hubs serve a whole region, so they are spared until a newer time is due. */
+  /**
+   * Any one peer can tell of a change that gossip has lost. The hubs serve a whole region, so they are spared until a newer time is due.
+   * A region's only hub is always asked, because its failure must be noticed soon.
+   */
   #peersToAsk(): LogPeer[] {
     const { peers, hasHub, replica } = this.#options
     const ageMs = hasHub() ? replica.ageMs : Number.POSITIVE_INFINITY
-    return peers()
-      .map((peer) => ({ peer, order: this.#random() - Number(peer.isHub && ageMs >= SIGNED_EVERY_MS) }))
+    const all = peers()
+    const prefersHub = ageMs >= SIGNED_EVERY_MS || all.filter(({ isHub }) => isHub).length === 1
+    return all
+      .map((peer) => ({ peer, order: this.#random() - Number(peer.isHub && prefersHub) }))
       .sort((one, other) => one.order - other.order)
       .slice(0, ageMs < OVERDUE_MS ? 1 : ASKED)
       .map(({ peer }) => peer)

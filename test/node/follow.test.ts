@@ -169,9 +169,9 @@ describe('a node that listens to the primary', () => {
   it('a node of a region asks one peer for news, a hub once a newer time is due, and three when that is overdue', async () => {
     hasHub = true
     const asked = new Set<string>()
-    peers = ['first', 'second', 'third', 'hub'].map((name) => ({
+    peers = ['first', 'second', 'hub', 'hub-2'].map((name) => ({
       name,
-      isHub: name === 'hub',
+      isHub: name.startsWith('hub'),
       note: () => {
         asked.add(name)
         return singleChunk(Buffer.of())
@@ -189,7 +189,9 @@ describe('a node that listens to the primary', () => {
     }
     assert.deepEqual(await askedAt(5000), ['first'])
     assert.deepEqual(await askedAt(16_000), ['hub'])
-    assert.deepEqual(await askedAt(26_000), ['hub', 'first', 'second'])
+    assert.deepEqual(await askedAt(26_000), ['hub', 'hub-2', 'first'])
+    peers.pop()
+    assert.deepEqual(await askedAt(5000), ['hub'], 'the only hub is always asked')
   })
 
   it('a node of a region passes on the checkpoint of gossip whose entries follow a gap', async () => {
