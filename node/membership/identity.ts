@@ -6,6 +6,7 @@ import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypt
 import { mkdir, readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { errors } from 'undici'
 import { z } from 'zod'
 import { nodeProof } from '../../protocol/access/join-secret.js'
 import { type JoinToken, parseJoinToken } from '../../protocol/access/join-token.js'
@@ -23,6 +24,8 @@ import { unreachableError } from './unreachable.js'
 /** More than an identity needs. */
 const ROOM_BYTES = 1024 * 1024
 const MAX_NAME = 63
+/** A handshake can time out on a full line or a busy machine, and a node that cannot join ends. */
+const JOIN_ATTEMPTS = 5
 
 export const identitySchema = z.object({
   node: z.string(),
@@ -86,7 +89,14 @@ async function tokenFor(publicKey: Uint8Array, sharedJoin: SharedJoin): Promise<
 
 async function askToJoin(link: PrimaryLink, publicKey: Uint8Array, name: string, secret: string) {
   const node = { name, peer: peerIdOf(publicKey), publicKey: Buffer.from(publicKey).toString('base64url') }
-  return replySchema.parse(await link.json('POST', '/fleet/v1/join', { secret, ...node }))
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return replySchema.parse(await link.json('POST', '/fleet/v1/join', { secret, ...node }))
+    } catch (error) {
+      const isTimeout = error instanceof RegistryError && error.cause instanceof errors.ConnectTimeoutError
+      if (!isTimeout || attempt === JOIN_ATTEMPTS) throw error
+    }
+  }
 }
 
 /** `way`: a join token, or the secret that the primary has, too. */
