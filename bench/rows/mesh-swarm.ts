@@ -49,7 +49,7 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
   const outages: Round[] = []
   for (let at = 0; shaped && at < Math.min(rounds, 3); at++) {
     outages.push(await roundWithOutage(fleet, hosts, `outage-${at}.bin`))
-    say(`${outages.at(-1)?.seconds.toFixed(1)} s and ${outages.at(-1)?.copies.toFixed(3)} copies with an outage`)
+    say(`${outages.at(-1)?.seconds.toFixed(1)} s and ${outages.at(-1)?.wireCopies.toFixed(3)} copies with an outage`)
   }
   const killed: number[] = []
   // Each round kills one node, at most three of the eight.
@@ -67,6 +67,8 @@ interface Round {
   seconds: number
   /** Blob bytes sent by the primary ÷ size. */
   copies: number
+  /** All bytes that left the primary's link ÷ size, by the kernel's counters. */
+  wireCopies: number
   /** For each node, blob bytes received beyond the size ÷ size. */
   waste: number[]
   /** For each node, all bytes received on its link ÷ size, including headers, TLS and control messages. */
@@ -91,6 +93,7 @@ async function round(
   return {
     seconds: report.seconds,
     copies: (after.primary - before.primary) / BLOB_BYTES,
+    wireCopies: (after.primaryWire - before.primaryWire) / BLOB_BYTES,
     waste: nodes.map((_, at) => ((after.received[at] ?? 0) - (before.received[at] ?? 0)) / BLOB_BYTES - 1),
     cpu: nodes.map((_, at) => (after.cpu[at] ?? 0) - (before.cpu[at] ?? 0)),
     wire: nodes.map((_, at) => ((after.wire[at] ?? 0) - (before.wire[at] ?? 0)) / BLOB_BYTES),
@@ -108,6 +111,7 @@ async function counted(fleet: Office, nodes: readonly OfficeProcess[]) {
   const of = async (url: string, name: string) => (await metric(url, name)) ?? Number.NaN
   return {
     primary: await of(fleet.primary.url, 'cairn_fleet_blob_bytes_total'),
+    primaryWire: (await fleet.primary.host?.sent()) ?? Number.NaN,
     received: await Promise.all(
       nodes.map(
         async ({ url }) =>
@@ -201,6 +205,7 @@ function rowsOutage(rounds: readonly Round[], undisturbed: number): Row[] {
   const raw = {
     'seconds until the last has it': rounds.map(({ seconds }) => seconds),
     'copies from the primary': rounds.map(({ copies }) => copies),
+    'copies on its link': rounds.map(({ wireCopies }) => wireCopies),
   }
   const notes = ['A client that is not served whole would be an error of the bench: there was none.']
   return [
@@ -209,6 +214,14 @@ function rowsOutage(rounds: readonly Round[], undisturbed: number): Row[] {
       value: median(raw['copies from the primary']),
       unit: 'x',
       must: { be: 'at most', value: 1.1 },
+      raw,
+      notes,
+    },
+    {
+      what: `${what}: copies out of it by the kernel's counters, the worst round`,
+      value: Math.max(...raw['copies on its link']),
+      unit: 'x',
+      must: { be: 'at most', value: 1.15 },
       raw,
       notes,
     },

@@ -1,6 +1,6 @@
 /**
- * Fleets that are too large for one machine: the product's own transfer code on a simulated clock and network. Of 1,000 nodes, one in a hundred
- * knows few of those that want the same file, and has it seconds after the others.
+ * Fleets that are too large for one machine: the product's own transfer code on a simulated clock and network. `CAIRN_BENCH_PARTS`
+ * selects among the parts `faults`, `seeds`, `sites` and `thousands`. The last one runs only if it is named, or with --full.
  *
  * A single seed hides bad luck, so eight nodes, of which one is slow and one withholds its pieces, run with 24 seeds. The aim leaves them
  * 2.7 s beyond the bound. Most seeds need nearly 2 s of that, and three a little more than all, because each piece that one of those two
@@ -11,10 +11,12 @@
  */
 import type { Bench, Context, Row } from '../bench.js'
 import { type FleetOutcome, type Scenario, simulate } from '../simulation/scenario.js'
+import { median } from '../statistics.js'
 
 export const simulation: Bench = {
   name: 'simulation',
-  title: 'simulated fleets of 8 and 64 (200 and 1,000 with --full) nodes that want one blob at once',
+  title:
+    'simulated fleets of 8 and 64 (up to 3,000 with --full) nodes that want one blob at once, also in sites behind thin lines',
   run,
 }
 
@@ -24,8 +26,102 @@ const BLOB = 64 * MIB
 const RATE = 12_500_000
 const SEEDS = 24
 const AIM = 1.5
+const FLEET_AIM = 1.6
+const COPIES_AIM = 1.1
 
-async function run({ quick, full, say }: Context): Promise<Row[]> {
+async function run(context: Context): Promise<Row[]> {
+  const rows: Row[] = []
+  for (const [section, measure] of Object.entries({ faults, seeds, sites, thousands }))
+    if (process.env.CAIRN_BENCH_PARTS?.split(',').includes(section) ?? (measure !== thousands || context.full))
+      rows.push(...(await measure(context)).map((row) => ({ ...row, section })))
+  return rows
+}
+
+function seeds(context: Context): Promise<Row[]> {
+  return undisturbed(context, 64, BLOB, context.quick ? 1 : SEEDS)
+}
+
+/** The smaller blob is cheaper to simulate and harder for the fleet, since the start weighs twice as much. */
+function thousands(context: Context): Promise<Row[]> {
+  return context.full ? undisturbed(context, 3000, BLOB, 3) : undisturbed(context, 3000, BLOB / 2, 1)
+}
+
+async function undisturbed(context: Context, nodes: number, blobBytes: number, count: number): Promise<Row[]> {
+  const outcomes = await bySeed(context, count, { nodes, blobBytes })
+  const what = `simulated, ${nodes.toLocaleString('en')} nodes, ${blobBytes / MIB} MiB, ${count > 1 ? `the worst of ${count} seeds` : 'one seed'}`
+  return [
+    worst(`${what}: the last one's time ÷ the pipeline bound`, outcomes.map(lastOf), FLEET_AIM),
+    worst(
+      `${what}: copies out of the primary`,
+      outcomes.map(({ copies }) => copies),
+      COPIES_AIM,
+    ),
+  ]
+}
+
+async function sites(context: Context): Promise<Row[]> {
+  const rows: Row[] = []
+  const regions = 2
+  for (const [nodes, count, mbit] of [
+    [64, 8, 2],
+    [64, 8, 20],
+    [160, 20, 20],
+  ] as const) {
+    const line = { rate: mbit * 125_000, latencyMs: 40 }
+    const outcomes = await bySeed(context, context.full ? 3 : 1, {
+      nodes,
+      blobBytes: 16 * MIB,
+      layers: 4,
+      sites: { count, regions, line },
+    })
+    const what = `simulated, ${nodes} nodes in ${count} sites and ${regions} regions, ${mbit} Mbit/s, 4 layers of 4 MiB`
+    const lines = outcomes.flatMap((outcome) => outcome.lines)
+    rows.push(
+      worst(
+        `${what}: copies into a site, the worst`,
+        lines.map((each) => each.in),
+        COPIES_AIM,
+      ),
+      worst(
+        `${what}: copies out of a site, the worst`,
+        lines.map((each) => each.out),
+      ),
+      worst(
+        `${what}: copies out of the primary`,
+        outcomes.map(({ copies }) => copies),
+        COPIES_AIM * regions,
+      ),
+    )
+    if (context.quick) break
+  }
+  return rows
+}
+
+async function bySeed({ say }: Context, count: number, scenario: Omit<Scenario, 'seed'>): Promise<FleetOutcome[]> {
+  const outcomes: FleetOutcome[] = []
+  for (let seed = 1; seed <= count; seed++) {
+    const outcome = await simulate({ ...scenario, seed })
+    if (outcome.unserved > 0) throw new Error(`${outcome.unserved} nodes were not served with seed ${seed}`)
+    const middle = median(outcome.seconds) / outcome.boundS
+    say(
+      `${scenario.nodes} nodes, seed ${seed}: median ${middle.toFixed(3)}, last ${lastOf(outcome).toFixed(3)} times the bound`,
+    )
+    outcomes.push(outcome)
+  }
+  return outcomes
+}
+
+function worst(what: string, all: number[], aim?: number): Row {
+  return {
+    what,
+    value: Math.max(...all),
+    unit: 'x',
+    raw: { all },
+    ...(aim ? { must: { be: 'at most', value: aim } } : {}),
+  }
+}
+
+async function faults({ quick, full, say }: Context): Promise<Row[]> {
   const fleets = quick ? [8] : full ? [8, 64, 200] : [8, 64]
   const most = fleets.at(-1) ?? 8
   const measured: { name: string; outcome: FleetOutcome }[] = []
@@ -41,7 +137,6 @@ async function run({ quick, full, say }: Context): Promise<Row[]> {
   await measure('8 nodes, the busiest killed', { nodes: 8, busiestDiesMs })
   if (full) {
     await measure(`${most} nodes, half cut off for half an hour`, { partition: { afterMs: 2000, forMs: 1_800_000 } })
-    await measure('1,000 nodes, 16 MiB', { nodes: 1000, blobBytes: 16 * MIB })
   }
   say('8 nodes, many seeds')
   return [...measured.map(row), await worstSeed(quick ? 3 : SEEDS)]

@@ -101,6 +101,10 @@ export class SimulatedNode {
     }
   }
 
+  stopDialling(): Promise<void> {
+    return this.#dialer.close()
+  }
+
   /** Kills the node's process. */
   async kill(): Promise<void> {
     this.host.alive = false

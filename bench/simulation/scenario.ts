@@ -298,6 +298,7 @@ class Fleet {
   async #end(): Promise<void> {
     const nodes = [...this.#nodes.values()]
     this.#nodes.clear()
+    for (const node of nodes) this.#work(node.stopDialling())
     for (const node of nodes) this.#work(node.kill())
     await this.#timeline.run(() => false, 120_000)
     await Promise.all(this.#working)

@@ -20,11 +20,12 @@ export type Directions = readonly number[]
 const WORDS = 3 * POSITIONS
 
 export function directions(self: string, { peer, near, hub }: GroupedPeer): Directions {
-  const [here, there] = [positionsOf(self), positionsOf(peer)]
+  const here = positionsOf(self)
+  const there = positionsOf(peer)
   const words: number[] = []
-  for (const from of here) {
+  for (let from = 0; from < POSITIONS; from++) {
     let bits = 0
-    for (const to of there) if (to !== from) bits |= 1 << (31 - Math.clz32(from ^ to))
+    for (let to = 0; to < POSITIONS; to++) bits |= 1 << (31 - Math.clz32(((here[from] ?? 0) ^ (there[to] ?? 0)) | 1))
     words.push(bits)
   }
   return near || hub ? [true, near, hub].flatMap((isMember) => words.map((bits) => (isMember ? bits : 0))) : words

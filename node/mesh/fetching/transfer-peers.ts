@@ -303,8 +303,9 @@ export class TransferPeers {
           askable()
         }
         this.#learn(peer, news, followed.waiting)
+        const matters = followed.waiting || followed.home || news.add.some((piece) => !plan.have.has(piece))
         followed.waiting = false
-        changed()
+        if (matters) changed()
       }
     } catch (error) {
       if (followed.home && !isGone(error)) this.#refusals.add(peer)

@@ -10,8 +10,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { leafCount, pieceLevel } from '../../../protocol/log/merkle.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
-import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
-import { Pulse } from '../../../protocol/runtime/pulse.js'
+import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
@@ -22,7 +21,6 @@ import {
   decodeSwarmAsk,
   encodeBundled,
   encodePieceAnswer,
-  encodeSwarmNews,
   type PieceAnswer,
   type PieceAsk,
   type SwarmAsk,
@@ -33,7 +31,8 @@ import { geometryOf, isSmall } from '../fetching/pieces.js'
 import type { Transfer } from '../fetching/transfer.js'
 import type { ConnectedPeer } from '../mesh.js'
 import type { Neighbours } from '../neighbours.js'
-import { type Roster, Rosters } from './rosters.js'
+import { Rosters } from './rosters.js'
+import { updates } from './updates.js'
 
 /** Returns the blob's record, or undefined if the peer may not have the blob or this node does not know it. */
 export type EntitlementCheck = (
@@ -62,14 +61,6 @@ const WAITING = 64
 /** The same for all peers together. It limits the pieces in memory. */
 const ALL_AT_ONCE = 16
 const ALL_WAITING = 1024
-
-/** The least time between two updates; the first ones are the most urgent. */
-const [FIRST_NEWS_MS, NEWS_MS] = [5, 100]
-/** A peer that waits for this node hears from it at least this often. */
-const SIGN_OF_LIFE_MS = 500
-const FIRST_PIECES = 16
-const NEWS_PIECES = 4096
-const NEWS_PEERS = 64
 
 export class BlobServer {
   readonly #holdings: LocalBlobs
@@ -219,7 +210,7 @@ export class BlobServer {
     const listening = withResolvers<void>()
     const whole = fetch ? transfer?.whole(listening.promise) : undefined
     try {
-      yield* news(from.peer, { roster, transfer, stored, fetch, clock: this.#clock, signal })
+      yield* updates(from.peer, { roster, transfer, stored, fetch, clock: this.#clock, signal })
     } finally {
       this.#rosters.leave(group, from.peer)
       listening.resolve()
@@ -248,63 +239,4 @@ export class BlobServer {
 
 function notEntitled(): RegistryError {
   return new RegistryError('forbidden', 'The peer may not have this blob, or it is not known here')
-}
-
-interface NewsParts {
-  roster: Roster
-  transfer: Transfer | undefined
-  stored: StoredBlob
-  /** True if the peer waits for this node to fetch the blob. */
-  fetch: boolean
-  clock: TimerClock
-  signal: AbortSignal
-}
-
-/**
- * Yields the updates for a peer that follows a blob: first what is here, then pieces as they arrive and other nodes that want the blob.
- * Ends when the transfer fails.
- */
-async function* news(
-  to: string,
-  { roster, transfer, stored, fetch, clock, signal }: NewsParts,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  let told = transfer?.arrivals.length ?? 0
-  const first = roster.peers.slice(0, NEWS_PEERS)
-  let introduced = first.length
-  yield encodeSwarmNews({
-    have: transfer ? transfer.map() : everything(stored),
-    peers: first.flatMap((peer) => (peer === undefined || peer === to ? [] : [peer])),
-  })
-  const due = new Pulse()
-  const pulses = transfer ? [roster.joined, transfer.changed, due] : [roster.joined]
-  const { pieces } = geometryOf(stored.size)
-  // A complete transfer closes at once, before its last pieces have been reported.
-  const whole = (): boolean => !transfer || transfer.arrivals.length === pieces
-  const change = async (): Promise<void> => {
-    const cancel = fetch && !whole() ? clock.after(SIGN_OF_LIFE_MS, () => due.beat()) : undefined
-    await Pulse.any(pulses, { signal })
-    cancel?.()
-  }
-  while (!signal.aborted && (whole() || transfer?.open)) {
-    if (fetch && transfer?.cutOff) throw cutOff()
-    const add = transfer?.arrivals.slice(told, told + NEWS_PIECES) ?? []
-    const others = roster.peers.slice(introduced, introduced + NEWS_PEERS)
-    told += add.length
-    introduced += others.length
-    const peers = others.flatMap((peer) => (peer === undefined || peer === to ? [] : [peer]))
-    const fetching = fetch ? transfer?.fetching : undefined
-    const hasNews = add.length + peers.length > 0
-    if (hasNews || fetching) yield encodeSwarmNews({ add, peers, fetching, helps: transfer?.helps ?? false })
-    if (hasNews) await pause(clock, told < FIRST_PIECES ? FIRST_NEWS_MS : NEWS_MS, signal)
-    else if (told === (transfer?.arrivals.length ?? 0) && introduced === roster.peers.length) await change()
-  }
-}
-
-function cutOff(): RegistryError {
-  return new RegistryError('unavailable', 'This node does not reach the primary')
-}
-
-function everything(stored: StoredBlob): { pieceLeaves: number; bitmap: Uint8Array } {
-  const { pieces, pieceLeaves } = geometryOf(stored.size)
-  return { pieceLeaves, bitmap: new Uint8Array(Math.ceil(pieces / 8)).fill(0xff) }
 }
