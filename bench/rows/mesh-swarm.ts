@@ -1,6 +1,7 @@
 /**
  * Eight cold nodes on slow links request one blob at the same time: copies, duration and waste, also when the busiest node is killed or the
  * primary is disconnected. On two cores the processor is the limit before the links are: the nodes alone keep both nearly busy.
+ * `CAIRN_BENCH_PARTS=outage` only counts the copies with the primary disconnected, which needs no quiet machine.
  */
 import { randomBytes } from 'node:crypto'
 import type { Bench, Context, Row } from '../bench.js'
@@ -10,7 +11,7 @@ import { type NetworkHost, network } from '../rig/network.js'
 import { type Office, type OfficeProcess, office } from '../rig/office.js'
 import { cpuSeconds } from '../rig/proc.js'
 import { metric } from '../rig/rest.js'
-import { pause } from '../rig/until.js'
+import { pause, until } from '../rig/until.js'
 import { median } from '../statistics.js'
 
 export const meshSwarm: Bench = {
@@ -39,6 +40,13 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
     ? 'Every node and the primary in a network namespace of its own.'
     : `The nodes limit themselves, the primary does not (${hosts.missing}).`
   const rounds = quick ? 1 : 5
+  const outages: Round[] = []
+  for (let at = 0; shaped && at < Math.min(rounds, 3); at++) {
+    outages.push(await roundWithOutage(fleet, hosts, `outage-${at}.bin`))
+    say(`${outages.at(-1)?.seconds.toFixed(1)} s and ${outages.at(-1)?.wireCopies.toFixed(3)} copies with an outage`)
+  }
+  if (process.env.CAIRN_BENCH_PARTS === 'outage')
+    return rowsOutage(outages, 0).filter((row) => 'skipped' in row || row.section)
   const whole: Round[] = []
   for (let at = 0; at < rounds; at++) {
     say(`round ${at + 1}: ${NODES} nodes`)
@@ -46,11 +54,6 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
     say(`  ${whole.at(-1)?.seconds.toFixed(1)} s, ${whole.at(-1)?.copies.toFixed(3)} copies`)
   }
   const undisturbed = median(whole.map(({ seconds }) => seconds))
-  const outages: Round[] = []
-  for (let at = 0; shaped && at < Math.min(rounds, 3); at++) {
-    outages.push(await roundWithOutage(fleet, hosts, `outage-${at}.bin`))
-    say(`${outages.at(-1)?.seconds.toFixed(1)} s and ${outages.at(-1)?.wireCopies.toFixed(3)} copies with an outage`)
-  }
   const killed: number[] = []
   // Each round kills one node, at most three of the eight.
   for (let at = 0, left = fleet.nodes; at < Math.min(rounds, 3); at++) {
@@ -136,7 +139,7 @@ function rows(rounds: readonly Round[], how: string): Row[] {
   }
   const what = `${NODES} cold nodes, 256 MiB at once, ${MBIT} Mbit/s`
   const notes = [
-    `${how} The bound is ${BOUND_S.toFixed(2)} s: size/rate × (1 + ⌊log2 N⌋/pieces), by payload. The first round is of processes that have just started. Large packets pass the cables whole, so headers of small ones are not in the figure of the link.`,
+    `${how} The bound is ${BOUND_S.toFixed(2)} s: size/rate × (1 + ⌊log2 N⌋/pieces), by payload. Large packets pass the cables whole, so headers of small ones are not in the figure of the link.`,
   ]
   return [
     {
@@ -189,10 +192,12 @@ async function roundWithDeath(
   return { seconds: Math.max(...seconds), busiest }
 }
 
-/** Disconnects the primary when half of the time has passed. Every client must still get the whole blob. */
+/** Disconnects the primary when it has sent half of the blob. Every client must still get the whole blob. */
 function roundWithOutage(fleet: Office, [primary]: readonly NetworkHost[], name: string): Promise<Round> {
   return round(fleet, name, fleet.nodes, async () => {
-    await pause(BOUND_S * 500)
+    const sent = async () => (await primary?.sent()) ?? 0
+    const half = (await sent()) + BLOB_BYTES / 2
+    await until(async () => (await pause(250).then(sent)) >= half, { what: 'half of the blob', deadlineMs: 300_000 })
     await primary?.plugged(false)
     await pause(OUTAGE_S * 1000)
     await primary?.plugged(true)
@@ -219,6 +224,7 @@ function rowsOutage(rounds: readonly Round[], undisturbed: number): Row[] {
     },
     {
       what: `${what}: copies out of it by the kernel's counters, the worst round`,
+      section: 'outage',
       value: Math.max(...raw['copies on its link']),
       unit: 'x',
       must: { be: 'at most', value: 1.15 },

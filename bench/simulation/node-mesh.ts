@@ -60,7 +60,11 @@ export class NodeMesh implements Neighbours {
   /** As in the real mesh, the location of a peer is known only while it is connected. */
   near(peer: string): boolean {
     const { site } = this.host.location
-    return site === undefined || (this.#links.get(peer)?.other ?? this).host.location.site === site
+    return site === undefined || (this.siteOf(peer) ?? site) === site
+  }
+
+  siteOf(peer: string): string | undefined {
+    return this.#links.get(peer)?.other.host.location.site
   }
 
   isTopLevel(peer: string): boolean {

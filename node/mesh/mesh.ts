@@ -238,6 +238,10 @@ export class Mesh {
     return this.#locations.near(peer)
   }
 
+  siteOf(peer: string): string | undefined {
+    return this.#locations.siteOf(peer)
+  }
+
   /** True for a hub or a node without a region. Also valid for this node itself. */
   isTopLevel(peer: string): boolean {
     return this.#locations.isTopLevel(peer === this.#self ? undefined : peer)

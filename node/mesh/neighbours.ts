@@ -3,5 +3,15 @@ import type { Mesh } from './mesh.js'
 
 export type Neighbours = Pick<
   Mesh,
-  'self' | 'members' | 'member' | 'near' | 'isTopLevel' | 'isRelayed' | 'blame' | 'onLeave' | 'request' | 'handle'
+  | 'self'
+  | 'members'
+  | 'member'
+  | 'near'
+  | 'siteOf'
+  | 'isTopLevel'
+  | 'isRelayed'
+  | 'blame'
+  | 'onLeave'
+  | 'request'
+  | 'handle'
 >

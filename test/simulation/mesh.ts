@@ -46,6 +46,10 @@ export class SimulatedMesh implements Neighbours {
     return this.#process.alive
   }
 
+  siteOf(): undefined {
+    return undefined
+  }
+
   isTopLevel(): boolean {
     return true
   }

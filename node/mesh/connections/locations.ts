@@ -56,6 +56,10 @@ export class PeerLocations {
     return rttMs === undefined || rttMs <= NEAR_MS
   }
 
+  siteOf(peer: string): string | undefined {
+    return this.#others.get(peer)?.site
+  }
+
   /** True for a hub or a node without a region. Without an argument: this node. */
   isTopLevel(peer?: string): boolean {
     const { hub = false, region } = (peer === undefined ? this.#options.own : this.#others.get(peer)) ?? {}

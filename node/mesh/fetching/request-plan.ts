@@ -41,10 +41,6 @@ export interface RequestPlanOptions {
   random: () => number
   /** Missing pieces ahead of a reader that may be requested. Default 64. */
   window?: number
-  /** Consecutive pieces in one request to the primary. Default 16. */
-  run?: number
-  /** Requests in flight at the primary. Default 2. */
-  runs?: number
 }
 
 /** The peers by their roles, during one call of `next`. */
@@ -57,6 +53,8 @@ interface PeerRoles {
 }
 
 const URGENT = 2
+/** Consecutive pieces in one request to the primary, and such requests in flight. */
+const [RUN, RUNS] = [16, 2]
 const HEDGES = 3
 /** A busy primary, or its bucket, may need this long for the first byte. */
 const LAST_RESORT_MS = 15_000
@@ -105,7 +103,7 @@ export class RequestPlan {
   #floor = 0
 
   constructor(options: RequestPlanOptions) {
-    this.#options = { window: 64, run: 16, runs: 2, ...options }
+    this.#options = { window: 64, ...options }
     this.have = new Bitmap(options.pieces)
     this.#copies = new Uint16Array(options.pieces)
     this.#primary = new PieceSource(PRIMARY, options.pieces)
@@ -400,10 +398,10 @@ export class RequestPlan {
     if (!this.usesPrimary) return
     for (const first of candidates.sort((a, b) => Number(urgent.has(b)) - Number(urgent.has(a)) || a - b)) {
       // A reader waits most for the first piece, so no second run competes with it.
-      if (this.#runs >= (this.have.count === 0 ? 1 : this.#options.runs)) return
+      if (this.#runs >= (this.have.count === 0 ? 1 : RUNS)) return
       if (this.#underWay.has(first) || this.#anyPeerHas(first)) continue
       let count = 1
-      while (count < this.#options.run && this.#isNeeded(first + count) && !this.#anyPeerHas(first + count)) count++
+      while (count < RUN && this.#isNeeded(first + count) && !this.#anyPeerHas(first + count)) count++
       if (!room()) return
       asks.push(this.#ask(PRIMARY, first, count, nowMs))
     }
@@ -420,7 +418,7 @@ export class RequestPlan {
     const sources = [...this.#sources.values()]
     // After a change of the home, two nodes may each take themselves for its successor. They would fetch the same pieces.
     if (sources.some(({ name, helps }) => helps && name < this.#options.self)) return
-    const { first, count } = helpingRun(this.#primary, sources, this.#options.run, (piece) => this.#isNeeded(piece))
+    const { first, count } = helpingRun(this.#primary, sources, RUN, (piece) => this.#isNeeded(piece))
     if (count > 0 && room()) asks.push(this.#ask(PRIMARY, first, count, nowMs))
   }
 
@@ -435,16 +433,13 @@ export class RequestPlan {
       )
         continue
       const peer = this.#peerFor(piece, urgent.has(piece), roles, nowMs)
-      const backup = this.#primaryHelps(asked) && this.#allLate(piece, asked, BACKUP, nowMs)
+      const isPrimaryFree = this.usesPrimary && !asked.has(PRIMARY) && this.#runs < RUNS
+      const backup = isPrimaryFree && this.#allLate(piece, asked, BACKUP, nowMs)
       const source = peer ?? (backup ? PRIMARY : undefined)
       if (source === undefined) continue
       if (!room()) return
       asks.push(this.#ask(source, piece, 1, nowMs))
     }
-  }
-
-  #primaryHelps(asked: Set<string>): boolean {
-    return this.usesPrimary && !asked.has(PRIMARY) && this.#runs < this.#options.runs
   }
 
   #ask(source: string, first: number, count: number, nowMs: number): PieceRequest {

@@ -40,6 +40,8 @@ export interface Swarm {
   relayed(scope: string): string[]
   /** True if the peer is at this node's site. */
   near(peer: string): boolean
+  /** The name of the peer's site, if it has one. */
+  siteOf(peer: string): string | undefined
   /** True for a hub or a node without a region. Also valid for this node itself. */
   isTopLevel(peer: string): boolean
   /** Returns a piece, unverified. `bytes` is its expected length. */
@@ -144,6 +146,10 @@ export class MeshSwarm implements Swarm {
 
   near(peer: string): boolean {
     return this.#mesh.near(peer)
+  }
+
+  siteOf(peer: string): string | undefined {
+    return this.#mesh.siteOf(peer)
   }
 
   isTopLevel(peer: string): boolean {

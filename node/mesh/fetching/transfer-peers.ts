@@ -218,7 +218,13 @@ export class TransferPeers {
     plan.isSparse = true
     const peers = swarm.entitled(scope).filter((peer) => this.#isPartner(peer) && !this.#tried.has(peer))
     const ranked = peers.map((peer) => ({ peer, far: distance(swarm.self, peer) })).sort((a, b) => a.far - b.far)
-    for (const { peer } of ranked.slice(0, FOLLOWED)) this.#consider(peer)
+    // The nodes of another site share its line, and that of the home's site is the busiest.
+    const sites = new Set([...this.#followed.keys()].map((peer) => swarm.siteOf(peer)))
+    for (const { peer } of ranked) {
+      const site = swarm.near(peer) ? undefined : swarm.siteOf(peer)
+      if (site === undefined || !sites.has(site)) this.#consider(peer)
+      sites.add(site)
+    }
   }
 
   /** Follows the peer if there is room, or in place of a farther one. */

@@ -38,3 +38,9 @@ test('small blobs of different repositories share one request to the primary', a
 test('an older primary, which knows one scope for each bundle, is asked again for the blobs of the others', async () => {
   assert.deepEqual(await fetchAll(({ scope }) => scope), [SCOPES, 3])
 })
+
+test('a transfer learns how long the primary has been quiet, so that it does not take a pulled cable for a working one', () => {
+  const unused = (): never => assert.fail('nothing is fetched')
+  const primary = { reachable: true, quietMs: 8000, read: unused, leaves: unused, bundle: unused }
+  assert.equal(new LimitedPrimary(primary, new BandwidthLimits({}, Date.now)).quietMs, 8000)
+})

@@ -3,11 +3,12 @@ import { createHash, randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { publicKeyFromRaw } from '@libp2p/crypto/keys'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
+import { seeded } from '../../../bench/simulation/random.js'
 import { backoffMs, Dialer } from '../../../node/mesh/connections/dialer.js'
 import { Negotiation } from '../../../node/mesh/connections/negotiation.js'
 import { Reputation } from '../../../node/mesh/connections/reputation.js'
 import { Bitmap } from '../../../node/mesh/fetching/bitmap.js'
-import { homes, homesNearFirst, outranks } from '../../../node/mesh/fetching/homes.js'
+import { homes, homesNearFirst, outranks, positionsOf } from '../../../node/mesh/fetching/homes.js'
 import { MemoryBudget } from '../../../node/mesh/fetching/memory-budget.js'
 import { bytesPerSecond, RateLimiter } from '../../../node/mesh/rate-limiter.js'
 import type { Digest } from '../../../protocol/records/files.js'
@@ -320,4 +321,45 @@ test('an unreachable peer is dialled until it is missing from a complete list', 
   dialling.forgetOthers(introductions('x-away'))
   assert.deepEqual(await later(), ['x-away'])
   await dialling.close()
+})
+
+test('a node among 3,000 dials a nearer node for every blob of which it is not the home, in the fleet and in its site', async () => {
+  const all = Array.from({ length: 3000 }, (_, at) => ({ peer: `n${at}`, addresses: ['a'], near: at % 300 === 299 }))
+  const connected = new Set<string>()
+  const dial = async ({ peer }: { peer: string }) => void connected.add(peer)
+  const dialer = new Dialer({
+    self: 'm',
+    most: 64,
+    connected: () => connected,
+    allowed: () => true,
+    dial,
+    clock: wallClock,
+    random: seeded(1),
+  })
+  dialer.introduce(all)
+  await new Promise((resolve) => setImmediate(resolve))
+  await dialer.close()
+  assert.ok(connected.size < 100, `${connected.size} connections`)
+  const nearby = [...positionsOf('m')].flatMap((position) =>
+    Array.from(
+      { length: 16 },
+      (_, bit) => ((position ^ (1 << (16 + bit))) >>> 0).toString(16).padStart(8, '0').padEnd(64, '0') as Digest,
+    ),
+  )
+  for (const group of [all, all.filter(({ near }) => near)])
+    for (const digest of nearby) {
+      const nearer = homesNearFirst(
+        digest,
+        'm',
+        group.map(({ peer }) => peer),
+        places,
+      )
+      assert.ok(nearer.length === 0 || nearer.some((peer) => connected.has(peer)), digest)
+    }
+})
+
+test('a late first attempt runs alone for as long as it is granted more time', async () => {
+  let asked = 0
+  const attempts = [() => new Promise<number>(() => undefined), async () => asked]
+  assert.equal(await staggered(attempts, { staggerMs: 1, signal: never, extend: async () => ++asked < 3 }), 3)
 })

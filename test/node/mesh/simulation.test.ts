@@ -94,3 +94,18 @@ test('an outage of the primary during a transfer breaks no download, and the tra
     assert.ok(outcome.copies <= 1.4, `${outcome.copies} copies left the primary`)
   }
 })
+
+test('layers that share thin lines enter each site once, and leave the primary once', async () => {
+  const sites = { count: 4, regions: 1, line: { rate: 125_000, latencyMs: 40 } }
+  const outcome = await simulate({ nodes: 12, seed: 1, blobBytes: 8 * MIB, layers: 4, sites })
+  assert.deepEqual([outcome.unserved, outcome.errors], [0, 0])
+  assert.ok(outcome.copies <= 1.1, `${outcome.copies} copies left the primary`)
+  for (const line of outcome.lines) assert.ok(line.in <= 1.1, `${line.in} copies entered a site`)
+})
+
+test('each site has one home in a region whose nodes are not all introduced to each other', async () => {
+  const sites = { count: 25, regions: 1, line: { rate: 2_500_000, latencyMs: 40 } }
+  const outcome = await simulate({ nodes: 100, seed: 1, blobBytes: MIB, sites })
+  assert.equal(outcome.unserved, 0)
+  for (const line of outcome.lines) assert.ok(line.in <= 1.1, `${line.in} copies entered a site`)
+})

@@ -2,9 +2,11 @@ import assert from 'node:assert/strict'
 import { open } from 'node:fs/promises'
 import { test } from 'node:test'
 import { homes } from '../../../node/mesh/fetching/homes.js'
+import { MeshSwarm } from '../../../node/mesh/fetching/swarm.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { inclusionProof } from '../../../protocol/log/merkle.js'
 import { pause } from '../../../protocol/runtime/clock.js'
+import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { encodeBundled, encodePieceAnswer } from '../../../protocol/wire/swarm.js'
 import { type Manner, manners } from '../../support/evil/manners.js'
 import { until } from '../../support/fleet.js'
@@ -227,6 +229,20 @@ test('a home that does not answer delays one small blob, not each of them', () =
     }
     // On a slow machine, it is time to ask it again before all are read.
     assert.ok(asked > 0 && asked < 4, `${asked}`)
+  }))
+
+test('a home says that it is working only while it fetches a small blob for the peer that asks', () =>
+  withSwarm(async (swarm) => {
+    const [home, reader] = await fleet(swarm, 2)
+    assert.ok(home && reader)
+    const blob = await blobAt(swarm, swarm.nodes, 0, 1000)
+    const isWorking = () => new MeshSwarm(reader.mesh, () => true, Date.now).isWorking(home.mesh.self)
+    assert.equal(await isWorking(), false)
+    const line = withResolvers<void>()
+    swarm.primary.pace = () => line.promise
+    const reading = reader.read(blob)
+    await until(isWorking).finally(line.resolve)
+    assert.ok((await reading).body.equals(blob.bytes))
   }))
 
 test('a home that lost a blob gets it from its successor, not from the primary again', () =>
