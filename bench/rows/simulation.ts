@@ -117,6 +117,7 @@ function worst(what: string, all: number[], aim?: number): Row {
     value: Math.max(...all),
     unit: 'x',
     raw: { all },
+    notes: [],
     ...(aim ? { must: { be: 'at most', value: aim } } : {}),
   }
 }

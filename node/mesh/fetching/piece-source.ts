@@ -14,6 +14,8 @@ export const MOST_PATIENCE_MS = 5000
 const FAR_PATIENCE_MS = 10_000
 /** Giving up a home may cost another copy of the blob. */
 const HOME_GIVE_UP_MS = 3000
+/** A home's signs of life count for this long, and longer for each piece that has arrived, so that it cannot stall a transfer at will. */
+const EXCUSED = { onceMs: 45_000, perPieceMs: 10_000 }
 const PATIENCE_FACTOR = 6
 /** A response is late after this many times the usual duration. */
 const LATE = 4
@@ -41,6 +43,7 @@ export class PieceSource {
   failures = 0
   #arrivedMs = 0
   #excusedMs = 0
+  #firstExcuseMs: number | undefined
 
   constructor(name: string, pieces: number) {
     this.name = name
@@ -61,7 +64,9 @@ export class PieceSource {
   }
 
   /** The source says that it is waiting for pieces itself. That is no excuse if it has all the requested ones. */
-  excuse(nowMs: number): void {
+  excuse(nowMs: number, piecesHere: number): void {
+    this.#firstExcuseMs ??= nowMs
+    if (nowMs - this.#firstExcuseMs > EXCUSED.onceMs + piecesHere * EXCUSED.perPieceMs) return
     if ([...this.asked.keys()].some((piece) => !this.map.has(piece))) this.#excusedMs = nowMs
   }
 
@@ -86,7 +91,7 @@ export class PieceSource {
    * the response time of the others, and is given up earlier.
    */
   lateMs(step: number, usualMs: number | undefined): number {
-    if (this.isFar) return Math.min(step, BACKUP) * FAR_PATIENCE_MS
+    if (this.isFar) return Math.min(step, BACKUP) * between(FAR_PATIENCE_MS, (usualMs ?? 0) * LATE, 2 * FAR_PATIENCE_MS)
     if (this.tookMs !== undefined) {
       const lateMs = step * between(LEAST_PATIENCE_MS, this.tookMs * PATIENCE_FACTOR, MOST_PATIENCE_MS)
       return this.fetches && step === GIVE_UP ? Math.max(lateMs, HOME_GIVE_UP_MS) : lateMs

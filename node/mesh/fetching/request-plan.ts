@@ -218,7 +218,7 @@ export class RequestPlan {
 
   /** The home says that it is waiting for its own source. */
   excuse(home: string, nowMs: number): void {
-    this.#sources.get(home)?.excuse(nowMs)
+    this.#sources.get(home)?.excuse(nowMs, this.have.count)
     this.progressMs = nowMs
   }
 

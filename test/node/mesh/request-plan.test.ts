@@ -166,6 +166,20 @@ test('a home that says that it is fetching is waited for, unless it withholds a 
   }
 })
 
+test('a home that keeps saying that it is fetching is given up, even if it sends a piece now and then', () => {
+  for (const everyMs of [40_000, Number.POSITIVE_INFINITY]) {
+    const plan = newPlan()
+    plan.join('home', true)
+    const asked: PieceRequest[] = []
+    for (let nowMs = 1000; plan.overdue(nowMs).length === 0; nowMs += 1000) {
+      assert.ok(nowMs < 90_000, 'the home is still waited for')
+      if (nowMs % everyMs === 0) for (const ask of asked.splice(0, 1)) settle(plan, ask, nowMs)
+      asked.push(...plan.next(nowMs, room))
+      plan.excuse('home', nowMs)
+    }
+  }
+})
+
 test('if other peers answer fast, a silent newcomer is given no more time than they take', () => {
   const plan = newPlan(3)
   give(plan, 'fast', [0, 1])
