@@ -15,7 +15,7 @@ const FAR_PATIENCE_MS = 10_000
 /** Giving up a home may cost another copy of the blob. */
 const HOME_GIVE_UP_MS = 3000
 /** A home's signs of life count for this long, and longer for each piece that has arrived, so that it cannot stall a transfer at will. */
-const EXCUSED = { onceMs: 45_000, perPieceMs: 10_000 }
+const EXCUSED = { onceMs: 45_000, perPieceMs: 20_000 }
 const PATIENCE_FACTOR = 6
 /** A response is late after this many times the usual duration. */
 const LATE = 4

@@ -409,7 +409,7 @@ export class RequestPlan {
 
   /** True if the primary is so much faster for this node that it should fetch beside the home. */
   get helps(): boolean {
-    return isHelpful(this.#primary, this.aloneMs, this.#isHomeFar)
+    return !this.usesPrimary && isHelpful(this.#primary, this.aloneMs, this.#isHomeFar)
   }
 
   #help(asks: PieceRequest[], nowMs: number, room: () => boolean): void {

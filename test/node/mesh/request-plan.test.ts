@@ -172,7 +172,7 @@ test('a home that keeps saying that it is fetching is given up, even if it sends
     plan.join('home', true)
     const asked: PieceRequest[] = []
     for (let nowMs = 1000; plan.overdue(nowMs).length === 0; nowMs += 1000) {
-      assert.ok(nowMs < 90_000, 'the home is still waited for')
+      assert.ok(nowMs < 120_000, 'the home is still waited for')
       if (nowMs % everyMs === 0) for (const ask of asked.splice(0, 1)) settle(plan, ask, nowMs)
       asked.push(...plan.next(nowMs, room))
       plan.excuse('home', nowMs)
