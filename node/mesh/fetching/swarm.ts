@@ -261,10 +261,10 @@ export function isRubbish(error: unknown): boolean {
   return error instanceof RegistryError && (error.code === 'answer_too_long' || error.code === 'malformed_message')
 }
 
-/** True if the peer refused to provide the blob. */
+/** True if the peer refused to provide the blob. A request that has timed out was not refused. */
 export function isRefusal(error: unknown): boolean {
   const kinds = ['missing', 'forbidden', 'unavailable', 'too_large']
-  return error instanceof RegistryError && !isGone(error) && kinds.includes(error.kind)
+  return error instanceof RegistryError && !isGone(error) && error.code !== 'peer_silent' && kinds.includes(error.kind)
 }
 
 /** True if the peer disconnected, rather than refused. */

@@ -165,10 +165,12 @@ export class Transfer {
 
   /** The source that this node is waiting for, as long as its peers should wait, too. */
   get fetching(): 'primary' | 'peer' | undefined {
+    // This node gives up a silent home by itself.
+    if (!this.#outcome && this.#peers.hasHome) return 'peer'
     const quietMs = this.#parts.clock.now() - Math.max(this.#begunMs, this.#plan.progressMs)
     if (this.#outcome || quietMs > STALLED_MS) return undefined
     // A node that fetches from the primary may be helped, and one that rebuilds the blob needs no help.
-    return this.#peers.hasHome || this.#released < this.#geometry.pieces ? 'peer' : 'primary'
+    return this.#released < this.#geometry.pieces ? 'peer' : 'primary'
   }
 
   /** True if nobody should wait for pieces that are not here yet. */
