@@ -42,6 +42,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'people/ci-without-secrets': ['trust'],
   'people/audit': ['audit'],
   'nodes/add-a-node': ['node'],
+  'nodes/connect': ['connect'],
   'nodes/sync-policies': ['node sync'],
   'nodes/prefetch': ['prefetch', 'ready'],
   'nodes/leases': ['lease'],

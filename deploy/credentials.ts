@@ -23,8 +23,12 @@ export interface Home {
   home: string
 }
 
-function credentialsPath({ environment, home }: Home): string {
-  return join(environment.XDG_CONFIG_HOME || join(home, '.config'), 'cairn', 'credentials.json')
+export function configHome({ environment, home }: Home): string {
+  return environment.XDG_CONFIG_HOME || join(home, '.config')
+}
+
+function credentialsPath(home: Home): string {
+  return join(configHome(home), 'cairn', 'credentials.json')
 }
 
 export async function credentialFor(origin: string, home: Home): Promise<Credential | undefined> {

@@ -14,6 +14,7 @@ import { benchCommand } from './commands/bench.js'
 import { buildCommand } from './commands/build.js'
 import { completionCommand } from './commands/completion.js'
 import { configCommand } from './commands/config.js'
+import { connectCommand } from './commands/connect.js'
 import { doctorCommand } from './commands/doctor.js'
 import { downgradeCommand } from './commands/downgrade.js'
 import { explainCommand } from './commands/explain.js'
@@ -75,6 +76,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     primaryCommand(terminal),
     nodeCommand(terminal),
     runCommand(terminal, ended),
+    connectCommand(terminal, ended),
     loginCommand(terminal),
     logoutCommand(terminal),
     whoamiCommand(terminal),

@@ -93,6 +93,7 @@ export const cargo: Format = {
   bareFiles,
   imports: async () => (await import('./cargo/imported.js')).imports,
   clients,
+  setups: async () => (await import('./cargo/setup.js')).setups,
   inventory: async () => (await import('./cargo/inventory.js')).inventory,
 }
 

@@ -66,4 +66,5 @@ export const go: Format = {
   bareFiles,
   imports: async () => (await import('./go/imported.js')).imports,
   clients,
+  setups: async () => (await import('./go/setup.js')).setups,
 }

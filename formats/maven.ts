@@ -77,6 +77,7 @@ export const maven: Format = {
   imports: async () => (await import('./maven/imported.js')).imports,
   signatures: async () => (await import('./maven/signatures.js')).signatures,
   clients,
+  setups: async () => (await import('./maven/setup.js')).setups,
   layout,
 }
 

@@ -102,5 +102,6 @@ export const pypi: Format = {
   imports: async () => (await import('./pypi/imported.js')).imports,
   signatures: async () => (await import('./pypi/signatures.js')).signatures,
   clients,
+  setups: async () => (await import('./pypi/setup.js')).setups,
   inventory: async () => (await import('./pypi/inventory.js')).inventory,
 }

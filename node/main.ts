@@ -16,7 +16,7 @@ import { Cache } from '../protocol/cache/cache.js'
 import { openCatalogue } from '../protocol/catalogue/open.js'
 import type { AccessLogEntry, HotHandler } from '../protocol/http/dispatcher.js'
 import { chooseEngine, type Preference } from '../protocol/http/engine/choice.js'
-import { advertisedUrl } from '../protocol/http/origin.js'
+import { advertisedUrl, clientUrls } from '../protocol/http/origin.js'
 import { rateLimited } from '../protocol/http/rate-limit.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { serve } from '../protocol/http/server.js'
@@ -49,6 +49,7 @@ import { publishing } from './lease/publishing.js'
 import { LinkBytes } from './link/bytes.js'
 import { forward } from './link/forward.js'
 import { LinkIndexProgress } from './link/index-progress.js'
+import { ADDRESSES_DUE_MS, KeptAddresses } from './membership/kept-addresses.js'
 import { KeptDownloads } from './membership/kept-downloads.js'
 import { OwnIdentity } from './membership/own-identity.js'
 import { NodeRemoval } from './membership/removal.js'
@@ -425,7 +426,18 @@ async function compose(
     engine,
     lists: advisories.lists,
   })
+  const addresses = new KeptAddresses(settings.data, link)
+  await addresses.load()
+  state.onChange((change) => change.kind === 'access' && change.subject === 'node' && addresses.membersChanged())
+  if (!self.ephemeral)
+    life.regularly(
+      () => addresses.renewIfDue(performance.now()),
+      ADDRESSES_DUE_MS,
+      "the fleet's addresses were not kept",
+    )
   const rest = restApi({
+    addressBook: () => addresses.current(),
+    holds,
     warnings: () => keptWarnings(settings.data),
     doctor: nodeDoctor(settings, health),
     findFiles: nodeFileSearch({ borrowed, replica, link, pending }),
@@ -482,7 +494,7 @@ async function compose(
     withFreshness(rateLimited(answer, { limits: settings.rates, userOf, nowMs: Date.now }), freshness),
   )
   life.onClose(() => listening.close({ graceMs: GRACE_MS }))
-  const url = advertisedUrl({ ...settings, scheme: settings.tls ? 'https' : 'http', port: listening.port })
+  const origin = { ...settings, scheme: settings.tls ? 'https' : 'http', port: listening.port } as const
 
   // Everything is in place: report to the primary, and follow the log
   const heartbeats = reporting(settings, {
@@ -504,7 +516,8 @@ async function compose(
     history,
     uses,
     log,
-    url,
+    url: advertisedUrl(origin),
+    urls: clientUrls(origin),
     version,
   })
   state.onChange((change) => change.kind === 'access' && change.subject === 'node' && mesh.review())

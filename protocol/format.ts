@@ -9,6 +9,7 @@ import type { AdvisorySupport } from './format/advisories.js'
 import type { BareFileSupport } from './format/bare-file.js'
 import type { ClientEnvironment, ClientTarget } from './format/client-environment.js'
 import type { ClientGuide, GuideTarget } from './format/client-guide.js'
+import type { ClientSetup } from './format/client-setup.js'
 import type { Composition } from './format/composition.js'
 import type { DependencyReader } from './format/dependencies.js'
 import type { VersionFacts } from './format/facts.js'
@@ -190,6 +191,8 @@ export interface Format {
   imports?(): Promise<ImportSupport>
   /** Points the ecosystem's clients at a repository without changing their configuration. Default: not possible. */
   environment?(repository: ClientTarget): ClientEnvironment
+  /** Loads the descriptions of the clients that `cairn connect` sets up. Default: it leaves them alone. */
+  setups?(): Promise<readonly ClientSetup[]>
   /** How each of the ecosystem's clients is used with a repository. */
   clients?(repository: GuideTarget): ClientGuide[]
 }

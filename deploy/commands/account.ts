@@ -21,7 +21,7 @@ import { MAX_DAYS } from './token.js'
 
 const TOKEN_DAYS = 90
 
-interface LoginFlags extends ClientFlags {
+export interface LoginFlags extends ClientFlags {
   username?: string
   passwordStdin?: boolean
   oidcTokenFile?: string
@@ -30,7 +30,16 @@ interface LoginFlags extends ClientFlags {
 }
 
 export function loginCommand(terminal: Terminal): Command {
-  return clientCommand('login', 'log in, and store an API token for this registry')
+  return withLoginOptions(clientCommand('login', 'log in, and store an API token for this registry')).action(
+    async (flags: LoginFlags) => {
+      const { values } = await settingsFor('client', { url: flags.url }, terminal)
+      await logIn(values.url[0] ?? '', flags, terminal)
+    },
+  )
+}
+
+export function withLoginOptions(command: Command): Command {
+  return command
     .option('--username <name>')
     .option('--password-stdin', 'read the password from standard input')
     .option('--code <code>', 'code of the second factor; asked for if it is needed')
@@ -41,26 +50,26 @@ export function loginCommand(terminal: Terminal): Command {
         'log in for some minutes with the token of a CI job or workload, by a trust rule',
       ).conflicts(['username', 'passwordStdin']),
     )
-    .action(async (flags: LoginFlags) => {
-      const { values } = await settingsFor('client', { url: flags.url }, terminal)
-      const url = values.url[0] ?? ''
-      if (flags.oidcTokenFile !== undefined) return exchange(url, flags.oidcTokenFile, flags, terminal)
-      const username = flags.username ?? (await ask('Username: ', terminal))
-      const password = flags.passwordStdin ? await readLine(terminal) : await ask('Password: ', terminal, true)
-      const token = await tokenFor(
-        url,
-        { username, password },
-        flags.days,
-        async () => flags.code ?? ask('Code: ', terminal),
-      )
-      await storeCredential(url, { username, token: String(token.value), id: String(token.id) }, terminal)
-      print(
-        terminal,
-        flags,
-        { url, username, expires_at: token.expires_at ?? null },
-        () => `Logged in to ${url} as ${username}`,
-      )
-    })
+}
+
+/** Stores a token for the registry, and says so. */
+export async function logIn(url: string, flags: LoginFlags, terminal: Terminal): Promise<void> {
+  if (flags.oidcTokenFile !== undefined) return exchange(url, flags.oidcTokenFile, flags, terminal)
+  const username = flags.username ?? (await ask('Username: ', terminal))
+  const password = flags.passwordStdin ? await readLine(terminal) : await ask('Password: ', terminal, true)
+  const token = await tokenFor(
+    url,
+    { username, password },
+    flags.days,
+    async () => flags.code ?? ask('Code: ', terminal),
+  )
+  await storeCredential(url, { username, token: String(token.value), id: String(token.id) }, terminal)
+  print(
+    terminal,
+    flags,
+    { url, username, expires_at: token.expires_at ?? null },
+    () => `Logged in to ${url} as ${username}`,
+  )
 }
 
 export function logoutCommand(terminal: Terminal): Command {

@@ -4,6 +4,7 @@ import { archiveReader } from '../../formats/contents.js'
 import { formats } from '../../formats/index.js'
 import type { Gate } from '../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../protocol/advisories/known.js'
+import { type AddressParts, addressesEndpoint } from '../../protocol/api/addresses.js'
 import { type Doctor, doctorEndpoint, type WarningsParts, warningsEndpoint } from '../../protocol/api/doctor.js'
 import { withOwnApiPath } from '../../protocol/api/foreign-paths.js'
 import { endpointMatcher } from '../../protocol/api/match.js'
@@ -25,7 +26,7 @@ import type { Registry } from '../../protocol/serving/registry.js'
 import type { Replica } from '../replica/replica.js'
 import { incompleteRecordsError } from './incomplete-records.js'
 
-export interface RestParts extends WarningsParts {
+export interface RestParts extends WarningsParts, Pick<AddressParts, 'addressBook'> {
   state: Replica['state']
   gate: Gate
   registry: Registry
@@ -33,6 +34,7 @@ export interface RestParts extends WarningsParts {
   replica: Replica
   catalogue: Catalogue
   findFiles: FindFiles
+  holds: NonNullable<ReadOptions['holds']>
   prover: Prover
   advisories: KnownAdvisories
   doctor: Doctor
@@ -58,13 +60,20 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     blobs,
     contents: archiveReader(),
     holders: (digest) => replica.holders(digest),
+    holds: parts.holds,
     findFiles: parts.findFiles,
     catalogue,
     knownAdvisories: parts.advisories,
     authorOf: (number) => prover.authorOf(number),
   }
   const doctor = doctorEndpoint(parts)
-  const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover }), doctor, warningsEndpoint(parts)]
+  const reads = [
+    ...readEndpoints(known),
+    ...proofEndpoints({ ...known, prover }),
+    addressesEndpoint({ ...known, addressBook: parts.addressBook }),
+    doctor,
+    warningsEndpoint(parts),
+  ]
   const api = serveApi([...reads, openApiEndpoint(() => ({ version, endpoints: reads }))], { metadata: state, gate })
   const asked = endpointMatcher(reads.filter(({ asks }) => asks))
   const searches = endpointMatcher(reads.filter(({ name }) => name.startsWith('search.') || name === 'packages.list'))

@@ -43,6 +43,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
     health: () => ({
       part: 'node',
       node: self.name,
+      node_id: self.node,
       version,
       fleet: self.fleet,
       number: state.head.number,

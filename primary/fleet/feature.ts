@@ -1,5 +1,6 @@
 /** The fleet: its nodes and their leases, the port that answers them, and the proofs that their witnesses cosign. */
 
+import { addressesEndpoint } from '../../protocol/api/addresses.js'
 import { proofEndpoints } from '../../protocol/api/proofs.js'
 import { Prover } from '../../protocol/log/prover.js'
 import { provableLog } from '../database/log/postgres-log.js'
@@ -28,6 +29,7 @@ export const fleetFeature = feature({
   open,
   endpoints: [
     nodeEndpoints,
+    addressesEndpoint,
     copiesEndpoint,
     meshEndpoints,
     lockSurveyEndpoints,

@@ -46,6 +46,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { IndexProgress } from '../../protocol/serving/index-progress.js'
 import { peerIdOf } from '../../protocol/trust/peer-id.js'
+import type { AddressBook } from '../../protocol/wire/address-book.js'
 import { MAX_QUESTIONS_BYTES } from '../../protocol/wire/borrowed-rows.js'
 import { decodeHoldings, MAX_ANSWER_BYTES } from '../../protocol/wire/holdings.js'
 import { type LockQuestion, lockReportShape, MAX_REPORT_BYTES } from '../../protocol/wire/lock-survey.js'
@@ -89,6 +90,7 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   holdings: HoldingsSurvey
   lockSurveys: LockSurveys
   members: FleetMembers
+  addressBook: () => Promise<AddressBook>
   /** undefined: every node needs a join token. */
   selfJoined?: Pick<SelfJoinedNodes, 'keys' | 'admit'> | undefined
   witnesses: Witnesses
@@ -152,6 +154,8 @@ export class Fleet {
         return json({ certificate: await this.#options.issue(node) })
       case 'POST heartbeat':
         return this.#heartbeat(node, request)
+      case 'GET addresses':
+        return json(await this.#options.addressBook())
       case 'GET feed': {
         const parts = { ...this.#options, isHub: query.has('hub') }
         return {

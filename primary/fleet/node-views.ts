@@ -21,6 +21,8 @@ export interface NodeView {
   /** Time of the last heartbeat, ISO 8601. undefined: there was none. */
   heardAt: string | undefined
   heartbeat: Heartbeat | undefined
+  /** The IP address that the last heartbeat came from. */
+  remote?: string | undefined
   /** Changes that the node had not applied at its last heartbeat. */
   lag: number | undefined
   syncRequestedAt: string | undefined
@@ -57,6 +59,7 @@ interface Row {
   revoked: boolean
   at: Date | null
   status: string | null
+  remote: string | null
   policies: string | null
   sync_requested_at: Date | null
   /** The member of the same name that joined next, and when. */
@@ -68,7 +71,7 @@ interface Row {
 export async function readNodeViews(source: NodeViewSource, id?: string): Promise<NodeView[]> {
   const { rows } = await source.pool.query<Row>(
     `select * from (
-       select j.id, j.name, j.repositories, j.created_at, j.expires_at, j.revoked, j.ephemeral, j.used, j.uses, s.at, s.status, p.policies, p.sync_requested_at,
+       select j.id, j.name, j.repositories, j.created_at, j.expires_at, j.revoked, j.ephemeral, j.used, j.uses, s.at, s.status, s.remote, p.policies, p.sync_requested_at,
          lead(j.id) over namesakes as next_id, lead(j.used_at) over namesakes as next_at
        from node_join j left join node_status s on s.id = j.id left join node_policy p on p.id = j.id
        window namesakes as (partition by j.name, j.used_at is null or j.revoked or j.ephemeral order by j.used_at, j.id)
@@ -96,6 +99,7 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
     createdAt: row.created_at.toISOString(),
     heardAt: row.at?.toISOString(),
     heartbeat,
+    remote: row.remote ?? undefined,
     lag: heartbeat && missingChanges(heartbeat.position, head),
     syncRequestedAt: row.sync_requested_at?.toISOString(),
     alarm: alarms.get(row.id),

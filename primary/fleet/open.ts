@@ -3,12 +3,14 @@
 import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { KeptPatches } from '../../protocol/deltas/kept-patches.js'
+import { clientUrls } from '../../protocol/http/origin.js'
 import type { Logger } from '../../protocol/observe/log.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { issueCertificate } from '../../protocol/trust/certificate.js'
+import type { AddressBook } from '../../protocol/wire/address-book.js'
 import type { BaselinePublisher } from '../database/log/baselines.js'
 import type { SigningKeys } from '../database/log/signing.js'
 import type { RegistryEvent } from '../events/event.js'
@@ -18,6 +20,7 @@ import type { PrimaryUpstreams } from '../packages/upstream/open.js'
 import type { AccessControl } from '../people/open.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import { fleetAddress } from './address.js'
+import { addressBookOf } from './address-book.js'
 import { type BlobCopies, copiesOf } from './copies.js'
 import { Fleet } from './fleet.js'
 import { HoldingsSurvey } from './holdings-survey.js'
@@ -38,6 +41,7 @@ const GONE_NODES_MS = 15_000
 export interface OpenFleet {
   /** Members: they join, report and are removed here. */
   nodes: Nodes
+  addressBook: () => Promise<AddressBook>
   leases: Leases
   /** How many copies of the blobs there are, and where. */
   whereabouts: () => Promise<Whereabouts>
@@ -121,6 +125,8 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   const holdings = new HoldingsSurvey()
   const lockSurveys = new LockSurveys()
   const witnesses = new Witnesses({ signer, keys: signing.publicKeys, nowMs: Date.now })
+  const urls = clientUrls({ ...settings, scheme: settings.tls ? 'https' : 'http' })
+  const addressBook = addressBookOf(urls, () => nodes.list(), Date.now)
 
   const keptPatches = new KeptPatches(join(settings.data, 'patches'), KEPT_PATCHES_BYTES)
   life.onClose(() => keptPatches.close())
@@ -138,6 +144,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     blobs: upstreams.blobs,
     signer,
     members: nodes,
+    addressBook,
     selfJoined,
     witnesses,
     baselines,
@@ -163,6 +170,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   }
   return {
     nodes,
+    addressBook,
     leases,
     whereabouts: () => whereabouts(copies),
     copiesOf: (digest) => copiesOf(copies, digest),

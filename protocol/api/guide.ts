@@ -1,6 +1,6 @@
 /** The endpoint behind the pages that connect clients to a repository and upload files to it. */
 
-import type { z } from 'zod'
+import { z } from 'zod'
 import { type GuideTarget, TOKEN } from '../format/client-guide.js'
 import { stepsOf } from '../format/guide-text.js'
 import { hasTagsForVersions } from '../format/tagged.js'
@@ -12,6 +12,7 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { virtualOnes } from './install-source.js'
 import type { ReadOptions } from './read-options.js'
+import { clientUrl } from './shapes/addresses.js'
 import { formatList, type formatShape, guideShape, repositoryUrl } from './shapes.js'
 
 type Versioning = z.output<typeof formatShape>['versioning']
@@ -24,10 +25,12 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
     path: '/api/v1/repositories/{key}/guide',
     summary: 'Lines that point each client at the repository, and the files that can be uploaded without one',
     access: { repository: 'see' },
+    query: z.object({ site: clientUrl.optional().meta({ description: 'The URL of a node, to write the lines for' }) }),
     reply: guideShape,
-    handle: async ({ repository, principal, request }) => {
+    handle: async ({ repository, principal, request, query }) => {
       const format = formats.find(({ name }) => name === repository.format)
       const target = targetOf(repository, principal, request)
+      if (query.site) target.base = repositoryUrl(query.site, repository.key)
       const receiver = publishMemberOf(repository, (key) => metadata.repository(key)) ?? repository
       const takesFiles = receiver.type === 'local' && gate.allowedPrefixes(principal, receiver, ['write']).length > 0
       const { endings, fields = [] } = (takesFiles && format?.bareFiles) || {}
@@ -40,6 +43,7 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
             file,
           })),
         })),
+        has_setup: format?.setups !== undefined,
         part_of: virtualOnes(parts, repository, principal).map(({ key }) => key),
         upload: endings ? { endings: [...endings], fields: [...fields] } : null,
       }

@@ -51,4 +51,6 @@ export interface ReadOptions extends ExplainContext {
   /** Only at the primary. */
   usage?: (scope: string) => Promise<number>
   downloads?: (scope: string, path: string) => Promise<number>
+  /** Whether this node may hold the repository. Default: it may. */
+  holds?: (record: RepositoryRecord) => boolean
 }

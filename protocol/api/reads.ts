@@ -112,13 +112,15 @@ function repositoryReads(reads: ReadOptions): ApiEndpoint[] {
       summary: 'One repository',
       access: { repository: 'see' },
       reply: repositoryShape,
-      handle: async ({ repository, principal, request }) =>
-        repositoryJson(repository, {
+      handle: async ({ repository, principal, request }) => ({
+        ...repositoryJson(repository, {
           origin: siteUrl(request),
           usedBytes: gate.maySeeMetadata(principal, repository) ? await usage?.(repository.scope) : undefined,
           inspects: inspects(gate, principal, repository),
           members: seenMembers(reads, principal, repository).map(({ member_key }) => member_key),
         }),
+        ...(reads.holds?.(repository) === false && { is_held: false as const }),
+      }),
     }),
     explainEndpoint(reads),
     endpoint({

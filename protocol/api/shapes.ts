@@ -61,6 +61,7 @@ export const repositoryShape = z
       .optional()
       .meta({ description: 'Key of the repository that it is a read-only snapshot of' }),
     is_public: z.boolean(),
+    is_held: z.literal(false).optional().meta({ description: 'Only at a node that may not hold it, and not in lists' }),
     project: z.string().optional().meta({ description: 'The project of the repository, if it has one' }),
     allow_redeploy: z.boolean().meta({ description: 'May a path be given other bytes' }),
     immutable_tags: z.array(z.string()).optional().meta({ description: 'Only for local repositories that have some' }),
@@ -174,6 +175,7 @@ export const guideShape = z
   .object({
     token_placeholder: z.string().meta({ description: 'Stands in the lines where your token belongs' }),
     clients: z.array(z.object({ client: z.string(), steps: z.array(guideStep) })),
+    has_setup: z.boolean().optional().meta({ description: '`cairn connect` can set up clients of this format' }),
     part_of: z
       .array(z.string())
       .meta({ description: 'Virtual repositories that contain it, the best for installing first' }),

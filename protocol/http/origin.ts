@@ -65,6 +65,13 @@ export function advertisedUrl({ publicUrls, scheme, host, port }: OriginOptions)
   )
 }
 
+/** All public URLs, or else the advertised one, spelled as they are in replies. */
+export function clientUrls(options: OriginOptions): string[] {
+  const { publicUrls } = options
+  if (publicUrls.length > 0) return publicUrls.map((url) => parsePublicUrl(url).href.replace(/\/$/, ''))
+  return [new URL(advertisedUrl(options)).origin]
+}
+
 /** Caches origins by host, because nearly all requests name one of very few hosts. */
 function remembered(
   origins: (host: string, seen?: ProxiedView) => string,
@@ -122,6 +129,7 @@ function ownNames(host: string): (name: string) => boolean {
   const listened = host.toLowerCase()
   return (name) => {
     if (name === 'localhost' || name === listened) return true
+    if (isWildcard(listened) && name === hostname().toLowerCase()) return true
     const address = isIP(name) === 0 ? undefined : normalizeAddress(name)
     if (address === undefined) return false
     return (

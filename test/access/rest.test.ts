@@ -75,6 +75,7 @@ const ASKS: Record<string, Asks> = {
   'withheld.list': { repository: 'audit' },
   'signature_policy.get': { repository: 'audit' },
   'signatures.list': { repository: 'audit' },
+  'addresses.list': 'authenticated',
   'protection.inbox': 'authenticated',
   'quarantine.list': { repository: 'audit' },
   'quarantine.file': { repository: 'audit' },

@@ -144,7 +144,7 @@ export async function run({ name, command }: Client, args: string[], options: Ru
 }
 
 /** The environment of this process reduced to the locations of programs: no tokens, proxies, registries, CI switches or coverage. */
-function environment(home: string): NodeJS.ProcessEnv {
+export function environment(home: string): NodeJS.ProcessEnv {
   return {
     PATH: process.env.PATH,
     HOME: home,

@@ -810,6 +810,7 @@ async function build({ pool }: TestDatabase) {
     backups: { list: async () => [], isOn: false, isLate: false, newestAt: null, refresh: async () => undefined },
     backupSetup: over({}) as BackupSetup,
     mailSetup: over({}) as MailSetup,
+    addressBook: async () => ({ primary: [], nodes: [] }),
     takeSnapshot: async () => assert.fail(),
     repositoryRestores: { begin: async () => assert.fail() },
     prover,

@@ -8,6 +8,7 @@ const LONG = [
   'releases/',
   'bad-inputs/',
   'clients/',
+  'deploy/connect/command.',
   'deploy/ephemeral.',
   'deploy/npm-start.',
   'deploy/package.',

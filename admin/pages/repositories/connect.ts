@@ -1,4 +1,5 @@
 /** Connects clients to a repository, on a person's machine or in CI: lines to copy for each client, and a token that is made right there. */
+
 import type { z } from 'zod'
 import { newTokenShape } from '../../../protocol/api/shapes/new-token.js'
 import { guideShape, memberList, repositoryShape } from '../../../protocol/api/shapes.js'
@@ -10,6 +11,7 @@ import { address } from '../address.js'
 import { clientTabs } from '../client-tabs.js'
 import { type AdminPage, adminPath, type PageContext, type PageView } from '../page.js'
 import { formatIn } from './kinds.js'
+import { connectCommand, nodeOffer } from './nearby-node.js'
 
 type Repository = z.output<typeof repositoryShape>
 type Guide = z.output<typeof guideShape>
@@ -74,19 +76,26 @@ async function connectView(context: PageContext, client: string | null, token?: 
   const { rest, params, query, path } = context
   const key = params.repository ?? ''
   const repository = await rest.get(api`/repositories/${key}`, repositoryShape)
+  const isCi = query.get('where') === 'ci'
+  // A runner need not be where the visitor is.
+  const offer = isCi ? {} : await nodeOffer(context, key)
   const {
     clients,
+    has_setup,
     part_of,
     token_placeholder: placeholder,
-  } = await rest.get(api`/repositories/${key}/guide`, guideShape)
-  const isCi = query.get('where') === 'ci'
+  } = await rest.get(api`/repositories/${key}/guide`, guideShape, { site: offer.site })
   const place = (where: string | undefined, text: string) =>
     html`<a href="${path}?${queryOf({ where, client: client ?? undefined })}"${isCi === (where === 'ci') && html` aria-current="true"`}>${text}</a>`
   const tabs = clients.map((one) => {
     const steps = isCi ? stepsInCi(one.steps, placeholder) : stepsAtHome(one.steps, placeholder, token?.value)
     return { client: one.client, content: steps.map((step) => stepOf(step, one.client)) }
   })
-  const form = tokenForm(context, repository, { client: client ?? '', where: isCi ? 'ci' : '' })
+  const form = tokenForm(context, repository, {
+    client: client ?? '',
+    where: isCi ? 'ci' : '',
+    node: offer.site ? 'near' : '',
+  })
   const credential = token
     ? newToken(token, isCi)
     : isCi
@@ -96,7 +105,7 @@ async function connectView(context: PageContext, client: string | null, token?: 
     title: `Connect to ${key}`,
     content: html`<div class="connect"><section><h2>Where will you use it?</h2><nav class="orders places" aria-label="Where the client runs">${place(undefined, 'On my machine')}${place('ci', 'In CI')}</nav></section>
 <section><h2>${isCi && !token ? 'Choose how the job logs in' : 'Token'}</h2>${credential}</section>
-<section><h2>Set up your client</h2>${await widerSource(rest, repository, part_of[0])}${clientTabs(tabs, client)}</section></div>`,
+<section><h2>Set up your client</h2>${await widerSource(rest, repository, part_of[0])}${offer.content}${clientTabs(tabs, client)}${has_setup && connectCommand(context.site, key)}</section></div>`,
   }
 }
 
@@ -151,7 +160,7 @@ function whyToken({ is_public }: Repository): string {
 function tokenForm(
   context: PageContext,
   { key, is_public }: Repository,
-  kept: Record<'client' | 'where', string>,
+  kept: Record<'client' | 'where' | 'node', string>,
 ): Content {
   const { forms, visitor, path, hasAccounts, publishes } = context
   const query = Object.fromEntries(new URLSearchParams(queryOf(kept)))

@@ -1,0 +1,76 @@
+/** Finds the clients that formats can set up on this machine, and asks them questions. */
+import { execFile } from 'node:child_process'
+import { statSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { delimiter, isAbsolute, join } from 'node:path'
+import { formats } from '../../formats/index.js'
+import { RegistryError } from '../../protocol/errors.js'
+import { type AskClient, type ClientSetup, SCRATCH } from '../../protocol/format/client-setup.js'
+import { withTemporaryFolder } from '../ephemeral.js'
+import { usageError } from '../exit-code.js'
+import { loadClientFormats } from '../format-modules/setting.js'
+import type { Terminal } from '../terminal.js'
+
+export interface MachineClient {
+  name: string
+  format: string
+  setup: ClientSetup
+  /** undefined: the program is not on the PATH. */
+  path: string | undefined
+}
+
+const LIMITS = { timeout: 180_000, killSignal: 'SIGKILL', maxBuffer: 8 * 1024 * 1024 } as const
+
+/** The clients that are named, or else all that are installed, and in both cases those in `also`. */
+export async function machineClients(
+  named: readonly string[] | undefined,
+  also: readonly string[],
+  terminal: Terminal,
+): Promise<MachineClient[]> {
+  await loadClientFormats(terminal)
+  const folders = (terminal.environment.PATH ?? '').split(delimiter).filter(isAbsolute)
+  const all: MachineClient[] = []
+  for (const format of formats)
+    for (const setup of (await format.setups?.()) ?? []) {
+      const path = setup.programs.flatMap((name) => folders.map((folder) => join(folder, name))).find(isProgram)
+      all.push({ name: setup.programs[0], format: format.name, setup, path })
+    }
+  const unknown = named?.find((name) => !all.some(({ setup }) => setup.programs.includes(name)))
+  if (unknown !== undefined)
+    throw usageError(`--client takes ${all.map(({ name }) => name).join(', ')}, but not ${unknown}`)
+  return all.filter(
+    ({ name, setup, path }) =>
+      also.includes(name) || (named ? setup.programs.some((one) => named.includes(one)) : path !== undefined),
+  )
+}
+
+/** A client's own error is not passed on, because it may quote a token. */
+export function asking({ name, path }: MachineClient, { folder: cwd, environment }: Terminal): AskClient {
+  return (args, { variables, files = {}, mayFail } = {}) =>
+    withTemporaryFolder(async (scratch) => {
+      if (path === undefined) throw new RegistryError('missing', `${name} is not on the PATH`)
+      for (const [file, text] of Object.entries(files)) await writeFile(join(scratch, file), text)
+      const line = args.map((arg) => arg.replace(SCRATCH, scratch))
+      return new Promise<string>((resolve, reject) => {
+        execFile(path, line, { cwd, env: { ...environment, ...variables }, ...LIMITS }, (error, out, err) => {
+          if (error && !mayFail)
+            reject(
+              new RegistryError(
+                'unavailable',
+                `${path} failed when it was asked (${error.signal ?? `exit code ${error.code}`})`,
+              ),
+            )
+          else resolve(mayFail ? out + err : out)
+        }).stdin?.end()
+      })
+    })
+}
+
+function isProgram(path: string): boolean {
+  try {
+    const stats = statSync(path)
+    return stats.isFile() && (stats.mode & 0o111) !== 0
+  } catch {
+    return false
+  }
+}

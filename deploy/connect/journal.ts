@@ -1,0 +1,69 @@
+/** What `cairn connect` has chosen and changed, in `~/.config/cairn/connect.json`. It holds tokens, so its mode is 0600. */
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { z } from 'zod'
+import { RegistryError } from '../../protocol/errors.js'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { configHome, type Home } from '../credentials.js'
+import { fileEditSchema } from './edits.js'
+
+const journalSchema = z.object({
+  connection: z
+    .object({
+      fleet: z.string(),
+      /** The address that the user has named and logged in to. */
+      registry: z.string(),
+      /** The address that the clients use. */
+      url: z.string(),
+      /** All addresses that the fleet has vouched for. */
+      addresses: z.array(z.string()),
+      /** The repositories that the user has named. */
+      repositories: z.array(z.string()),
+      clients: z.array(z.string()),
+    })
+    .optional(),
+  /** Edits by the paths of their files. */
+  files: z.record(z.string(), fileEditSchema),
+  /** Folders that were created for those files. */
+  folders: z.array(z.string()),
+})
+export type ConnectJournal = z.output<typeof journalSchema>
+export type LastConnection = ConnectJournal['connection']
+
+export function readJournal(home: Home): ConnectJournal {
+  const path = journalPath(home)
+  if (!existsSync(path)) return { files: {}, folders: [] }
+  const { data } = journalSchema.safeParse(jsonIn(readFileSync(path, 'utf8')))
+  if (!data)
+    throw new RegistryError('invalid', `${path} is damaged, so earlier changes cannot be undone; remove it to go on`)
+  return data
+}
+
+export function writeJournal(home: Home, journal: ConnectJournal): void {
+  const path = journalPath(home)
+  if (journal.connection || Object.keys(journal.files).length > 0) {
+    writeFileSync(`${path}.new`, JSON.stringify(journal), { mode: 0o600, flush: true })
+    renameSync(`${path}.new`, path)
+  } else rmSync(path, { force: true })
+}
+
+/** Keeps two commands from writing at once, as jobs on one runner might. */
+export function withJournalLock(home: Home, work: () => void): void {
+  const lock = `${journalPath(home)}.lock`
+  mkdirSync(dirname(lock), { recursive: true, mode: 0o700 })
+  try {
+    writeFileSync(lock, '', { flag: 'wx' })
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+    throw new RegistryError('conflict', `Another \`cairn connect\` is writing; if none is running, remove ${lock}`)
+  }
+  try {
+    work()
+  } finally {
+    rmSync(lock)
+  }
+}
+
+function journalPath(home: Home): string {
+  return join(configHome(home), 'cairn', 'connect.json')
+}

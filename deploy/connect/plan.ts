@@ -1,0 +1,104 @@
+/**
+ * The changes to a user's files. Each file is planned from what it would hold without the last connection, so old addresses and tokens
+ * never pile up, and one undo is enough after any number of moves.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { RegistryError } from '../../protocol/errors.js'
+import type { SettingsEntry, SettingsFile } from '../../protocol/format/client-setup.js'
+import type { Home } from '../credentials.js'
+import { edited, type FileEdit, reverted } from './edits.js'
+import { type ConnectJournal, type LastConnection, readJournal, withJournalLock, writeJournal } from './journal.js'
+import { missingFolders, openUserFile, removeEmptyFolders, type UserFile, writeUserFile } from './user-file.js'
+
+export interface PlannedFile {
+  file: UserFile
+  /** The text without the entries of the last connection. */
+  original: string | undefined
+  /** undefined: the file is only restored. */
+  edit: FileEdit | undefined
+  wanted: SettingsEntry[]
+  notes: string[]
+}
+
+export class FilePlan {
+  readonly #journal: ConnectJournal
+  readonly #files = new Map<string, PlannedFile>()
+
+  constructor(journal: ConnectJournal) {
+    this.#journal = journal
+  }
+
+  get files(): PlannedFile[] {
+    return [...this.#files.values()]
+  }
+
+  /** Plans all files of a client, or throws `invalid` and plans none. */
+  add(files: readonly SettingsFile[]): void {
+    const planned = files.map(({ path, syntax, entries, note }) =>
+      naming(path, (): PlannedFile => {
+        const known = this.#files.get(path) ?? this.#restored(path)
+        const wanted = [...known.wanted, ...entries]
+        return { ...known, wanted, edit: edited(known.original, syntax, wanted), notes: note ? [note] : [] }
+      }),
+    )
+    for (const one of planned) this.#files.set(one.file.path, one)
+  }
+
+  /** Plans to take the last connection out of a file. Throws `invalid`. */
+  restore(path: string): void {
+    this.#files.set(
+      path,
+      naming(path, () => this.#restored(path)),
+    )
+  }
+
+  /** Throws `conflict`, and writes nothing, if a file has changed since it was planned. */
+  apply(home: Home, connection: LastConnection): void {
+    withJournalLock(home, () => {
+      const journal = readJournal(home)
+      if (
+        !isDeepStrictEqual(journal, this.#journal) ||
+        this.files.some(({ file }) => openUserFile(file.path).text !== file.text)
+      )
+        throw new RegistryError('conflict', 'The files have changed in the meantime; run the command again')
+      journal.connection = connection
+      for (const planned of this.files) write(planned, journal, home)
+      writeJournal(home, journal)
+      if (!connection) removeEmptyFolders(journal.folders)
+    })
+  }
+
+  #restored(path: string): PlannedFile {
+    const file = openUserFile(path)
+    const last = this.#journal.files[path]
+    const { text, kept } = last ? reverted(file.text, last) : { text: file.text, kept: [] }
+    const notes = kept.map((name) => `You have changed ${name} since, so it stays.`)
+    return { file, original: text, edit: undefined, wanted: [], notes }
+  }
+}
+
+export function plannedText({ edit, original }: PlannedFile): string | undefined {
+  return edit?.after ?? original
+}
+
+/** After each of these steps, the journal can undo what the file holds. */
+function write(planned: PlannedFile, journal: ConnectJournal, home: Home): void {
+  const { file, original, edit } = planned
+  const isChanged = plannedText(planned) !== file.text
+  journal.folders = [...new Set([...journal.folders, ...missingFolders(file.path)])]
+  if (isChanged && original !== file.text) writeUserFile(file, edit ? (original ?? '') : original)
+  if (edit) journal.files[file.path] = edit
+  else delete journal.files[file.path]
+  writeJournal(home, journal)
+  if (isChanged && edit) writeUserFile(file, edit.after)
+}
+
+/** Names the file in the errors of working on it. */
+export function naming<T>(path: string, work: () => T): T {
+  try {
+    return work()
+  } catch (cause) {
+    if (!(cause instanceof RegistryError || (cause instanceof Error && 'syscall' in cause))) throw cause
+    throw new RegistryError('invalid', `${path} cannot be changed: ${cause.message}`, { cause })
+  }
+}

@@ -1,0 +1,63 @@
+/** Shows planned changes without secrets. Only the entries that change are shown, since the rest of a line may hold other passwords. */
+import { printable } from '../client.js'
+import type { FileEdit } from './edits.js'
+import type { ConnectJournal } from './journal.js'
+import { type PlannedFile, plannedText } from './plan.js'
+
+export interface FilePreview {
+  path: string
+  action: 'create' | 'change' | 'remove' | 'keep'
+  /** Each line begins with + or -. */
+  lines: string[]
+  notes: string[]
+}
+
+const HIDDEN = '***'
+
+export function previewOf(planned: PlannedFile, journal: ConnectJournal): FilePreview {
+  const { file, edit } = planned
+  const text = plannedText(planned)
+  if (text === file.text) return { path: file.path, action: 'keep', lines: [], notes: edit ? [] : planned.notes }
+  const last = journal.files[file.path]
+  const [old, now] = [
+    [...linesOf(last, 'after'), ...linesOf(edit, 'before')],
+    [...linesOf(last, 'before'), ...linesOf(edit, 'after')],
+  ]
+  const lines = [
+    ...old.filter((line) => !now.includes(line)).map((line) => `- ${line}`),
+    ...now
+      .filter((line) => !old.includes(line) || !file.text?.includes(line))
+      .filter((line) => text?.includes(line))
+      .map((line) => `+ ${line}`),
+  ]
+  const isExposed = file.isReadByOthers && linesOf(edit, 'after').some((line) => withoutSecrets(line).includes(HIDDEN))
+  return {
+    path: file.path,
+    action: file.text === undefined ? 'create' : text === undefined ? 'remove' : 'change',
+    lines: text === undefined ? [] : lines.map(withoutSecrets),
+    notes: [
+      ...planned.notes,
+      ...(isExposed ? ['Other users may read this file, and your token in it; `chmod 600` prevents that.'] : []),
+    ],
+  }
+}
+
+export function previewText({ path, action, lines, notes }: FilePreview): string[] {
+  if (action === 'keep' && notes.length === 0) return []
+  return ['', `${path} (${action})`, ...[...lines, ...notes].map((line) => `  ${line}`)]
+}
+
+/** Hides the credentials and the query of a URL, and whatever follows the name of a secret. */
+export function withoutSecrets(line: string): string {
+  return printable(
+    line
+      .replace(/:\/\/[^\s/]*@/g, `://${HIDDEN}@`)
+      .replace(/\?[^\s"]+/g, `?${HIDDEN}`)
+      .replace(/((?:token|password|ident|"auth)"?\s*[=:>]).*/i, `$1${HIDDEN}`),
+  )
+}
+
+function linesOf(edit: FileEdit | undefined, side: 'before' | 'after'): string[] {
+  const shown = edit?.entries.filter(({ isSection, after }) => !isSection || after.startsWith('[')) ?? []
+  return shown.flatMap((entry) => entry[side]?.trimEnd().split(/\r?\n/) ?? [])
+}

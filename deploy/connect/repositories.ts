@@ -1,0 +1,86 @@
+/** Chooses the repository for each client, and tries repositories at a node. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { z } from 'zod'
+import { RegistryError } from '../../protocol/errors.js'
+import { type Client, record } from '../client.js'
+import { usageError } from '../exit-code.js'
+
+/** Keys and host names are written into settings files. */
+const plainName = z.string().regex(/^[\w.:-]+$/)
+const offeredSchema = z.object({
+  key: plainName,
+  format: z.string(),
+  repo_type: z.enum(['virtual', 'remote', 'local']),
+  is_public: z.boolean(),
+  snapshot_of: z.string().optional(),
+  members: z.array(plainName),
+  mirror_of: z.array(plainName).catch([]),
+})
+export type OfferedRepository = z.output<typeof offeredSchema>
+
+/** A token that was made a moment ago may not have reached the node yet. */
+const TOKEN_PAUSES_MS = [200, 800, 2000]
+
+/** Throws unless the named repositories exist and have different formats. */
+export async function offeredRepositories(client: Client, named: readonly string[]): Promise<OfferedRepository[]> {
+  const all = z.array(offeredSchema).parse(await client.all('/api/v1/repositories?limit=1000'))
+  const formats = [...new Set(named)].map((key) => {
+    const found = all.find((one) => one.key === key)
+    if (!found) throw new RegistryError('missing', `There is no repository ${key} that you may see`)
+    return found.format
+  })
+  if (new Set(formats).size < formats.length) throw usageError('Name only one repository of each format')
+  return all
+}
+
+/** Among the repositories of one format: the first that was named, else the one that offers most, which is one that reaches an upstream. */
+export function preferredRepository(
+  all: readonly OfferedRepository[],
+  named: readonly string[],
+): OfferedRepository | undefined {
+  const [wanted] = named.flatMap((key) => all.filter((one) => one.key === key))
+  const ranked = all
+    .filter(({ snapshot_of }) => snapshot_of === undefined)
+    .map((repository) => {
+      const behind = withMembers([repository], all)
+      return {
+        repository,
+        reach: behind.length + (behind.some(({ repo_type }) => repo_type === 'remote') ? all.length : 0),
+      }
+    })
+  return wanted ?? ranked.sort((a, b) => b.reach - a.reach)[0]?.repository
+}
+
+export function withMembers(
+  chosen: readonly OfferedRepository[],
+  all: readonly OfferedRepository[],
+): OfferedRepository[] {
+  const found = new Set(chosen)
+  for (const { members } of found)
+    for (const key of members) for (const member of all) if (member.key === key) found.add(member)
+  return [...found]
+}
+
+/** Returns the reason why the machine does not serve the repositories to this user, if there is one. */
+export async function tryRepositories(
+  client: Client,
+  keys: readonly string[],
+  pausesMs: readonly number[] = TOKEN_PAUSES_MS,
+): Promise<string | undefined> {
+  try {
+    for (const key of keys) {
+      const { url, is_held } = record(await client.json('GET', `/api/v1/repositories/${key}`))
+      if (is_held === false) return `It does not hold ${key}`
+      if (!String(url).startsWith(`${client.url}/`))
+        return `Its links lead to ${url}; add this address to its CAIRN_PUBLIC_URLS`
+      // A node refuses this list if its knowledge is older than the repository allows.
+      await client.json('GET', `/api/v1/repositories/${key}/artifacts?limit=1&prefix=cairn-connect`)
+    }
+    return undefined
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error
+    if (error.kind !== 'unauthenticated' || pausesMs.length === 0) return error.message
+    await delay(pausesMs[0])
+    return tryRepositories(client, keys, pausesMs.slice(1))
+  }
+}

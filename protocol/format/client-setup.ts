@@ -1,0 +1,89 @@
+/**
+ * What `cairn connect` needs to know about a client: the entries of its settings files that point it at a repository, and how to ask it
+ * which address it uses. A format only describes these. The command edits the files and runs the programs.
+ */
+
+export interface ClientSetup {
+  /** The name of the client's program, and any other names under which it is installed. */
+  programs: readonly [string, ...string[]]
+  /** A local repository is added to the client's sources instead of replacing them, so it can be chosen without being named. */
+  keepsOtherSources?: true
+  /** Throws a `RegistryError` that says why the client cannot be set up. */
+  files(target: SetupTarget, machine: UserMachine): SettingsFile[]
+  /** The sources that the client uses in the working directory. Throws a `RegistryError` that says why this is unknown. */
+  sources(ask: AskClient): Promise<ClientSource[]>
+}
+
+/** None of these texts has characters that need escaping. URLs have no trailing slash. */
+export interface SetupTarget {
+  /** The URL of the repository at the chosen node. */
+  base: string
+  key: string
+  isLocal: boolean
+  isPublic: boolean
+  token: string | undefined
+  /** The URL of the chosen node. */
+  site: string
+  /** Other URLs of this registry, which projects may name. */
+  otherSites: readonly string[]
+  /** The registries that repositories of this format stand in for. */
+  mirrors: readonly { registry: string; key: string }[]
+}
+
+export interface UserMachine {
+  home: string
+  /** XDG_CONFIG_HOME, or its default. */
+  configHome: string
+  platform: string
+  environment: Readonly<Record<string, string | undefined>>
+  exists(path: string): boolean
+  /** Returns '' for a missing file. */
+  read(path: string): string
+}
+
+/** `words`: a key, a space and a value on each line. `whole`: the file is a single entry. */
+export const SYNTAX_NAMES = ['ini', 'python-ini', 'toml', 'words', 'yaml', 'json', 'xml', 'whole'] as const
+export type SyntaxName = (typeof SYNTAX_NAMES)[number]
+
+export interface SettingsFile {
+  path: string
+  syntax: SyntaxName
+  /** A section stands before the entries in it. */
+  entries: SettingsEntry[]
+  /** A sentence that the user should read with the change. */
+  note?: string
+}
+
+export interface SettingsEntry {
+  /** The enclosing sections and the entry's name. `NAME FIELD=VALUE` selects one of several TOML tables or XML elements of one name. */
+  key: string[]
+  /** The entry as it is written, with its name. A function gets the present entry, in order to extend it. */
+  text: string | ((present: string | undefined) => string)
+  /** The text is an empty section, which is written only if the section is missing. */
+  isSection?: true
+}
+
+export function section(key: string[], text: string): SettingsEntry {
+  return { key, text, isSection: true }
+}
+
+export interface ClientSource {
+  /** A URL, or words such as 'its default registry'. */
+  address: string
+  /** The packages that come from there, unless it is the main source. */
+  scope?: string
+}
+
+/** Runs the client with the user's environment, and returns its standard output. Questions must not make the client use the network. */
+export type AskClient = (args: string[], options?: ClientQuestion) => Promise<string>
+
+export interface ClientQuestion {
+  variables?: Record<string, string>
+  /** Files to write into `SCRATCH` first, by name. */
+  files?: Record<string, string>
+  /** The client answers with an error, so both of its streams are returned whatever its exit code is. */
+  mayFail?: true
+}
+
+/** Stands for a temporary folder in the arguments of a question. */
+export const SCRATCH = '{scratch}'

@@ -1,0 +1,176 @@
+/** Real clients install from private repositories with nothing but the settings of `cairn connect`, and tell its check what they use. */
+import assert from 'node:assert/strict'
+import { chmod } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { connectAt, writeFiles } from '../deploy/connect/laptop.js'
+import { publishBody } from '../support/crate.js'
+import { type TestFleet, testFleet } from '../support/fleet.js'
+import { moduleZip } from '../support/go-module.js'
+import { publishDocument } from '../support/npm-package.js'
+import { freePort } from '../support/ports.js'
+import { FORM_TYPE, uploadForm, wheel } from '../support/python-package.js'
+import {
+  type Client,
+  environment,
+  installed,
+  JAVA_OPTIONS,
+  missing,
+  newHome,
+  ofPython,
+  program,
+  succeeds,
+} from './client.js'
+import { caughtUp } from './nodes.js'
+
+interface ConnectedClient {
+  name: string
+  client: Client
+  project?: Record<string, string>
+  install?: string
+  /** Files of the project, or variables, that lead the client elsewhere. */
+  override?: { files?: Record<string, string>; variables?: Record<string, string> }
+  isUnknown?: true
+}
+
+const OTHER = 'https://other.invalid/'
+const ARTIFACT = '<groupId>test</groupId><artifactId>hello</artifactId><version>1</version>'
+const pom = (content: string) =>
+  `<project><modelVersion>4.0.0</modelVersion>${content}<packaging>pom</packaging></project>`
+const NPM = { project: { 'package.json': '{"dependencies":{"hello":"1.0.0"}}', 'yarn.lock': '' }, install: 'install' }
+const NPMRC = { files: { '.npmrc': `registry=${OTHER}` } }
+
+const CLIENTS: ConnectedClient[] = [
+  { name: 'npm', client: program('npm'), ...NPM, override: { files: { '.npmrc': `@team:registry=${OTHER}` } } },
+  { name: 'pnpm', client: installed('pnpm', 'pnpm/bin/pnpm.cjs'), ...NPM, override: NPMRC },
+  { name: 'yarn', client: installed('Yarn 1', 'yarn/bin/yarn.js'), ...NPM, override: NPMRC },
+  { name: 'yarn', client: installed('Yarn 4', '@yarnpkg/cli-dist/bin/yarn.js'), ...NPM },
+  { name: 'bun', client: installed('Bun', '@oven/bun-linux-x64/bin/bun'), ...NPM, isUnknown: true },
+  {
+    name: 'pip',
+    client: ofPython('pip'),
+    install: 'download hello',
+    override: { variables: { PIP_INDEX_URL: OTHER } },
+  },
+  {
+    name: 'uv',
+    client: ofPython('uv'),
+    install: 'pip install --target here hello',
+    override: { files: { 'pyproject.toml': `[[tool.uv.index]]\nurl = "${OTHER}"\ndefault = true` } },
+  },
+  {
+    name: 'go',
+    client: program('go'),
+    install: 'mod download hello.test/m@v1.0.0',
+    override: { variables: { GOPROXY: OTHER } },
+  },
+  {
+    name: 'cargo',
+    client: program('cargo'),
+    project: {
+      'Cargo.toml': '[package]\nname = "app"\nversion = "1.0.0"\n[dependencies]\nhello = "1"',
+      'src/lib.rs': '',
+    },
+    install: 'fetch',
+    override: { variables: { CARGO_REGISTRIES_CARGO_ALL_INDEX: `sparse+${OTHER}` } },
+  },
+  {
+    name: 'mvn',
+    client: program('mvn'),
+    project: { 'pom.xml': pom(`<parent>${ARTIFACT}</parent><artifactId>app</artifactId>`) },
+    install: '-B validate',
+  },
+  { name: 'gradle', client: program('gradle'), project: { 'build.gradle': 'repositories { mavenCentral() }' } },
+]
+
+describe('clients after cairn connect', () => {
+  let fleet: TestFleet
+  let token: string
+  let closedPort: number
+
+  before(async () => {
+    fleet = await testFleet({ nodes: 1 })
+    closedPort = await freePort()
+    for (const format of ['npm', 'pypi', 'go', 'cargo', 'maven', 'oci']) {
+      const fields = { format, is_public: format === 'go' }
+      await fleet.api('POST', '/api/v1/repositories', { ...fields, key: `${format}-local`, repo_type: 'local' })
+      await fleet.api('POST', '/api/v1/repositories', {
+        ...fields,
+        key: `${format}-all`,
+        repo_type: 'virtual',
+        members: [`${format}-local`],
+      })
+    }
+    const send = async (path: string, body: string | Buffer, type = 'application/octet-stream', method = 'PUT') => {
+      const reply = await fetch(`${fleet.primaryUrl}/repository/${path}`, {
+        method,
+        body,
+        headers: { authorization: fleet.admin, 'content-type': type },
+      })
+      assert.ok(reply.ok, await reply.text())
+    }
+    const hello = { name: 'hello', version: '1.0.0' }
+    await send('npm-local/hello', JSON.stringify(publishDocument(hello)), 'application/json')
+    await send('pypi-local/legacy/', uploadForm(wheel(hello)), FORM_TYPE, 'POST')
+    await send('go-local/hello.test/m/@v/v1.0.0.zip', moduleZip({ module: 'hello.test/m', version: 'v1.0.0' }))
+    await send('cargo-local/api/v1/crates/new', publishBody({ name: 'hello', vers: '1.0.0' }))
+    await send('maven-local/test/hello/1/hello-1.pom', pom(ARTIFACT))
+    token = (
+      (await fleet.api('POST', '/api/v1/auth/tokens', { name: 'laptop', scopes: ['read'] })) as { value: string }
+    ).value
+    await caughtUp(fleet)
+  })
+  after(() => fleet.close())
+
+  for (const { name, client, project, install, override, isUnknown } of CLIENTS)
+    it(`${client.name} uses the node, and the check reports what it says`, missing(client), async () => {
+      const home = await newHome(fleet.dir)
+      const cwd = await newHome(fleet.dir)
+      await writeFiles(cwd, project ?? {})
+      await writeFiles(home, { [`bin/${name}`]: `#!/bin/sh\nexec '${client.command?.join("' '")}' "$@"\n` })
+      await chmod(join(home, 'bin', name), 0o755)
+      const java = [...JAVA_OPTIONS, `-Duser.home=${home}`].join(' ')
+      const variables = {
+        PATH: `${home}/bin:${process.env.PATH}`,
+        // A client that falls back to its public registry fails at once.
+        HTTPS_PROXY: `http://127.0.0.1:${closedPort}`,
+        NO_PROXY: '127.0.0.1',
+        MAVEN_OPTS: java,
+        GRADLE_OPTS: java,
+        GOSUMDB: 'off',
+        GOFLAGS: '-modcacherw',
+        YARN_NPM_MINIMAL_AGE_GATE: '0',
+        YARN_ENABLE_TELEMETRY: '0',
+      }
+      const cairn = (args: string[], more: object = {}) =>
+        connectAt(home, args, {
+          folder: cwd,
+          environment: { ...environment(home), ...variables, CAIRN_TOKEN: token, ...more },
+        })
+      const connected = await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', name])
+      assert.equal(connected.code, 0, connected.output)
+      const checked = await cairn(['--check'])
+      assert.match(checked.output, isUnknown ? /unknown/ : /node-1 .* ok/)
+      assert.equal(checked.code, isUnknown ? 9 : 0, checked.output)
+      assert.ok(!(connected.output + checked.output).includes(token))
+      if (install) await succeeds(client, install.split(' '), { cwd, home, variables })
+      if (!override) return
+      await writeFiles(cwd, override.files ?? {})
+      const { code, output } = await cairn(['--check'], override.variables)
+      assert.match(output, /other\.invalid\S* +elsewhere/)
+      assert.equal(code, 8)
+    })
+
+  const skopeo = program('skopeo')
+  it("skopeo is logged in at the node with Podman's files", missing(skopeo), async () => {
+    const home = await newHome(fleet.dir)
+    await connectAt(home, ['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'skopeo'], {
+      environment: { CAIRN_TOKEN: token },
+    })
+    const options = { cwd: home, home, variables: { XDG_RUNTIME_DIR: join(home, 'tmp') } }
+    assert.equal(
+      await succeeds(skopeo, ['login', '--get-login', new URL(fleet.nodeUrls[0] ?? '').host], options),
+      'token\n',
+    )
+  })
+})

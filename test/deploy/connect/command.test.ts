@@ -1,0 +1,179 @@
+/** `cairn connect` against a fleet. The last tests take the fleet apart. Real clients are in test/clients/connect.test.ts. */
+
+import assert from 'node:assert/strict'
+import { chmod, lstat, readdir, readFile, stat, symlink } from 'node:fs/promises'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { probe } from '../../../deploy/connect/probe.js'
+import { machineList } from '../../../protocol/api/shapes/addresses.js'
+import { clientUrls, origins } from '../../../protocol/http/origin.js'
+import { newHome } from '../../clients/client.js'
+import { caughtUp } from '../../clients/nodes.js'
+import { consoleSession } from '../../support/console-session.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../../support/fleet.js'
+import { scripted } from '../scripted.js'
+import { connectAt, type LaptopOptions, writeFiles } from './laptop.js'
+
+describe('cairn connect', () => {
+  let fleet: TestFleet
+  let token: string
+  const connect = (home: string, args: string[], options: LaptopOptions = {}) =>
+    connectAt(home, ['--url', fleet.primaryUrl, '--client', 'npm', ...args], {
+      ...options,
+      environment: { CAIRN_TOKEN: token, ...options.environment },
+    })
+  const npmrc = (home: string) => readFile(join(home, '.npmrc'), 'latin1')
+  const listedAt = async (url: string | undefined) =>
+    machineList.parse(
+      await (await fetch(`${url}/api/v1/addresses`, { headers: { authorization: `Bearer ${token}` } })).json(),
+    ).items
+
+  before(async () => {
+    fleet = await testFleet({ nodes: 3 })
+    for (const format of ['npm', 'maven'])
+      await fleet.api('POST', '/api/v1/repositories', {
+        key: `${format}-local`,
+        format,
+        repo_type: 'local',
+        is_public: true,
+      })
+    await fleet.api('POST', '/api/v1/repositories', {
+      key: 'npm-all',
+      format: 'npm',
+      repo_type: 'virtual',
+      is_public: true,
+      members: ['npm-local'],
+    })
+    token = (
+      (await fleet.api('POST', '/api/v1/auth/tokens', { name: 'laptop', scopes: ['read'] })) as { value: string }
+    ).value
+    await caughtUp(fleet)
+  })
+  after(() => fleet.close())
+
+  it('a linked file keeps its bytes and mode through a move and an undo, and no token is shown', async () => {
+    for (const start of ['\xef\xbb\xbf; caf\xc3\xa9\r\n', '; caf\xe9\r\n']) {
+      const home = await newHome(fleet.dir)
+      const original = `${start}registry=https://me:earlier@old.test/`
+      await writeFiles(home, { kept: Buffer.from(original, 'latin1') })
+      await chmod(join(home, 'kept'), 0o640)
+      await symlink('kept', join(home, '.npmrc'))
+      for (const [i, url] of fleet.nodeUrls.slice(0, 2).entries()) {
+        const { output } = await connect(home, ['--node', `node-${i + 1}`])
+        assert.match(output, /- registry=.*\+ registry=.*Other users may read/s)
+        assert.ok(!output.includes(token) && !output.includes('earlier'))
+        const base = `${url}/repository/npm-all/`
+        assert.equal(await npmrc(home), `${start}registry=${base}\r\n${base.slice(5)}:_authToken=${token}`)
+      }
+      assert.match((await connect(home, ['--node', 'node-2'])).output, /Already connected/)
+      assert.equal((await connectAt(home, ['--undo'])).code, 0)
+      assert.equal(await npmrc(home), original)
+      assert.ok((await lstat(join(home, '.npmrc'))).isSymbolicLink())
+      assert.equal((await stat(join(home, 'kept'))).mode & 0o777, 0o640)
+    }
+  })
+
+  it('nothing is written in a dry run or after a no, and a runner is not asked', async () => {
+    const home = await newHome(fleet.dir)
+    assert.match((await connect(home, ['--dry-run'])).output, /\+ registry=/)
+    assert.match((await connect(home, [], { interactive: true, typed: 'n\n' })).output, /Nothing was changed/)
+    assert.deepEqual(await readdir(home), ['tmp'])
+    assert.equal((await connect(home, [], { interactive: true, environment: { CI: 'true' } })).code, 0)
+    assert.equal((await stat(join(home, '.npmrc'))).mode & 0o777, 0o600)
+  })
+
+  it('a client with only a local repository or with a malformed file is left alone and named', async () => {
+    const home = await newHome(fleet.dir)
+    await writeFiles(home, { '.m2/settings.xml': '<settings>' })
+    assert.match((await connect(home, ['--client', 'mvn'])).output, /mvn is left alone.*--repository maven-local/)
+    const { code, output } = await connect(home, ['--client', 'mvn', '--repository', 'maven-local'])
+    assert.match(output, /settings.xml cannot be changed: it is not valid XML/)
+    assert.equal(code, 1)
+  })
+
+  it('the check says unknown for a client that cannot be asked', async () => {
+    const { code, output } = await connect(await newHome(fleet.dir), ['--check'])
+    assert.match(output, /unknown: npm is not on the PATH/)
+    assert.equal(code, 9)
+  })
+
+  it('anonymous people learn of no other machine', async () => {
+    for (const url of [fleet.primaryUrl, fleet.nodeUrls[1]]) {
+      assert.equal((await fetch(`${url}/api/v1/addresses`)).status, 401)
+      assert.doesNotMatch(await (await fetch(`${url}/browse/npm-all/connect?node=near`)).text(), /node-1/)
+    }
+    const home = await newHome(fleet.dir)
+    await connect(home, ['--anonymous'])
+    assert.equal(await npmrc(home), `registry=${fleet.primaryUrl}/repository/npm-all/\n`)
+  })
+
+  it("the Connect tab offers the node in the visitor's network, and writes its lines for it", async () => {
+    const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    await until(async () => (await listedAt(fleet.primaryUrl))[0]?.is_near === true)
+    assert.match((await session.get('/browse/npm-all/connect')).text, /node-1.*seems to be in your network/)
+    assert.ok(
+      (await session.get('/browse/npm-all/connect?node=near')).text
+        .replace(/<\/?span>/g, '')
+        .includes(`${fleet.nodeUrls[0]}/repository/npm-all/`),
+    )
+  })
+
+  it('a probe reports a node that is draining or still loading', async (t) => {
+    const node = await scripted()
+    t.after(() => node.close())
+    for (const [records, status, problem] of [
+      ['complete', 503, /about to stop/],
+      ['borrowed', 200, /still loading/],
+    ] as const) {
+      node.intercept = ({ url }, reply) =>
+        Boolean(
+          reply
+            .writeHead(url === '/ready' ? status : 200)
+            .end(JSON.stringify({ fleet: 'f', records, detail: 'about to stop' })),
+        )
+      assert.match((await probe(node.url)).problem ?? '', problem)
+    }
+  })
+
+  it('a node without public URLs links to the host name that it advertises', () => {
+    const options = { publicUrls: [], scheme: 'http', host: '0.0.0.0', port: 8081 } as const
+    assert.deepEqual([origins(options)(`${hostname()}:8081`)], clientUrls(options))
+  })
+
+  it('a node that may not hold a member is refused, and a removed one is not listed', async () => {
+    const home = await newHome(fleet.dir)
+    const path = `/api/v1/edge-nodes/${(await listedAt(fleet.primaryUrl))[2]?.id}`
+    await fleet.api('PATCH', path, { repositories: ['npm-all'] })
+    assert.match((await connect(home, ['--node', 'node-3'])).output, /node-3.*does not hold npm-all/)
+    await until(async () =>
+      (await (await fetch(`${fleet.nodeUrls[2]}/api/v1/repositories/npm-local`)).text()).includes('is_held'),
+    )
+    const anonymous = await connect(home, ['--anonymous', '--url', fleet.nodeUrls[2] ?? ''])
+    assert.match(anonymous.output, /not hold/)
+    await fleet.api('DELETE', path)
+    assert.match((await connect(home, ['--node', 'node-3'])).output, /has no node node-3/)
+  })
+
+  it('without the primary, a restarted node names the others, and the earlier log-in still serves', async () => {
+    const home = await newHome(fleet.dir)
+    const [first = '', second = ''] = fleet.nodeUrls
+    const login = await connect(home, ['--node', 'node-1', '--username', 'admin', '--password-stdin'], {
+      typed: ADMIN_PASSWORD,
+    })
+    assert.equal(login.code, 0, login.output)
+    await caughtUp({ ...fleet, nodeUrls: [first, second] })
+    await Promise.all([first, second].map(listedAt))
+    await fleet.stopPrimary()
+    await fleet.stopNode(1)
+    await fleet.startNode(1)
+    await until(async () => {
+      const [one, other] = [await probe(first), await probe(second)]
+      return other.problem === undefined && one.health?.number === other.health?.number
+    })
+    assert.match((await connectAt(home, ['--node', 'node-2'])).output, /Connected npm to node-2/)
+    assert.match((await connectAt(home, ['--url', second, '--node', 'node-1'])).output, /Connected npm to node-1/)
+    await fleet.stopNode(0)
+    assert.match((await connectAt(home, ['--url', second])).output, /Connected npm to node-2/)
+  })
+})

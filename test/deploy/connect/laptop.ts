@@ -1,0 +1,45 @@
+/** Runs `cairn connect` in this process, for a user with a home of their own. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { PassThrough } from 'node:stream'
+import { runProgram } from '../../../deploy/program.js'
+
+export interface LaptopOptions {
+  environment?: Record<string, string | undefined>
+  folder?: string
+  /** Standard input, or the answer to the question if the terminal is interactive. */
+  typed?: string
+  interactive?: boolean
+}
+
+export async function connectAt(
+  home: string,
+  args: string[],
+  options: LaptopOptions = {},
+): Promise<{ code: number; output: string }> {
+  const { environment = {}, folder = home, typed = '', interactive = false } = options
+  let output = ''
+  const out = new PassThrough().on('data', (chunk) => {
+    output += chunk
+  })
+  const terminal = {
+    out,
+    err: out,
+    input: new PassThrough().end(typed),
+    watched: false,
+    interactive,
+    folder,
+    home,
+    environment,
+  }
+  const code = await runProgram(['connect', ...args], terminal)
+  await new Promise((resolve) => out.on('end', resolve).end())
+  return { code, output }
+}
+
+export async function writeFiles(folder: string, files: Record<string, string | Buffer>): Promise<void> {
+  for (const [name, content] of Object.entries(files)) {
+    await mkdir(dirname(join(folder, name)), { recursive: true })
+    await writeFile(join(folder, name), content)
+  }
+}
