@@ -24,6 +24,7 @@ import { mirror } from './rows/mirror.js'
 import { model, modelFanout } from './rows/model.js'
 import { offline } from './rows/offline.js'
 import { packument } from './rows/packument.js'
+import { patchBytes, patchMemory, patchTimes } from './rows/patches.js'
 import { plugins } from './rows/plugins.js'
 import { promotion } from './rows/promotion.js'
 import { publishes } from './rows/publish.js'
@@ -69,6 +70,9 @@ export const benches: readonly Bench[] = [
   meshSwarm,
   fleetBytes,
   fleetTimes,
+  patchBytes,
+  patchTimes,
+  patchMemory,
   offline,
   catchUp,
   simulation,

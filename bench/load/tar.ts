@@ -5,7 +5,7 @@ const BLOCK = 512
 
 export function tgz(files: readonly { path: string; content: Buffer }[], level = 1): Buffer {
   const parts = files.flatMap(({ path, content }) => [
-    header(path, content.length),
+    tarHeader(path, content.length),
     content,
     Buffer.alloc(-content.length & (BLOCK - 1)),
   ])
@@ -13,7 +13,7 @@ export function tgz(files: readonly { path: string; content: Buffer }[], level =
 }
 
 /** POSIX.1-1988 ustar: name 0, mode 100, uid 108, gid 116, size 124, mtime 136, checksum 148, type 156, magic 257. */
-function header(path: string, size: number): Buffer {
+export function tarHeader(path: string, size: number): Buffer {
   const block = Buffer.alloc(BLOCK)
   block.write(path, 0, 100)
   block.write('0000644\0', 100)
