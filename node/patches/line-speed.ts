@@ -7,8 +7,10 @@ const [LEAST_BYTES, RECENT_BYTES] = [786_432, 16_777_216]
 const STALE_BYTES = 268_435_456
 /** What a patch takes on a modest processor, including its making. */
 const [PATCH_START_MS, PATCH_BYTES_PER_MS] = [250, 14_000]
-/** A patch has lost if it takes so many times as long as the line would, and this much more. Its rate then counts for a while. */
-const [SLOWER, GRACE_MS, REMEMBERED_MS] = [1.5, 1000, 60_000]
+/** A patch has lost if it takes so many times as long as the line would, and this much more. */
+const [SLOWER, GRACE_MS] = [2, 3000]
+/** Patches then count as this slow for a while. A really thin line still gets them, since its bytes matter more than a busy moment. */
+const [BUSY_BYTES_PER_MS, BUSY_MS] = [4000, 60_000]
 
 export class LineSpeed {
   /** Beats when a piece has been measured. */
@@ -21,7 +23,7 @@ export class LineSpeed {
   #rebuilt = 0
   /** The bytes of all pieces that were fetched or rebuilt. */
   #gained = 0
-  #lost = { bytesPerMs: 0, untilMs: 0 }
+  #busyUntilMs = 0
 
   /** `limit` returns the bytes per second that the node's settings allow at present. */
   constructor(limit: () => number | undefined, now: () => number) {
@@ -52,7 +54,7 @@ export class LineSpeed {
   }
 
   #patchMs(bytes: number): number {
-    const bytesPerMs = this.#now() < this.#lost.untilMs ? this.#lost.bytesPerMs : PATCH_BYTES_PER_MS
+    const bytesPerMs = this.#now() < this.#busyUntilMs ? BUSY_BYTES_PER_MS : PATCH_BYTES_PER_MS
     return PATCH_START_MS + bytes / bytesPerMs
   }
 
@@ -66,7 +68,7 @@ export class LineSpeed {
       const [tookMs, bytes] = [this.#now() - begunMs, this.#gained - before]
       const lineMs = this.msFor(bytes)
       if (lineMs === 0 || tookMs <= GRACE_MS + SLOWER * lineMs) return false
-      this.#lost = { bytesPerMs: bytes / tookMs, untilMs: this.#now() + REMEMBERED_MS }
+      this.#busyUntilMs = this.#now() + BUSY_MS
       return true
     }
   }

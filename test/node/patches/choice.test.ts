@@ -41,7 +41,7 @@ it('a line is measured again after much has come as patches', () => {
   assert.equal(measured(1000, line).isSlowerThanPatch(LAYER), false)
 })
 
-it('a patch that is clearly slower than the line is given up, and none is tried for a minute', () => {
+it('a patch that is clearly slower than the line is given up, and a fairly fast line gets none for a minute', () => {
   const line = measured(80)
   const hasLost = line.race()
   const after = (ms: number, bytes: number) => {
@@ -50,7 +50,7 @@ it('a patch that is clearly slower than the line is given up, and none is tried 
     return [hasLost(), line.isSlowerThanPatch(LAYER)]
   }
   assert.deepEqual(
-    [after(1000, 8e6), after(3000, 2e6)],
+    [after(1000, 8e6), after(5000, 2e6)],
     [
       [false, true],
       [true, false],
@@ -58,6 +58,14 @@ it('a patch that is clearly slower than the line is given up, and none is tried 
   )
   nowMs += 60_000
   assert.equal(line.isSlowerThanPatch(LAYER), true)
+})
+
+it('a thin line still gets patches after one was given up', () => {
+  const line = measured(20)
+  const hasLost = line.race()
+  nowMs += 10_000
+  line.rebuilt(PIECE)
+  assert.deepEqual([hasLost(), line.isSlowerThanPatch(LAYER)], [true, true])
 })
 
 it('the line takes over ever more pieces while a patch stalls or does not help', async () => {
