@@ -2,15 +2,18 @@
  * `cairn connect --check`: asks each client for its sources, and each source in the fleet for its name and health. Addresses outside the
  * fleet are never contacted.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { ClientSource } from '../../protocol/format/client-setup.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { Client } from '../client.js'
 import { EXIT } from '../exit-code.js'
 import { print, type Terminal, tableOf } from '../terminal.js'
 import { asking, type MachineClient, machineClients } from './installed.js'
 import { readJournal } from './journal.js'
 import { withoutSecrets } from './preview.js'
 import { type ProbeResult, probe } from './probe.js'
+import { tryRepositories } from './repositories.js'
 import { machinesOf, openSession, type SessionFlags } from './session.js'
 
 interface SourceVerdict {
@@ -28,7 +31,7 @@ export async function check(flags: SessionFlags & { client?: string[] }, termina
   const { connection } = readJournal(terminal)
   const clients = await machineClients(flags.client ?? connection?.clients, [], terminal)
   const listed = await openSession(flags, connection, { ...terminal, interactive: false })
-    .then((session) => machinesOf(session, []))
+    .then(async (session) => ({ ...(await machinesOf(session, [])), token: session.token }))
     .catch((error: unknown) => {
       // The clients can be asked without the registry.
       if (!(error instanceof RegistryError) || error.code === 'usage') throw error
@@ -39,6 +42,7 @@ export async function check(flags: SessionFlags & { client?: string[] }, termina
     [...members, ...(connection?.addresses ?? [])],
     connection?.url,
     listed && !listed.note ? members : undefined,
+    listed?.token,
   )
   const queue = new ParallelQueue(AT_ONCE)
   const rows = (await Promise.all(clients.map((client) => queue.run(() => sourcesOf(client, judge, terminal))))).flat()
@@ -82,6 +86,7 @@ function judging(
   known: readonly string[],
   connected: string | undefined,
   members: readonly string[] | undefined,
+  token: string | undefined,
 ): JudgeSource {
   const probes = new Map<string, Promise<ProbeResult>>()
   return async (address) => {
@@ -100,6 +105,10 @@ function judging(
     const node = health && { node: health.node ?? 'primary' }
     if (problem !== undefined) return { ...node, state: 'unusable', detail: problem }
     if (site !== (connected ?? site)) return { ...node, state: 'elsewhere' }
+    const key = /\/repository\/([\w.-]+)/.exec(pathname)?.[1]
+    const refusal =
+      key && members && site === connected && (await tryRepositories(new Client({ url: site, token }), [key]))
+    if (refusal) return { ...node, state: 'unusable', detail: refusal }
     return {
       ...node,
       state: 'ok',

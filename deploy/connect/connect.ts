@@ -53,8 +53,13 @@ interface ConnectProposal {
 
 export async function connectMachine(flags: ConnectFlags, terminal: Terminal): Promise<number> {
   const journal = readJournal(terminal)
+  const hasNamedClients = journal.connection?.hasNamedClients ?? flags.client !== undefined
   // Clients share files, so those that are connected move together.
-  const clients = await machineClients(flags.client, journal.connection?.clients ?? [], terminal)
+  const clients = await machineClients(
+    flags.client ?? (hasNamedClients ? [] : undefined),
+    journal.connection?.clients ?? [],
+    terminal,
+  )
   const session = await openSession(flags, journal.connection, terminal)
   const { token, last, registry } = session
   const offered = await offeredRepositories(session.client, flags.repository ?? [])
@@ -64,6 +69,15 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
     const hint = token === undefined ? ' without a log-in; set CAIRN_TOKEN, or use --username' : ''
     throw new RegistryError('missing', [`No installed client can be connected${hint}`, ...notes].join('\n'))
   }
+  // In another repository, private names might resolve at an upstream.
+  const moved = assigned.find(
+    ({ client, repository }) => last?.clients.includes(client.name) && !named.includes(repository.key),
+  )
+  if (moved)
+    throw new RegistryError(
+      'missing',
+      `You can no longer see the repository of ${moved.client.name}; log in, or name another one with --repository`,
+    )
 
   const used = [...new Set(assigned.flatMap(({ repository, mirrors }) => [repository, ...mirrors]))]
   const repositories = withMembers(used, offered).map(({ key }) => key)
@@ -110,7 +124,8 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
     registry,
     url,
     addresses: measured.map((one) => one.url),
-    repositories: named,
+    repositories: [...new Set([...(flags.repository ?? []), ...assigned.map(({ repository }) => repository.key)])],
+    hasNamedClients,
     // A client that was left alone is remembered too, so that the check does not overlook it.
     clients: [...new Set([...(journal.connection?.clients ?? []), ...assigned.map(({ client }) => client.name)])],
   }

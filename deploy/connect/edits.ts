@@ -59,6 +59,8 @@ export function reverted(current: string | undefined, edit: FileEdit): { text: s
   let text = current
   for (const { key, before, after, isSection } of edit.entries.toReversed()) {
     const span = find(text, key)
+    // An entry that has become a comment may still hold the token.
+    if (!span && !isSection && text.includes(after)) kept.push(key.at(-1) ?? 'the file')
     if (!span) continue
     if (essence(text.slice(span.start, span.end)) === essence(after))
       text = before === undefined ? remove(text, span) : replaced(text, span, before)

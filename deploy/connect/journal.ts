@@ -17,9 +17,11 @@ const journalSchema = z.object({
       url: z.string(),
       /** All addresses that the fleet has vouched for. */
       addresses: z.array(z.string()),
-      /** The repositories that the user has named. */
+      /** The repositories in use. */
       repositories: z.array(z.string()),
       clients: z.array(z.string()),
+      /** The user has named the clients, so others that are installed stay as they are. */
+      hasNamedClients: z.boolean().default(false),
     })
     .optional(),
   /** Edits by the paths of their files. */

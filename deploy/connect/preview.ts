@@ -24,7 +24,7 @@ export function previewOf(planned: PlannedFile, journal: ConnectJournal): FilePr
     [...linesOf(last, 'before'), ...linesOf(edit, 'after')],
   ]
   const lines = [
-    ...old.filter((line) => !now.includes(line)).map((line) => `- ${line}`),
+    ...old.filter((line) => !now.includes(line) && (edit || !text?.includes(line))).map((line) => `- ${line}`),
     ...now
       .filter((line) => !old.includes(line) || !file.text?.includes(line))
       .filter((line) => text?.includes(line))

@@ -43,8 +43,9 @@ export const setups: ClientSetup[] = [
 
 function npmrc({ base, token }: SetupTarget, { home, environment }: UserMachine, more: object = {}): SettingsFile {
   const values = { registry: `${base}/`, ...(token && { [`${withoutScheme(base)}/:_authToken`]: token, ...more }) }
+  const path = environment.NPM_CONFIG_USERCONFIG || environment.npm_config_userconfig || '~/.npmrc'
   return {
-    path: environment.NPM_CONFIG_USERCONFIG || environment.npm_config_userconfig || `${home}/.npmrc`,
+    path: path.startsWith('~/') ? home + path.slice(1) : path,
     syntax: 'ini',
     entries: Object.entries(values).map(([name, value]) => ({ key: [name], text: `${name}=${value}` })),
   }
@@ -79,7 +80,11 @@ function withoutScheme(url: string): string {
 }
 
 async function npmSources(ask: AskClient): Promise<ClientSource[]> {
-  return registriesIn(settingsSchema.parse(JSON.parse(await ask(['config', 'list', '--json'], QUIET))))
+  const settings = settingsSchema.parse(JSON.parse(await ask(['config', 'list', '--json'], QUIET)))
+  // The JSON omits URLs with credentials, and the plain list names their keys.
+  for (const [name] of (await ask(['config', 'list'], QUIET)).matchAll(/^(?:@[^\s:]+:)?registry(?= =)/gm))
+    settings[name] ??= 'an address that npm hides'
+  return registriesIn(settings)
 }
 
 function registriesIn(settings: Record<string, unknown>): ClientSource[] {

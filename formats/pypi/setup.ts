@@ -21,7 +21,7 @@ function indexUrl({ base, token }: SetupTarget): string {
   return `${token === undefined ? base : base.replace('://', `://__token__:${token}@`)}/simple/`
 }
 
-function pipFiles(target: SetupTarget, { home, configHome, environment, exists }: UserMachine): SettingsFile[] {
+function pipFiles(target: SetupTarget, { home, configHome, environment, exists, read }: UserMachine): SettingsFile[] {
   const { protocol, host } = new URL(target.base)
   const entries = [
     section(['global'], '[global]'),
@@ -31,8 +31,23 @@ function pipFiles(target: SetupTarget, { home, configHome, environment, exists }
     present.split(/[\s=]/).includes(host) ? present : `${present} ${host}`
   if (protocol === 'http:') entries.push({ key: ['global', 'trusted-host'], text: trusting })
   const onMac = `${home}/Library/Application Support/pip`
-  const path = environment.PIP_CONFIG_FILE || `${exists(onMac) ? onMac : `${configHome}/pip`}/pip.conf`
+  const usual = `${exists(onMac) ? onMac : `${configHome}/pip`}/pip.conf`
+  // A new file would hide settings of the one that pip reads now.
+  const path = [environment.PIP_CONFIG_FILE, usual, `${home}/.pip/pip.conf`].find((one) => one && exists(one)) ?? usual
+  for (const name of commandsWithIndex(read(path)))
+    entries.push({ key: [name, 'index-url'], text: `index-url = ${indexUrl(target)}` })
   return [{ path, syntax: 'python-ini', entries }]
+}
+
+/** The section of a command overrides the global one. */
+function commandsWithIndex(text: string): string[] {
+  const found: string[] = []
+  let command: string | undefined
+  for (const line of text.split('\n').map((one) => one.trim())) {
+    if (line.startsWith('[')) command = /^\[(install|download|wheel)\]/.exec(line)?.[1]
+    else if (command && /^index[-_]url/i.test(line)) found.push(command)
+  }
+  return found
 }
 
 function uvFiles(target: SetupTarget, { configHome, environment }: UserMachine): SettingsFile[] {
@@ -52,10 +67,15 @@ async function pipSources(ask: AskClient): Promise<ClientSource[]> {
       .map((start) => lines.findLast((line) => line.startsWith(start))?.slice(start.length, -1))
       .find(Boolean)
   if (/^(?:1|true|yes|on)$/i.test(setting('no-index') ?? '')) return [{ address: 'no index' }]
-  const extra =
-    setting('extra-index-url')
+  const ofCommands = lines.map((line) => /^(?:download|wheel)\.(?:extra-)?index-url='([^']*)'/.exec(line)?.[1])
+  const links =
+    setting('find-links')
       ?.split(/\s|\\n/)
-      .filter(Boolean) ?? []
+      .filter((link) => /^https?:/.test(link)) ?? []
+  const extra = [setting('extra-index-url'), ...ofCommands, ...links]
+    .join(' ')
+    .split(/\s|\\n/)
+    .filter(Boolean)
   return [{ address: setting('index-url') ?? DEFAULT_INDEX }, ...extra.map((address) => ({ address, scope: EXTRA }))]
 }
 

@@ -31,6 +31,10 @@ export const words: SettingsSyntax = lineSyntax({ nameOf: (entry) => bare(entry.
 export const pythonIni: SettingsSyntax = lineSyntax({
   nameOf: (entry) => bare(entry.split(/[=:]/)[0]).toLowerCase().replaceAll('_', '-'),
   continues: (entry, isDeeper) => isDeeper && !entry.startsWith('['),
+  check: (text) => {
+    const first = text.split('\n').find((line) => /^[^#;]/.test(line.trim()))
+    if (first && !first.trim().startsWith('[')) throw malformed('INI')
+  },
 })
 
 export const toml: SettingsSyntax = lineSyntax({
@@ -55,11 +59,10 @@ function lineSyntax(dialect: LineDialect): SettingsSyntax {
     insert: (text, [first = '', second], entry) => {
       const sections = sectionsOf(text, dialect)
       if (entry.startsWith('[') || sections.length === 1) return withLine(text, entry)
-      return withLine(
-        text,
-        entry,
-        endOf(second === undefined ? sections[0] : sections.find((one) => isNamed(one, first))),
-      )
+      const own = second === undefined ? sections[0] : sections.find((one) => isNamed(one, first))
+      // With less indentation than its neighbours, the entry would make pip take the following lines for its value.
+      const indentation = startOfLine(text, (own?.entries.at(-1) ?? own?.header)?.start ?? 0)
+      return withLine(text, indentation + entry, endOf(own))
     },
   }
 }

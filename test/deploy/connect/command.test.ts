@@ -98,6 +98,28 @@ describe('cairn connect', () => {
     assert.equal(code, 9)
   })
 
+  it('the files that npm and pip really read are changed, with the sections of commands', async () => {
+    const home = await newHome(fleet.dir)
+    await fleet.api('POST', '/api/v1/repositories', { key: 'wheels', format: 'pypi', is_public: true })
+    await writeFiles(home, { '.pip/pip.conf': '[install]\nindex_url = https://old.test/\n' })
+    const environment = { NPM_CONFIG_USERCONFIG: '~/own' }
+    await connect(home, ['--anonymous', '--client', 'pip', '--repository', 'wheels'], { environment })
+    assert.match(await readFile(join(home, 'own'), 'utf8'), /npm-all/)
+    assert.match(await readFile(join(home, '.pip/pip.conf'), 'utf8'), /^\[install\]\nindex-url = \S+wheels/)
+  })
+
+  it('a deleted repository and a scope with a password fail the check, and connecting again takes no other repository', async () => {
+    const home = await newHome(fleet.dir)
+    const environment = { PATH: process.env.PATH, HOME: home, CAIRN_TOKEN: token }
+    await fleet.api('POST', '/api/v1/repositories', { key: 'brief', format: 'npm' })
+    await writeFiles(home, { '.npmrc': '@own:registry=https://me:earlier@old.test/\n' })
+    await connect(home, ['--repository', 'brief', '--node', 'primary'])
+    assert.doesNotMatch((await connectAt(home, ['--node', 'primary'], { environment })).output, /left alone/)
+    await fleet.api('DELETE', '/api/v1/repositories/brief')
+    assert.match((await connectAt(home, ['--check'], { environment })).output, /unusable.*@own.*elsewhere/s)
+    assert.match((await connect(home, [])).output, /can no longer see the repository of npm/)
+  })
+
   it('anonymous people learn of no other machine', async () => {
     for (const url of [fleet.primaryUrl, fleet.nodeUrls[1]]) {
       assert.equal((await fetch(`${url}/api/v1/addresses`)).status, 401)

@@ -22,6 +22,7 @@ const CASES: [SyntaxName, title: string, before: string, after: string][] = [
   ['ini', 'a repeated key and a comment', 'url=a\n url = b ; mine\n', 'url=a\n url=new ; mine\n'],
   ['ini', 'a section', '[mine]\nurl=a\n', 'url=new\n[mine]\nurl=a\n'],
   ['python-ini', 'a continued value', '[g]\n  A_b:\n    old\n  mine=1\n', '[g]\n  a-b = new\n  mine=1\n'],
+  ['python-ini', 'an indented section', '[g]\n  c=1\n  [mine]\n', '[g]\n  c=1\n  a-b = new\n  [mine]\n'],
   ['python-ini', 'the key in another section', '[mine]\na-b=1\n\n', '[mine]\na-b=1\n[g]\na-b = new\n\n'],
   [
     'toml',
@@ -82,6 +83,11 @@ describe('edits of settings files', () => {
   it('a value that the user has changed stays, and so does a section that the user has added to', () => {
     assert.deepEqual(reverted('url=own\n', edit('ini', 'url=old\n')), { text: 'url=own\n', kept: ['url'] })
     assert.equal(reverted('[g]\na-b = new\nc = 1\n', edit('python-ini', undefined)).text, '[g]\nc = 1\n')
+  })
+
+  it('an entry that the user has commented out is named, and a file for pip without a section is refused', () => {
+    assert.deepEqual(reverted(';url=new\n', edit('ini', '')).kept, ['url'])
+    assert.throws(() => edit('python-ini', 'timeout = 6\n'), /not valid INI/)
   })
 
   it('an empty XML element is opened', () => {
