@@ -21,6 +21,7 @@ import { type FetchedPiece, PieceFetcher, uncachedBytes } from '../mesh/fetching
 import { isSmall } from '../mesh/fetching/pieces.js'
 import type { PrimaryBytes } from '../mesh/fetching/primary-bytes.js'
 import type { PieceRebuilder } from '../mesh/fetching/rebuilder.js'
+import { PRIMARY } from '../mesh/fetching/request-plan.js'
 import { MeshSwarm } from '../mesh/fetching/swarm.js'
 import { Transfer } from '../mesh/fetching/transfer.js'
 import type { Neighbours } from '../mesh/neighbours.js'
@@ -153,6 +154,11 @@ export class NodeBlobs implements Blobs {
     const hash = createHash('sha256')
     await this.#cache.take(hashed(body, hash), { size, onWriting })
     return hash.digest('hex') as Digest
+  }
+
+  /** Counts bytes that the primary passes on from an upstream against the bandwidth limits. */
+  async throttle(bytes: number): Promise<void> {
+    await this.#options.limits?.download(PRIMARY, bytes, this.#stop.signal)
   }
 
   async settled(digest: Digest): Promise<void> {

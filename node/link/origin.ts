@@ -35,8 +35,10 @@ export interface LinkOriginParts {
   ) => Promise<Digest>
   /** Called with a new file once `take` has begun to store it. */
   onStoring?: (scope: string, path: string, arrival: Arrival) => void
-  /** The bytes per second of the line, if it is thin and this file might be rebuilt from another. */
+  /** The bytes per second of the line, if it is thin and this file should be recorded before it crosses. */
   thinRate?: (scope: string, path: string) => Promise<number | undefined>
+  /** Resolves when the node's bandwidth limits let so many further bytes pass. */
+  throttle?: (bytes: number) => Promise<void>
   /** Called with the size of each file that has arrived from an upstream. */
   onArrived?: (bytes: number) => void
 }
@@ -115,7 +117,7 @@ export class LinkOrigin implements RepositoryOrigin {
     const arrival: Arrival = new Arrival({
       size,
       upstreamAt: Number.isNaN(modifiedMs) ? '' : new Date(modifiedMs).toISOString(),
-      body: reply.body,
+      body: this.#throttled(reply.body),
       take: async (body, onWriting) => {
         const digest = await this.#parts.take(body, size, (read) => {
           onWriting?.(read)
@@ -126,6 +128,13 @@ export class LinkOrigin implements RepositoryOrigin {
       open: (file) => this.#parts.open(file, scope),
     })
     return arrival
+  }
+
+  async *#throttled(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const chunk of body) {
+      await this.#parts.throttle?.(chunk.length)
+      yield chunk
+    }
   }
 
   /** The primary commits the record before it sends the last bytes. */

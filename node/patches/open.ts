@@ -8,6 +8,8 @@ import type { StoredBlob } from '../../protocol/records/files.js'
 import { wallClock } from '../../protocol/runtime/clock.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { NodeSettings } from '../../protocol/settings.js'
+import { ASSUMED_BYTES } from '../../protocol/wire/patch.js'
+import type { Neighbours } from '../mesh/neighbours.js'
 import { bytesPerSecond } from '../mesh/rate-limiter.js'
 import type { Replica } from '../replica/replica.js'
 import { LineSpeed } from './line-speed.js'
@@ -17,11 +19,12 @@ import { Patching, type PatchingParts } from './patching.js'
 export interface NodePatches {
   supply: PatchSupply
   patching: Patching
-  /** The bytes per second of the line, if an upstream's file under this path might come faster as a patch. */
+  /** The bytes per second of the line, if an upstream's file should be recorded first: for a patch, or to share it in the site. */
   thinRate: (scope: string, path: string) => Promise<number | undefined>
 }
 
 export interface NodePatchesParts extends Omit<PatchSupplyParts, 'kept'>, Pick<PatchingParts, 'isCached' | 'open'> {
+  mesh: Neighbours
   replica: Replica
   log: Logger
   life: Lifetime
@@ -29,14 +32,12 @@ export interface NodePatchesParts extends Omit<PatchSupplyParts, 'kept'>, Pick<P
 
 /** The room for a hub's patches, as a share of its cache. */
 const KEPT_SHARE = 0.05
-/** The size that is assumed of a large file that has not arrived yet. */
-const USUAL_BYTES = 8_388_608
 
 export function openPatches(
   { data, hub, cacheBytes, downloadRate, patches }: NodeSettings,
   parts: NodePatchesParts,
 ): NodePatches {
-  const { replica, log, life } = parts
+  const { mesh, replica, log, life } = parts
   const kept = hub ? new KeptPatches(join(data, 'patches'), cacheBytes * KEPT_SHARE) : undefined
   life.onClose(async () => kept?.close())
   const supply = new PatchSupply({ ...parts, kept })
@@ -51,8 +52,11 @@ export function openPatches(
       log.warn({ digest, ...errorFields(error) }, 'a patch failed; the rest of the blob is fetched whole'),
   })
   const thinRate: NodePatches['thinRate'] = async (scope, path) => {
-    if (!patches || replica.isBorrowing || !line.isSlowerThanPatch(USUAL_BYTES)) return undefined
-    return (await hasLargeNeighbour(replica.state, scope, path)) ? Math.ceil(1000 / line.msFor(1)) : undefined
+    if (!patches || replica.isBorrowing || !line.isSlowerThanPatch(ASSUMED_BYTES)) return undefined
+    const sharesLine = mesh.members().some(({ peer }) => mesh.near(peer))
+    return sharesLine || (await hasLargeNeighbour(replica.state, scope, path))
+      ? Math.ceil(1000 / line.msFor(1))
+      : undefined
   }
   return { supply, patching, thinRate }
 }

@@ -37,6 +37,8 @@ export class Patching implements PieceRebuilder {
   /** `rebuiltBytes` did not cross the line, and `patchBytes` came in their place. */
   readonly counts = { rebuiltBytes: 0, patchBytes: 0, failures: 0 }
   readonly #parts: PatchingParts
+  /** The blobs that wait for patches. They would have to share the line. */
+  #running = 0
 
   constructor(parts: PatchingParts) {
     this.#parts = parts
@@ -60,7 +62,9 @@ export class Patching implements PieceRebuilder {
   async #attempt(transfer: RebuiltTransfer): Promise<void> {
     const { supply, line, clock, onFailure } = this.#parts
     const { stored, scope, signal, release } = transfer
-    const frontier = new Frontier({ release, clock, pieceMs: () => line.msFor(geometryOf(stored.size).pieceBytes) })
+    this.#running++
+    const pieceMs = (): number => line.msFor(geometryOf(stored.size).pieceBytes * this.#running)
+    const frontier = new Frontier({ release, clock, pieceMs })
     try {
       const bases = await this.#basesAtSite(transfer)
       if (bases.length === 0 || (await isAtNearPeer(stored, transfer))) return
@@ -78,6 +82,7 @@ export class Patching implements PieceRebuilder {
       this.counts.failures++
       onFailure(error, stored)
     } finally {
+      this.#running--
       frontier.close()
     }
   }

@@ -49,6 +49,7 @@ export function openRepositories({
     recorded: (scope, path, timeoutMs, digest) => replica.recorded(scope, path, timeoutMs, digest),
     open: (file, scope) => blobs.open(file, scope),
     take: (body, size, onWriting) => blobs.take(body, size, onWriting),
+    throttle: (bytes) => blobs.throttle(bytes),
     onStoring: (scope, path, arrival) => blobs.arrivals.add(scope, path, arrival),
     onArrived,
     thinRate,

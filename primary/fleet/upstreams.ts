@@ -14,6 +14,7 @@ import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { Repository } from '../../protocol/repository.js'
 import { lastModifiedHeader } from '../../protocol/serving/file-reply.js'
+import { ASSUMED_BYTES } from '../../protocol/wire/patch.js'
 import type { ScopeFilter } from './blobs.js'
 
 export interface FleetUpstreamsParts {
@@ -109,7 +110,7 @@ async function openArrival(
  * A node behind a thin line names its `rate`, in bytes per second. A large file is then worth a short wait: once it is recorded, it can travel
  * as a patch, and once for the whole site.
  */
-async function recordedSoon({ size = 0, done }: Arrival, rate: number): Promise<FileRecord | undefined> {
+async function recordedSoon({ size = ASSUMED_BYTES, done }: Arrival, rate: number): Promise<FileRecord | undefined> {
   if (!(rate > 0) || size < LEAST_PATCHED_BYTES) return undefined
   const waitMs = Math.min(RECORD_MS, (1000 * RECORD_SHARE * size) / rate)
   return Promise.race([done, sleep(waitMs, undefined, { ref: false })])

@@ -13,6 +13,8 @@ import type { Digest } from '../records/files.js'
 import { jsonIn } from '../runtime/json-in.js'
 
 export const MOST_BASES = 12
+/** The size that is assumed of an upstream's file before its own is known. */
+export const ASSUMED_BYTES = 8_388_608
 
 const digest = z
   .string()

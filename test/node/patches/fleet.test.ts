@@ -103,9 +103,9 @@ it('the sites of a region rebuild a new build from one patch, and a node’s pag
   assert.match((await session.get(`/admin/nodes/${(await node())?.id}`)).text, /of files came as .* of patches/)
 })
 
-it('the first node that asks for an upstream’s new version gets a patch', async () => {
+it('the first node that asks for an upstream’s new version gets a patch, also if no length is announced', async () => {
   const [next, earlier = 0] = [build(3), await metric(urlOf('lisbon'), REBUILT)]
-  upstream.answer('/tool-2.tgz', bytes(next))
+  upstream.answer('/tool-2.tgz', (_, response) => void response.write(next, () => response.end()))
   await download('lisbon', 'far/tool-2.tgz', next)
   assert.equal(await metric(urlOf('lisbon'), REBUILT), earlier + next.length)
 })
