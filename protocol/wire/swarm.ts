@@ -233,7 +233,7 @@ export function decodeSwarmNews(payload: Uint8Array): SwarmNews {
     typeof have === 'string' && pieceLeaves !== undefined
       ? { pieceLeaves, bitmap: Buffer.from(have, 'base64') }
       : undefined
-  return { have: map, add: add ?? [], peers: peers ?? [], helps: helps ?? false, fetching }
+  return { have: map, add: add ?? [], peers: peers ?? [], helps: helps ?? false, ...(fetching && { fetching }) }
 }
 
 function checked<T>(schema: z.ZodType<T>, payload: Uint8Array): T {
