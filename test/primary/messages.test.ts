@@ -159,7 +159,9 @@ describe('messages', () => {
   }
   const allTold = async (ms = HOUR_MS) => {
     await pass(ms)
-    await until(async () => (await waiting()).length === 0)
+    await until(async () => (await waiting()).length === 0).catch(async () =>
+      assert.fail(`At ${now()}, these recipients still wait: ${JSON.stringify(await waiting())}`),
+    )
   }
   const subjects = (name: string) => mails.mailsTo(`${name}@corp.example`).map(({ headers }) => headers.subject)
   const textTo = (name: string) =>

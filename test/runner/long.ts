@@ -34,6 +34,7 @@ const LONG = [
   'primary/integrations/configuration/sections.',
   'primary/integrations/plugins/isolation.',
   'primary/saml.',
+  'protocol/deltas/patches.',
   'protocol/foreign/interfaces.',
   'protocol/http/flow.',
   'protocol/runtime/bzip2.',
