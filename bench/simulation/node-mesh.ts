@@ -57,7 +57,7 @@ export class NodeMesh implements Neighbours {
     return this.#members.get(peer)
   }
 
-  /** As in the real mesh, the location of a peer is known only while it is connected. */
+  /** The location of a peer is known only while it is connected, as in the real mesh. */
   near(peer: string): boolean {
     const { site } = this.host.location
     return site === undefined || (this.siteOf(peer) ?? site) === site

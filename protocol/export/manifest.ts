@@ -11,7 +11,7 @@ export const PATCHES = '.cairn/patches'
 /** The manifest and partial files lie here until the export is complete. */
 export const UNFINISHED = '.cairn/unfinished'
 export const SIGNATURE_CONTEXT = 'cairn export\n'
-/** So many fingerprints of this length fit into the body of a request (crossed-files.ts). */
+/** The body of a request has room for this many fingerprints of this length (crossed-files.ts). */
 export const [MOST_CROSSED, FINGERPRINT_LENGTH] = [50_000, 16]
 
 const text = z.string().regex(/^[^\0]*$/)

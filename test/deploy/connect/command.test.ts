@@ -177,7 +177,7 @@ describe('cairn connect', () => {
     assert.match((await connect(home, ['--node', 'node-3'])).output, /has no node node-3/)
   })
 
-  it('without the primary, a restarted node names the others, and the earlier log-in still serves', async () => {
+  it('connecting works without the primary, through a restarted node and the earlier log-in', async () => {
     const home = await newHome(fleet.dir)
     const [first = '', second = ''] = fleet.nodeUrls
     const login = await connect(home, ['--node', 'node-1', '--username', 'admin', '--password-stdin'], {

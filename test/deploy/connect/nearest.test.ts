@@ -87,7 +87,7 @@ describe('the nearest node', () => {
     assert.deepEqual(await tried({ near: { urls: ['http://near.test'] } }, { allowHttp: true }), ['http://near.test'])
   })
 
-  it('without the primary, a node that has missed changes is passed over', async () => {
+  it('connecting passes over a cut-off node that has missed changes', async () => {
     const cutOff = (number: number) => ({ health: { primary: 'unreachable', number } })
     assert.deepEqual(await tried({ primary: { problem: 'gone' }, near: cutOff(4), far: cutOff(5) }), [FAR])
   })
