@@ -13,6 +13,8 @@ const REQUEST_BYTES = 400
 const SILENT_MS = 10_000
 /** Time until a node notices an outage, and longest time until it notices the end. */
 const [NOTICED_MS, RECONNECTED_MS] = [100, 5000]
+/** With the cable out, the first request fails after this time, and each node sends its first within so much more. */
+const [NO_ROUTE_MS, ASKED_WITHIN_MS] = [3000, 7000]
 
 export class BlobOrigin {
   readonly host: SimulatedHost
@@ -21,8 +23,8 @@ export class BlobOrigin {
   /** Beats when all open connections end. */
   readonly #cut = new Pulse()
   #isCut = false
-  /** Start and end of the last outage. */
-  #outage = { startMs: 0, endMs: 0 }
+  /** The last outage, and the time within which the nodes notice its start. */
+  #outage = { startMs: 0, spreadMs: 0, endMs: 0 }
 
   constructor(network: Network, host: SimulatedHost, blobs: readonly Blob[]) {
     this.#network = network
@@ -33,7 +35,7 @@ export class BlobOrigin {
   /** Ends all connections and refuses new ones for `forMs`. */
   cut(forMs: number): void {
     const { timeline } = this.#network
-    this.#outage = { startMs: timeline.now(), endMs: timeline.now() + forMs }
+    this.#outage = { startMs: timeline.now(), spreadMs: 0, endMs: timeline.now() + forMs }
     this.#isCut = true
     this.#cut.beat()
     timeline.after(forMs, () => {
@@ -44,20 +46,25 @@ export class BlobOrigin {
   /** Drops all packets for `forMs`, as a pulled cable does. Nodes notice that late, or not at all. */
   unplug(forMs: number): void {
     const { timeline } = this.#network
-    if (forMs > SILENT_MS) this.#outage = { startMs: timeline.now() + SILENT_MS, endMs: timeline.now() + forMs }
+    this.#outage = { startMs: timeline.now() + NO_ROUTE_MS, spreadMs: ASKED_WITHIN_MS, endMs: timeline.now() + forMs }
     this.host.side = 1
     timeline.after(forMs, () => {
       this.host.side = 0
     })
   }
 
-  /** The outage as one node sees it. `random` decides how soon the node notices the end of an outage. */
+  /** The outage as one node sees it. `random` decides how soon the node notices its start and its end. */
   seenFrom(node: SimulatedHost, random: Random): PrimaryBytes {
-    const reconnectMs = random() * RECONNECTED_MS
+    const [reconnectMs, lateness] = [random() * RECONNECTED_MS, random()]
+    let answeredMs = 0
+    const answered = (): void => {
+      answeredMs = this.#network.timeline.now()
+    }
     const reaches = (): boolean => {
-      const { startMs, endMs } = this.#outage
+      const { startMs, spreadMs, endMs } = this.#outage
       const nowMs = this.#network.timeline.now()
-      const isNoticed = nowMs > startMs + NOTICED_MS && nowMs < endMs + reconnectMs
+      const isBack = nowMs >= endMs + reconnectMs || answeredMs >= endMs
+      const isNoticed = Math.min(nowMs, endMs) > startMs + NOTICED_MS + lateness * spreadMs && !isBack
       return !isNoticed && node.side === 0
     }
     return {
@@ -65,7 +72,7 @@ export class BlobOrigin {
         return reaches()
       },
       read: ({ digest }, _scope, start, end, signal) =>
-        this.#read(node, blobOf(this.#blobs, digest).bytes.subarray(start, end), signal),
+        this.#read(node, blobOf(this.#blobs, digest).bytes.subarray(start, end), answered, signal),
       leaves: (stored) => this.#leaves(node, stored),
       bundle: () => {
         throw new RegistryError('unsupported', 'The blob is too large for bundles')
@@ -73,7 +80,12 @@ export class BlobOrigin {
     }
   }
 
-  async *#read(node: SimulatedHost, bytes: Buffer, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+  async *#read(
+    node: SimulatedHost,
+    bytes: Buffer,
+    answered: () => void,
+    signal?: AbortSignal,
+  ): AsyncGenerator<Uint8Array> {
     const { timeline } = this.#network
     if (this.#isCut) throw cutOff()
     const flow = new Flow(this.host, node)
@@ -95,6 +107,7 @@ export class BlobOrigin {
         const chunk = arrived.shift()
         if (chunk) {
           watch()
+          answered()
           yield chunk
           at += chunk.length
           continue

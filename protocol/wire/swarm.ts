@@ -13,7 +13,8 @@
  *               {"add":[7,9]}                                 pieces that it has received since then
  *               {"peers":["<peer id>"]}                       other peers that want or have the blob
  *               {"helps":true}                                it fetches pieces from the primary for the others, like the home
- *               {"fetching":"primary"}                        or "peer": a home's sign of life, while it waits for that source
+ *               {"fetching":"primary"}                        or "peer": a home's sign of life, while it waits for that source;
+ *                                                             beside "add", it tells nodes of lower rank to leave the primary to it
  *
  * "fetch" asks the answerer, as the blob's home, to fetch what it does not have; a piece is then sent when it has arrived. "cutOff" says
  * that neither the asker nor any peer that it would normally ask can reach the primary; a peer that can reach it then takes the role of

@@ -11,6 +11,20 @@ const [HELP_AFTER_MS, HELP_MS] = [2000, 10_000]
 const HELPFUL = { near: 3, far: 10 }
 /** The home may fetch the pieces of the trial as well, so they are limited in number and as a share of the blob. */
 const TRIAL = { pieces: 4, share: 1 / 24 }
+const LEAST_STALL_MS = 3000
+
+/** The longest time without a piece since the first one. It tells of an outage, and does not count against the home. */
+export class LongestStall {
+  #pieces = 0
+  #sinceMs = Number.POSITIVE_INFINITY
+  #longestMs = 0
+
+  msAt(nowMs: number, pieces: number): number {
+    this.#longestMs = Math.max(this.#longestMs, nowMs - this.#sinceMs)
+    if (pieces > this.#pieces) [this.#pieces, this.#sinceMs] = [pieces, nowMs]
+    return this.#longestMs < LEAST_STALL_MS ? 0 : this.#longestMs
+  }
+}
 
 export function isHomeSlow(tookMs: number, { count, size }: { count: number; size: number }): boolean {
   return tookMs > HELP_AFTER_MS && (tookMs / Math.max(count, 1)) * (size - count) > HELP_MS

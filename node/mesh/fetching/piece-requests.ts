@@ -67,9 +67,13 @@ export class PieceRequests {
   /** Stops using the peer. False if it was not in use. */
   drop(peer: string): boolean {
     if (!this.#parts.peers.drop(peer)) return false
-    const gone = new RegistryError('unavailable', 'The peer is gone', { code: 'peer_gone' })
-    for (const { source, stop } of this.#asks) if (source === peer) stop.abort(gone)
+    this.cancel(peer)
     return true
+  }
+
+  cancel(source: string): void {
+    const gone = new RegistryError('unavailable', 'The source is not asked any more', { code: 'peer_gone' })
+    for (const asked of this.#asks) if (asked.source === source) asked.stop.abort(gone)
   }
 
   close(reason: unknown): void {

@@ -145,6 +145,15 @@ export class RequestPlan {
     if (!this.provides(peer)) this.#owners.add(peer)
   }
 
+  /** When the primary last sent bytes. */
+  get primaryMs(): number {
+    return this.#primary.lastMs
+  }
+
+  awaitsFromPrimary(piece: number): boolean {
+    return this.#primary.asked.has(piece) && !this.have.has(piece)
+  }
+
   /** Number of pieces that have come from peers. */
   get fromPeers(): number {
     return this.have.count - this.#primary.delivered

@@ -8,7 +8,7 @@ import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import { hash32 } from '../../../protocol/runtime/hash32.js'
 import type { SwarmAsk, SwarmNews } from '../../../protocol/wire/swarm.js'
 import { Bitmap } from './bitmap.js'
-import { homes, homesNearFirst, standIns, successors } from './homes.js'
+import { homes, homesNearFirst, outranks, standIns, successors } from './homes.js'
 import type { Geometry } from './pieces.js'
 import type { RequestPlan } from './request-plan.js'
 import { isGone, isRefusal, type Swarm } from './swarm.js'
@@ -22,6 +22,8 @@ export interface TransferPeersParts {
   clock: TimerClock
   /** Called when a request may have become possible. */
   changed: () => void
+  /** Called when this node has left the primary to a node of higher rank. */
+  steppedDown: () => void
   /** Takes work that the transfer must wait for. */
   run: (work: Promise<void>) => void
 }
@@ -44,6 +46,8 @@ const FOLLOWED = 12
 const MOST_ASKED = 64
 /** A single home that refuses may be faulty or hostile. If every node then turned to the primary, it would have to send a copy to each. */
 const REFUSALS = 3
+/** A node leaves the primary to others only so often in one transfer, since their reports may be false. */
+const STEPS_DOWN = 3
 /** A peer that has sent nothing for this long is no longer waited for. */
 const FIRST_NEWS_MS = 3000
 /**
@@ -71,6 +75,7 @@ export class TransferPeers {
   #cutOff = false
   /** How many groups of peers were asked: first the directly connected ones, then the relayed ones. */
   #askedGroups = 0
+  #stepsDown = 0
 
   constructor(parts: TransferPeersParts) {
     this.#parts = parts
@@ -103,7 +108,12 @@ export class TransferPeers {
 
   /** Neither this node nor any peer that it tried reaches the primary, so nobody should wait for it. */
   get cutOff(): boolean {
-    return this.#cutOff
+    return this.#cutOff || this.#standIn !== undefined
+  }
+
+  get #standIn(): string | undefined {
+    for (const [peer, { standsIn }] of this.#followed) if (standsIn) return peer
+    return undefined
   }
 
   /** True if this node would be the next one to fetch from the primary. A region leaves that to its hubs. */
@@ -162,6 +172,22 @@ export class TransferPeers {
     this.#unfollow(next)
     this.#follow(next, true, FIRST_NEWS_MS, true)
     return true
+  }
+
+  /** Called while the primary is reachable. The stand-in may now choose this node as its home, and each would wait for the other. */
+  releaseStandIn(): void {
+    const peer = this.#standIn
+    if (peer === undefined) return
+    this.#unfollow(peer)
+    this.#follow(peer, false)
+    this.restart()
+  }
+
+  /** Follows the homes in whose place this node fetches, in order to notice when one of them fetches again. */
+  watchHomes(): void {
+    const { swarm, stored, scope } = this.#parts
+    for (const home of homesNearFirst(stored.digest, swarm.self, swarm.entitled(scope), swarm).slice(0, FOLLOWED))
+      if (!this.#followed.has(home)) this.#follow(home, false)
   }
 
   /** True if this node is the blob's home. */
@@ -340,6 +366,17 @@ export class TransferPeers {
     if (news.helps) plan.helped(peer)
     for (const piece of news.add) plan.has(peer, piece)
     for (const other of news.peers) this.meet(other, plan.provides(peer))
+    if (plan.usesPrimary && news.add.some((piece) => news.fetching === 'primary' || plan.awaitsFromPrimary(piece)))
+      this.#stepDown(peer)
+  }
+
+  /** Both this node and the peer fetch the blob, as happens after an outage. The one of lower rank looks for a home again. */
+  #stepDown(peer: string): void {
+    const { stored, swarm, plan, steppedDown } = this.#parts
+    if (!outranks(stored.digest, peer, swarm.self, swarm) || this.#stepsDown++ >= STEPS_DOWN) return
+    plan.usesPrimary = false
+    this.restart()
+    steppedDown()
   }
 }
 

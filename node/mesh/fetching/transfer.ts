@@ -14,6 +14,7 @@
  * 6. Each piece is verified, given to readers and peers, and written to disk, in this order (received-pieces.ts).
  * 7. If a source is late, a second one is asked. If the home fails, the next home is chosen; then come the primary and every other peer.
  * 8. Without any source, the transfer keeps its pieces and searches again every second (standstill.ts).
+ * 9. If several nodes have turned to the primary, all but the one of the highest rank step down.
  *
  * Behind a thin line, the home of a site may rebuild pieces instead of fetching them (rebuilder.ts).
  * Small blobs skip the transfer (piece-fetcher.ts).
@@ -26,7 +27,7 @@ import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import type { Pulse } from '../../../protocol/runtime/pulse.js'
 import type { IncomingBlob } from '../../cache/store.js'
 import { blobUnavailable } from './blob-unavailable.js'
-import { isHomeSlow } from './helping.js'
+import { isHomeSlow, LongestStall } from './helping.js'
 import type { MemoryBudget } from './memory-budget.js'
 import { PieceRequests } from './piece-requests.js'
 import { type Geometry, geometryOf } from './pieces.js'
@@ -66,6 +67,8 @@ const UNDER_WAY_BYTES = 2_097_152
 const BUSY = 4
 /** Peers are told to go on waiting for this long after the last progress, which bridges a short outage. */
 const STALLED_MS = 12_000
+/** The primary counts as sending if its last bytes are no older than this. */
+const FED_MS = 1000
 /** Buffer of a reader. With many readers, these buffers dominate the cost of a cold start. */
 const READ_BYTES = 131_072
 
@@ -79,6 +82,7 @@ export class Transfer {
   readonly #primary: PrimarySource
   readonly #peers: TransferPeers
   readonly #standstill: Standstill
+  readonly #stall = new LongestStall()
   readonly #stop = new AbortController()
   readonly #work = new Set<Promise<void>>()
   readonly #requests: PieceRequests
@@ -114,7 +118,8 @@ export class Transfer {
     const learn = (leaves: Uint8Array): void => arriving.learn(leaves)
     this.#primary = new PrimarySource({ stored, scope, geometry, primary, clock, learn, signal })
     const [changed, run] = [() => this.#onUpdate(), (work: Promise<void>) => this.#run(work)]
-    this.#peers = new TransferPeers({ stored, scope, geometry, plan, swarm, clock, changed, run })
+    const steppedDown = (): void => this.#requests.cancel(PRIMARY)
+    this.#peers = new TransferPeers({ stored, scope, geometry, plan, swarm, clock, changed, steppedDown, run })
     const keep = this.#keep.bind(this)
     this.#requests = new PieceRequests({
       ...parts,
@@ -161,6 +166,10 @@ export class Transfer {
   /** True if this node fetches from the primary in addition to the home. */
   get helps(): boolean {
     return this.#plan.helps
+  }
+
+  get isFedByPrimary(): boolean {
+    return this.#plan.usesPrimary && this.#parts.clock.now() - this.#plan.primaryMs < FED_MS
   }
 
   /** The source that this node is waiting for, as long as its peers should wait, too. */
@@ -337,8 +346,9 @@ export class Transfer {
   #pump(): void {
     if (this.#pumping || this.#outcome) return
     this.#pumping = true
+    if (this.#primary.reachable) this.#peers.releaseStandIn()
     const nowMs = this.#parts.clock.now()
-    const tookMs = nowMs - this.#begunMs
+    const tookMs = nowMs - this.#begunMs - this.#stall.msAt(nowMs, this.#plan.fromPeers)
     this.#plan.hasFarWindow ||= isHomeSlow(tookMs, this.#plan.have)
     const mayHelp = this.#plan.hasFarWindow && this.#primary.helps && this.#peers.mayHelp
     this.#plan.aloneMs = mayHelp ? tookMs / Math.max(this.#plan.fromPeers, 1) : undefined
@@ -383,6 +393,7 @@ export class Transfer {
     if (!this.#plan.usesPrimary && this.#peers.seekHome()) return
     if (!this.#plan.usesPrimary && this.#mayAskPrimary) {
       this.#plan.usesPrimary = true
+      if (this.#plan.have.count > 0) this.#peers.watchHomes()
       this.#pump()
     } else if (this.#idle && !this.#peers.askEveryPeer() && !this.#seekStandIn() && !this.#standstill.wait()) {
       if (!this.#retryLatePrimary()) this.#end('failed', this.#nobodyHas())

@@ -60,8 +60,8 @@ export async function* updates(
     told += add.length
     introduced += others.length
     const peers = others.flatMap((peer) => (peer === undefined || peer === to ? [] : [peer]))
-    const fetching = fetch ? transfer?.fetching : undefined
     const hasNews = add.length + peers.length > 0
+    const fetching = fetch || (hasNews && transfer?.isFedByPrimary) ? transfer?.fetching : undefined
     if (hasNews || fetching) yield encodeSwarmNews({ add, peers, fetching, helps: transfer?.helps ?? false })
     if (hasNews) await pause(clock, told < FIRST_PIECES ? FIRST_NEWS_MS : NEWS_MS, signal)
     else if (told === (transfer?.arrivals.length ?? 0) && introduced === roster.peers.length) await change()

@@ -87,11 +87,13 @@ test('half of a fleet that was cut off during a transfer gets the rest after its
 })
 
 test('an outage of the primary during a transfer breaks no download, and the transfer continues where it was', async () => {
-  for (const isSilent of [false, true]) {
-    const outage = { afterMs: 1300, forMs: 8000, isSilent }
-    const outcome = await simulate({ nodes: 8, seed: 3, blobBytes: 32 * MIB, outage })
+  // With the later seeds, the home looks slow after the outage, chooses a stand-in, or returns to the primary behind another node.
+  for (const seed of [3, 6, 8, 9]) {
+    const outage = { afterMs: 1300, forMs: 8000, isSilent: seed > 3 }
+    const outcome = await simulate({ nodes: 8, seed, blobBytes: 32 * MIB, outage })
     assert.deepEqual([outcome.unserved, outcome.errors], [0, 0])
-    assert.ok(outcome.copies <= 1.4, `${outcome.copies} copies left the primary`)
+    assert.ok(outcome.copies <= 1.15, `${outcome.copies} copies left the primary`)
+    assert.ok(last(outcome) < 8, `it took ${last(outcome)} times the bound`)
   }
 })
 
