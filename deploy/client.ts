@@ -204,7 +204,9 @@ export function printable(text: string): string {
 }
 
 function hintFor(reason: string, url: string): string {
-  if (/CERT|ISSUER/.test(reason))
+  if (reason.includes('CERT_HAS_EXPIRED')) return ': its certificate has expired'
+  if (reason.includes('ALTNAME')) return ': its certificate does not have this name'
+  if (/CERT|ISSUER|LEAF_SIGNATURE/.test(reason))
     return ": its certificate is not trusted here; NODE_EXTRA_CA_CERTS=FILE names the authority's own"
   const other = url.startsWith('https:') ? url.replace('https:', 'http:') : url.replace('http:', 'https:')
   if (reason.startsWith('UND_ERR_SOCKET')) return `; if the registry has not just stopped, try ${other}`

@@ -60,7 +60,7 @@ export async function check(flags: SessionFlags & { client?: string[] }, termina
         ),
   )
   if (rows.some(({ state }) => state === 'elsewhere' || state === 'unusable')) return EXIT.found
-  return rows.length > 0 && rows.every(({ state }) => state === 'ok') ? EXIT.ok : EXIT.unknown
+  return listed && rows.length > 0 && rows.every(({ state }) => state === 'ok') ? EXIT.ok : EXIT.unknown
 }
 
 async function sourcesOf(client: MachineClient, judge: JudgeSource, terminal: Terminal): Promise<CheckedSource[]> {

@@ -15,6 +15,7 @@ import { FilePlan, naming } from './plan.js'
 import { previewOf, previewText } from './preview.js'
 import { probe } from './probe.js'
 import {
+  beyondScopes,
   type OfferedRepository,
   offeredRepositories,
   preferredRepository,
@@ -61,7 +62,8 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
     terminal,
   )
   const session = await openSession(flags, journal.connection, terminal)
-  const { token, last, registry } = session
+  const { token, registry } = session
+  const last = session.last ?? (journal.connection?.fleet === session.health.fleet ? journal.connection : undefined)
   const offered = await offeredRepositories(session.client, flags.repository ?? [])
   const named = [...new Set([...(flags.repository ?? []), ...(last?.repositories ?? [])])]
   const { assigned, notes } = assign(clients, offered, named)
@@ -85,12 +87,14 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
     session,
     used.map(({ key }) => key),
   )
+  if (note && flags.node !== undefined && flags.node !== machines[0]?.name)
+    throw new RegistryError('missing', `${note} Put the address of ${flags.node} into --url`)
   const { chosen, isShared, measured } = await nearest({
     registry: session.named,
     fleet: session.health.fleet,
     machines,
     repositories,
-    current: last?.url,
+    current: session.last?.url,
     node: flags.node,
     allowHttp: flags.allowHttp,
     probe,
@@ -99,6 +103,11 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
   const { url } = chosen
   if (!flags.json) terminal.out.write(`${addressTable(measured)}\n`)
   if (note) notes.push(note)
+  const unreadable = token === undefined ? [] : await beyondScopes(session.client, withMembers(used, offered))
+  if (unreadable.length > 0)
+    notes.push(
+      `The token lacks the scope read for ${unreadable.join(', ')}, so the clients get no packages from there.`,
+    )
   if (isShared) notes.push(`Several nodes share the name ${url}. The clients get that name, so that lock files travel.`)
 
   const otherSites = [
@@ -106,7 +115,7 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
   ].filter((one) => one !== url)
   const plan = new FilePlan(journal)
   const connected: string[] = []
-  let isPartial = false
+  let isPartial = used.some(({ key }) => unreadable.includes(key))
   for (const one of assigned) {
     const { name, setup } = one.client
     const refusal = refusalOf(() => {

@@ -62,9 +62,10 @@ export async function nearest(search: NodeSearch): Promise<NodeChoice> {
   })
   for (const own of eligible) {
     if (own.problem !== undefined) continue
-    // Lock files travel if they have the name that the node shares with others. In a first office, that is the named or the first one.
+    // Lock files travel if they have the name that the node shares with others. An only node may share it later, or have done so.
     const names = shared.filter((url) => own.machine.urls.includes(url) || isEverywhere(url))
-    names.push(...own.machine.urls.filter((url) => url === registry), ...own.machine.urls)
+    for (const name of [registry, search.current]) names.push(...own.machine.urls.filter((url) => url === name))
+    names.push(...own.machine.urls)
     for (const one of names.flatMap((name) => eligible.filter(({ url }) => url === name))) {
       one.problem ??= await search.tryOut(one.url)
       if (one.problem === undefined) return { chosen: one, isShared: shared.includes(one.url), measured }

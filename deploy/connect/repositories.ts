@@ -1,10 +1,13 @@
 /** Chooses the repository for each client, and tries repositories at a node. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { z } from 'zod'
+import { scopedPaths } from '../../protocol/access/scope.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { type Client, record } from '../client.js'
 import { usageError } from '../exit-code.js'
 
+const AT_ONCE = 16
+const identitySchema = z.object({ token: z.object({ scopes: z.array(z.string()) }).nullish() })
 /** Keys and host names are written into settings files. */
 const plainName = z.string().regex(/^[\w.:-]+$/)
 const offeredSchema = z.object({
@@ -68,13 +71,11 @@ export async function tryRepositories(
   pausesMs: readonly number[] = TOKEN_PAUSES_MS,
 ): Promise<string | undefined> {
   try {
-    for (const key of keys) {
-      const { url, is_held } = record(await client.json('GET', `/api/v1/repositories/${key}`))
-      if (is_held === false) return `It does not hold ${key}`
-      if (!String(url).startsWith(`${client.url}/`))
-        return `Its links lead to ${url}; add this address to its CAIRN_PUBLIC_URLS`
-      // A node refuses this list if its knowledge is older than the repository allows.
-      await client.json('GET', `/api/v1/repositories/${key}/artifacts?limit=1&prefix=cairn-connect`)
+    for (let at = 0; at < keys.length; at += AT_ONCE) {
+      const problem = (await Promise.all(keys.slice(at, at + AT_ONCE).map((key) => problemWith(client, key)))).find(
+        Boolean,
+      )
+      if (problem) return problem
     }
     return undefined
   } catch (error) {
@@ -83,4 +84,22 @@ export async function tryRepositories(
     await delay(pausesMs[0])
     return tryRepositories(client, keys, pausesMs.slice(1))
   }
+}
+
+async function problemWith(client: Client, key: string): Promise<string | undefined> {
+  const { url, is_held } = record(await client.json('GET', `/api/v1/repositories/${key}`))
+  if (is_held === false) return `It does not hold ${key}`
+  if (!String(url).startsWith(`${client.url}/`))
+    return `Its links lead to ${url}; add this address to its CAIRN_PUBLIC_URLS`
+  // A node refuses this list if its knowledge is older than the repository allows.
+  await client.json('GET', `/api/v1/repositories/${key}/artifacts?limit=1&prefix=cairn-connect`)
+  return undefined
+}
+
+/** The keys of the private repositories in which the scopes of the client's token allow no download. */
+export async function beyondScopes(client: Client, repositories: readonly OfferedRepository[]): Promise<string[]> {
+  const keys = repositories.filter(({ is_public }) => !is_public).map(({ key }) => key)
+  if (keys.length === 0) return []
+  const { token } = identitySchema.parse(await client.json('GET', '/api/v1/auth/me'))
+  return keys.filter((key) => token && scopedPaths(token.scopes, 'read', key).length === 0)
 }

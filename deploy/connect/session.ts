@@ -90,8 +90,8 @@ export async function machinesOf(
   const machines = machineList.parse(reply).items.filter(({ urls }) => urls.length > 0)
   if (machines.length === 0) return { machines: [own], note: `${client.url} cannot name the other nodes.` }
   // The user vouches for the address that they have named.
-  if (!machines.some(({ urls }) => urls.includes(client.url)))
-    machines.find((one) => isAnswerOf(one, health))?.urls.push(client.url)
+  const answering = machines.find((one) => isAnswerOf(one, health))
+  if (answering && !answering.urls.includes(client.url)) answering.urls.push(client.url)
   return { machines }
 }
 

@@ -120,6 +120,28 @@ describe('cairn connect', () => {
     assert.match((await connect(home, [])).output, /can no longer see the repository of npm/)
   })
 
+  it('connecting under another address of the same fleet keeps the repository', async () => {
+    const home = await newHome(fleet.dir)
+    await connect(home, ['--anonymous', '--repository', 'npm-local'])
+    await connect(home, ['--anonymous', '--url', fleet.nodeUrls[0] ?? ''])
+    assert.equal(await npmrc(home), `registry=${fleet.nodeUrls[0]}/repository/npm-local/\n`)
+    assert.match((await connect(home, ['--anonymous', '--node', 'node-2'])).output, /address of node-2 into --url/)
+  })
+
+  it('a token that cannot read fails the command, and one that is refused fails the check', async () => {
+    const home = await newHome(fleet.dir)
+    await fleet.api('POST', '/api/v1/repositories', { key: 'closed', format: 'npm' })
+    const { id, value } = (await fleet.api('POST', '/api/v1/auth/tokens', {
+      name: 'writer',
+      scopes: ['write'],
+    })) as Record<string, string>
+    const environment = { PATH: process.env.PATH, HOME: home, CAIRN_TOKEN: value }
+    const { code, output } = await connect(home, ['--repository', 'closed', '--node', 'primary'], { environment })
+    assert.match(output, /lacks the scope read for closed/)
+    await fleet.api('DELETE', `/api/v1/auth/tokens/${id}`)
+    assert.deepEqual([code, (await connectAt(home, ['--check'], { environment })).code], [1, 9])
+  })
+
   it('anonymous people learn of no other machine', async () => {
     for (const url of [fleet.primaryUrl, fleet.nodeUrls[1]]) {
       assert.equal((await fetch(`${url}/api/v1/addresses`)).status, 401)

@@ -95,6 +95,7 @@ describe('the nearest node', () => {
   it('a shared name is kept although other addresses are nearer', async () => {
     const sharing = { near: { urls: [NEAR, SHARED] }, far: { urls: [SHARED, FAR] } }
     assert.deepEqual(await tried({ near: sharing.near }, { registry: SHARED }), [SHARED])
+    assert.deepEqual(await tried({ near: sharing.near }, { current: SHARED }), [SHARED])
     assert.deepEqual(await tried(sharing), [SHARED])
     assert.deepEqual(await tried({ ...sharing, primary: { ms: 1 } }), [SHARED])
     assert.deepEqual(await tried(sharing, { node: 'far' }), [FAR])
