@@ -388,7 +388,7 @@ describe('cairn export', () => {
       await next('torn', 2)
       const [patch = ''] = await patchesOf('torn-2')
       await rm(patch)
-      assert.match(await refusal('torn-2', ...trust), /app-2.tgz is missing/)
+      assert.match(await refusal('torn-2', ...trust), /app-2.tgz is missing, and has no patch/)
       const verbatim = Buffer.alloc(7 + build(2).length, 'V')
       verbatim.writeUIntBE(build(2).length, 1, 6)
       for (const frames of [Buffer.from('E'), verbatim]) {
@@ -396,6 +396,23 @@ describe('cairn export', () => {
         assert.match(await refusal('torn-2', '--name', 'torn-2', ...trust), /refused: torn.app-2.tgz cannot be rebuilt/)
       }
       assert.equal((await artifactsOf(to, 'torn')).length, 1)
+    })
+
+    it('a base that is damaged at the importing side holds back only its own package', async () => {
+      const base = randomBytes(COMMON.length)
+      await create('rotten')
+      await put('rotten/app-1', base)
+      await next('rotten', 1)
+      await carry('rotten-1')
+      const store = join(to.dir, 'primary/store/blobs')
+      const stored = (await readdir(store, { recursive: true })).find((path) => path.endsWith(sha256(base).slice(-32)))
+      await writeFile(join(store, stored ?? ''), 'rust', { flag: 'r+' })
+      await put('rotten/app-2', Buffer.concat([base, Buffer.of(1)]))
+      await put('rotten/notes', 'notes')
+      await next('rotten', 2)
+      await refusal('rotten-2', '--name', 'rotten-2', ...trust)
+      assert.match((await cairn(to, ['import', 'report', 'rotten-2'])).out, /base app-1 cannot be read here/)
+      assert.equal(await download(to, 'rotten/notes'), 'notes')
     })
 
     it('a base is not taken from another repository, and an export without deltas makes up for it', async () => {

@@ -143,7 +143,8 @@ class BundleSource implements Source {
       const found = await this.#tree.file(place)
       if (found) return found
     }
-    throw damaged(`${repository}/${file.place ?? file.path} is missing`)
+    const hint = 'base' in file && file.base ? ', and has no patch. Copy the hidden folder .cairn too' : ''
+    throw damaged(`${repository}/${file.place ?? file.path} is missing${hint}`)
   }
 }
 

@@ -3,6 +3,7 @@
  * in the content store without names until their versions are published. A base comes from the same repository, here or in the export.
  */
 import type { Bytes } from '../../../../protocol/blobs/store.js'
+import type { PatchInput } from '../../../../protocol/deltas/patches.js'
 import { RegistryError } from '../../../../protocol/errors.js'
 import { BY_DIGEST, type ExportedFile, type ExportHead, patchPlace } from '../../../../protocol/export/manifest.js'
 import { rebuiltFile } from '../../../../protocol/export/rebuilt-file.js'
@@ -66,7 +67,24 @@ async function rebuild(
   if (present) return present
   const bytes = earlier.get(base.sha256) ?? (await store.find(base.sha256))
   if (!bytes) throw new RegistryError('missing', `Its base ${base.path} is not in the repository here`)
-  return store.keep(rebuiltFile(file, bytes, tree.read(patchPlace(base.sha256, file.sha256)), signal), file.size)
+  return store.keep(
+    rebuiltFile(file, asBase(bytes, base.path), tree.read(patchPlace(base.sha256, file.sha256)), signal),
+    file.size,
+  )
+}
+
+/** Damage to a base is no fault of the export, so it counts as a missing base. */
+function asBase(bytes: Bytes, path: string): PatchInput {
+  return {
+    size: bytes.size,
+    async *read(range, signal) {
+      try {
+        yield* bytes.read(range, signal)
+      } catch (cause) {
+        throw new RegistryError('missing', `Its base ${path} cannot be read here`, { cause })
+      }
+    },
+  }
 }
 
 function remedy({ since }: ExportHead, { sha256 }: ExportedFile): string {
