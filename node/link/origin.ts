@@ -13,9 +13,10 @@ import type {
   UpstreamFreshness,
 } from '../../protocol/kinds/origin.js'
 import type { Position } from '../../protocol/records/changes.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { handedOver } from './handed-over.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'
 
 export interface LinkOriginParts {
@@ -26,7 +27,7 @@ export interface LinkOriginParts {
    * record there is.
    */
   recorded: (scope: string, path: string, timeoutMs: number, digest?: Digest) => Promise<FileRecord | undefined>
-  open: (file: FileRecord, scope: string) => Promise<Bytes>
+  open: (file: FileRecord | StoredBlob, scope: string) => Promise<Bytes>
   /** Reads a body to its end, stores it if possible, and returns its digest. */
   take: (
     body: AsyncIterable<Uint8Array>,
@@ -39,7 +40,7 @@ export interface LinkOriginParts {
   thinRate?: (scope: string, path: string) => Promise<number | undefined>
   /** Resolves when the node's bandwidth limits let so many further bytes pass. */
   throttle?: (bytes: number) => Promise<void>
-  /** Called with the size of each file that has arrived from an upstream. */
+  /** Called with the number of bytes whenever some have arrived from an upstream. */
   onArrived?: (bytes: number) => void
 }
 
@@ -117,7 +118,12 @@ export class LinkOrigin implements RepositoryOrigin {
     const arrival: Arrival = new Arrival({
       size,
       upstreamAt: Number.isNaN(modifiedMs) ? '' : new Date(modifiedMs).toISOString(),
-      body: this.#throttled(reply.body),
+      body: handedOver(this.#throttled(reply.body), {
+        record: async () => (held ? undefined : this.#parts.recorded(scope, path, 0)),
+        // With its path, the file would be read from this very arrival.
+        open: ({ digest, size, root }) => this.#parts.open({ digest, size, root }, scope),
+        now: Date.now,
+      }),
       take: async (body, onWriting) => {
         const digest = await this.#parts.take(body, size, (read) => {
           onWriting?.(read)
@@ -132,6 +138,7 @@ export class LinkOrigin implements RepositoryOrigin {
 
   async *#throttled(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const chunk of body) {
+      this.#parts.onArrived?.(chunk.length)
       await this.#parts.throttle?.(chunk.length)
       yield chunk
     }
@@ -140,7 +147,6 @@ export class LinkOrigin implements RepositoryOrigin {
   /** The primary commits the record before it sends the last bytes. */
   async #recordOf(scope: string, path: string, digest: Digest): Promise<FileRecord> {
     const file = await this.#recorded(scope, path, digest)
-    this.#parts.onArrived?.(file.size)
     if (digest === file.digest) return file
     throw new RegistryError('corrupt', `${path} arrived with other bytes than its record says`)
   }

@@ -58,7 +58,8 @@ export class PatchSupply {
     const hubs = swarm.isTopLevel(swarm.self) ? [] : swarm.entitled(ask.scope).filter((peer) => swarm.isTopLevel(peer))
     const [hub] = homes(ask.digest, hubs)
     if (hub === undefined) return yield* this.#own(ask, signal)
-    const options = { signal, limit: 2 * stored.size, bulk: true }
+    // A patch may wait long for its turn. Meanwhile the line takes over its pieces, and the end of the transfer ends this request.
+    const options = { signal, limit: 2 * stored.size, bulk: true, idleMs: Number.POSITIVE_INFINITY }
     for await (const chunk of mesh.request(hub, 'patch', Buffer.from(JSON.stringify(ask)), options)) {
       this.counts.fromPeers += chunk.length
       await limits.download(hub, chunk.length, signal)

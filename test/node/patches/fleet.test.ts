@@ -110,6 +110,19 @@ it('the first node that asks for an upstream’s new version gets a patch, also 
   assert.equal(await metric(urlOf('lisbon'), REBUILT), earlier + next.length)
 })
 
+it('a node that has begun to receive a file from a slow upstream rebuilds the rest once the primary has it', async () => {
+  const [next, earlier = 0] = [build(5), await metric(urlOf('lisbon'), REBUILT)]
+  let finish = (): unknown => assert.fail()
+  upstream.answer('/tool-3.tgz', (_, response) => {
+    response.writeHead(200, { 'content-length': next.length }).write(next.subarray(0, 1000))
+    finish = () => response.end(next.subarray(1000))
+  })
+  const reply = await fetch(`${urlOf('lisbon')}/repository/far/tool-3.tgz`)
+  finish()
+  assert.ok(next.equals(Buffer.from(await reply.arrayBuffer())))
+  assert.equal(await metric(urlOf('lisbon'), REBUILT), earlier + next.length)
+})
+
 it('a node fetches the blob whole if its hub sends a patch that gives wrong bytes', async () => {
   const next = await publish('files/app/4/app.tgz', build(4))
   await download('lisbon', 'files/app/4/app.tgz', next)
