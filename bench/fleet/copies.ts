@@ -1,14 +1,16 @@
 /** Every node pulls a new image at the same moment, and the kernel counts the bytes on each line. */
 import type { Context, Row } from '../bench.js'
 import { metric } from '../rig/rest.js'
+import { pause } from '../rig/until.js'
 import { median } from '../statistics.js'
 import { growthOf } from './growth.js'
-import { pullEverywhere, pushImage } from './images.js'
+import { pullImage, pushImage } from './images.js'
 import type { WideFleet } from './wide-fleet.js'
 
 const LAYER_BYTES = [28, 12, 6, 1.875, 0.125].map((mebibytes) => mebibytes * 2 ** 20)
+const RETRY_MS = 10_000
 
-/** Bytes ÷ the image's size, except for `seconds`. */
+/** The lists of numbers, and `primary`, are bytes ÷ the image's size. */
 interface PullRound {
   intoSites: number[]
   outOfSites: number[]
@@ -17,6 +19,7 @@ interface PullRound {
   /** Pieces from peers, as each node counts them. */
   pieces: number[]
   seconds: number
+  failures: string[]
 }
 
 export async function copyRows(fleet: WideFleet, { quick, say }: Context): Promise<Row[]> {
@@ -29,7 +32,16 @@ export async function copyRows(fleet: WideFleet, { quick, say }: Context): Promi
   const worst = rounds.map(({ intoSites }) => Math.max(...intoSites))
   const primary = rounds.map((round) => round.primary)
   const aim = { unit: 'x', must: { be: 'at most', value: 1.1 } } as const
+  const failures = rounds.flatMap((round) => round.failures)
   return [
+    {
+      what: `${what}: pulls that failed at first`,
+      value: failures.length,
+      unit: 'x',
+      must: { be: 'at most', value: 0 },
+      raw: {},
+      notes: failures.slice(0, 5),
+    },
     {
       what: `${what}: copies into a site, on the worst line`,
       value: median(worst),
@@ -70,9 +82,20 @@ async function pullRound(fleet: WideFleet, name: string): Promise<PullRound> {
   const intoRegions = await growthOf(regions, ({ backbone }) => backbone.received())
   const sentBefore = await primary.sent()
   const startedAt = performance.now()
-  await pullEverywhere(fleet, image)
+  const failures: string[] = []
+  await Promise.all(
+    fleet.nodes.map(({ url }) => {
+      const pull = () => pullImage(url, image, fleet.rest.authorization)
+      // A failed pull is a result of its own. It is repeated, since the copies count only if every node has the image.
+      return pull().catch((error: unknown) => {
+        failures.push(String(error))
+        return pause(RETRY_MS).then(pull)
+      })
+    }),
+  )
   const copies = (grown: number[]) => grown.map((bytes) => bytes / image.bytes)
   return {
+    failures,
     seconds: (performance.now() - startedAt) / 1000,
     intoSites: copies(await intoSites()),
     outOfSites: copies(await outOfSites()),
