@@ -121,7 +121,7 @@ export class LinkOrigin implements RepositoryOrigin {
       body: handedOver(this.#throttled(reply.body), {
         record: async () => (held ? undefined : this.#parts.recorded(scope, path, 0)),
         // With its path, the file would be read from this very arrival.
-        open: ({ digest, size, root }) => this.#parts.open({ digest, size, root }, scope),
+        open: ({ digest, size, root, hashes }) => this.#parts.open({ digest, size, root, hashes }, scope),
         now: Date.now,
       }),
       take: async (body, onWriting) => {
