@@ -82,7 +82,8 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
     )
 
   const used = [...new Set(assigned.flatMap(({ repository, mirrors }) => [repository, ...mirrors]))]
-  const repositories = withMembers(used, offered).map(({ key }) => key)
+  const needed = withMembers(used, offered)
+  const repositories = needed.map(({ key }) => key)
   const { machines, note } = await machinesOf(
     session,
     used.map(({ key }) => key),
@@ -103,7 +104,7 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
   const { url } = chosen
   if (!flags.json) terminal.out.write(`${addressTable(measured)}\n`)
   if (note) notes.push(note)
-  const unreadable = token === undefined ? [] : await beyondScopes(session.client, withMembers(used, offered))
+  const unreadable = token === undefined ? [] : await beyondScopes(session.client, needed)
   if (unreadable.length > 0)
     notes.push(
       `The token lacks the scope read for ${unreadable.join(', ')}, so the clients get no packages from there.`,

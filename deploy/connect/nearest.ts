@@ -62,7 +62,8 @@ export async function nearest(search: NodeSearch): Promise<NodeChoice> {
   })
   for (const own of eligible) {
     if (own.problem !== undefined) continue
-    // Lock files travel if they have the name that the node shares with others. An only node may share it later, or have done so.
+    // Lock files travel if they have the name that the node shares with others. The name that was given or is in use comes next,
+    // since it may be the company's name for a fleet that has just one node at present.
     const names = shared.filter((url) => own.machine.urls.includes(url) || isEverywhere(url))
     for (const name of [registry, search.current]) names.push(...own.machine.urls.filter((url) => url === name))
     names.push(...own.machine.urls)
