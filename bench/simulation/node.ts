@@ -1,6 +1,8 @@
 /** A simulated node: the product's NodeBlobs and Dialer on a simulated mesh and disk, with one client that wants the blob. */
+
 import { NodeBlobs } from '../../node/cache/blobs.js'
 import { Dialer, type PeerAddresses } from '../../node/mesh/connections/dialer.js'
+import type { PieceRebuilder } from '../../node/mesh/fetching/rebuilder.js'
 import type { verifyPiece } from '../../protocol/blobs/piece.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { pause } from '../../protocol/runtime/clock.js'
@@ -16,6 +18,7 @@ export interface NodeParts {
   origin: BlobOrigin
   blobs: readonly Blob[]
   verify: typeof verifyPiece
+  rebuilder: PieceRebuilder | undefined
   seed: number
   /** The node dials up to this many peers, and accepts twice as many. */
   connections: number
@@ -57,6 +60,7 @@ export class SimulatedNode {
       clock,
       random,
       verify,
+      rebuilder: parts.rebuilder,
     })
     this.#dialer = new Dialer({
       self: host.name,

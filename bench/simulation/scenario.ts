@@ -2,8 +2,11 @@
  * A fleet whose nodes request one blob at the same time, with the disturbances of a scenario. All randomness comes from the seed: the same
  * seed reproduces the run event by event.
  */
+
 import { geometryOf } from '../../node/mesh/fetching/pieces.js'
+import type { PieceRebuilder } from '../../node/mesh/fetching/rebuilder.js'
 import { type ListedPeer, peersFor, shareSite } from '../../primary/fleet/peer-directory.js'
+import type { TimerClock } from '../../protocol/runtime/clock.js'
 import { type Blob, cachingVerifier, newBlob } from './blob.js'
 import { corrupt } from './hostile.js'
 import { type HostLocation, Network, SimulatedHost } from './network.js'
@@ -21,6 +24,8 @@ export interface Scenario {
   layers?: number
   /** Nodes are spread evenly over sites, each behind one line, and sites over regions with one hub each. The primary is at none of them. */
   sites?: { count: number; regions?: number; line: LinkSpeed }
+  /** Stands in for the patches of each node. Default: none. */
+  rebuilder?: (clock: TimerClock) => PieceRebuilder
   /** Shares of nodes with a tenth of the usual rate, and of hostile nodes. Default 0. */
   slow?: number
   hostile?: number
@@ -161,6 +166,7 @@ class Fleet {
       origin,
       blobs,
       verify: this.#verify,
+      rebuilder: this.#scenario.rebuilder?.(network.timeline),
       seed,
       connections: this.#scenario.connections ?? (location.hub ? 1024 : 64),
       find: (peer) => this.#nodes.get(peer),

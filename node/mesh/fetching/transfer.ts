@@ -88,6 +88,8 @@ export class Transfer {
   readonly #requests: PieceRequests
   readonly #endLeave: () => void
   readonly #begunMs: number
+  /** The time that the rebuilder took does not count against the home. */
+  #fetchingSinceMs: number
   #settle: (outcome: TransferOutcome) => void = () => undefined
   #first: 'peer' | 'primary' | undefined
   #error: RegistryError | undefined
@@ -112,6 +114,7 @@ export class Transfer {
     const plan = new RequestPlan({ pieces: geometry.pieces, self: swarm.self, depth, random })
     this.#parts = parts
     this.#begunMs = clock.now()
+    this.#fetchingSinceMs = this.#begunMs
     this.#geometry = geometry
     this.#plan = plan
     this.#arriving = arriving
@@ -179,7 +182,11 @@ export class Transfer {
     const quietMs = this.#parts.clock.now() - Math.max(this.#begunMs, this.#plan.progressMs)
     if (this.#outcome || quietMs > STALLED_MS) return undefined
     // A node that fetches from the primary may be helped, and one that rebuilds the blob needs no help.
-    return this.#released < this.#geometry.pieces ? 'peer' : 'primary'
+    return this.#isRebuilding ? 'peer' : 'primary'
+  }
+
+  get #isRebuilding(): boolean {
+    return this.#released < this.#geometry.pieces
   }
 
   /** True if nobody should wait for pieces that are not here yet. */
@@ -325,6 +332,7 @@ export class Transfer {
   #rebuild(): void {
     const release = (end: number): void => {
       this.#released = end
+      this.#fetchingSinceMs = this.#parts.clock.now()
       this.#pump()
     }
     const work = this.#parts.rebuilder?.rebuild({
@@ -348,7 +356,8 @@ export class Transfer {
     this.#pumping = true
     if (this.#primary.reachable) this.#peers.releaseStandIn()
     const nowMs = this.#parts.clock.now()
-    const tookMs = nowMs - this.#begunMs - this.#stall.msAt(nowMs, this.#plan.fromPeers)
+    if (this.#isRebuilding) this.#fetchingSinceMs = nowMs
+    const tookMs = nowMs - this.#fetchingSinceMs - this.#stall.msAt(nowMs, this.#plan.fromPeers)
     this.#plan.hasFarWindow ||= isHomeSlow(tookMs, this.#plan.have)
     const mayHelp = this.#plan.hasFarWindow && this.#primary.helps && this.#peers.mayHelp
     this.#plan.aloneMs = mayHelp ? tookMs / Math.max(this.#plan.fromPeers, 1) : undefined

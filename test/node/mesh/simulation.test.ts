@@ -1,7 +1,9 @@
 /** Whole fleets of the product's own code on a simulated clock and network (bench/simulation). */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type FleetOutcome, type Scenario, simulate } from '../../../bench/simulation/scenario.js'
+import { pause } from '../../../protocol/runtime/clock.js'
 
 const MIB = 1_048_576
 const FLEET: Scenario = { nodes: 64, seed: 1, blobBytes: 2 * MIB }
@@ -110,4 +112,15 @@ test('each site has one home in a region whose nodes are not all introduced to e
   const outcome = await simulate({ nodes: 100, seed: 1, blobBytes: MIB, sites })
   assert.equal(outcome.unserved, 0)
   for (const line of outcome.lines) assert.ok(line.in <= 1.1, `${line.in} copies entered a site`)
+})
+
+test('nodes that have looked for a patch for seconds, and found none, still share one copy', async () => {
+  const outcome = await simulate({
+    nodes: 4,
+    seed: 1,
+    blobBytes: 8 * MIB,
+    rebuilder: (clock) => ({ rebuild: ({ signal }) => pause(clock, 3000, signal), crossedLine: () => undefined }),
+  })
+  assert.equal(outcome.unserved, 0)
+  assert.ok(outcome.copies <= 1.1, `${outcome.copies} copies left the primary`)
 })
