@@ -34,7 +34,7 @@ export async function pullImage(
   url: string,
   image: PushedImage,
   authorization: string,
-  deadlineMs = 300_000,
+  deadlineMs = 900_000,
 ): Promise<void> {
   const read = async ({ path, digest }: ImagePart) => {
     const reply = await fetch(url + path, { headers: { authorization }, signal: AbortSignal.timeout(deadlineMs) })

@@ -1,5 +1,6 @@
 /** A primary and real nodes with default settings in 8 sites and 2 regions. Two sites of each region have a hub. */
 import { type Office, type OfficeProcess, office } from '../rig/office.js'
+import { lowerPriority } from '../rig/proc.js'
 import type { Rig } from '../rig/rig.js'
 import { type WideNetwork, type WideRegion, wideNetwork } from '../rig/wide-network.js'
 
@@ -36,6 +37,8 @@ export async function wideFleet(rig: Rig, hostsPerSite: number): Promise<WideFle
   const hostsOf = ({ sites }: WideRegion) => sites.flatMap(({ hosts }) => hosts)
   const hosts = [network.primary, ...network.regions.flatMap(hostsOf)]
   const fleet = await office(rig, { nodes: locations.length, hosts, locations })
+  // The lines, the clients, the primary and the hubs each work for many nodes, and would have processors of their own.
+  for (const [at, node] of fleet.nodes.entries()) if (!locations[at]?.hub) await lowerPriority(node.process.pid)
   await fleet.rest.createRepository(IMAGES, 'docker', false)
   return {
     ...fleet,

@@ -26,8 +26,10 @@ export async function untilIdle(pids: readonly number[]): Promise<void> {
 
 /** Waits until every node is connected to every other. */
 export async function untilMeshed(nodes: readonly string[], deadlineMs = 60_000): Promise<void> {
-  for (const node of nodes) {
-    const all = async () => ((await metric(node, 'cairn_peers')) ?? 0) >= nodes.length - 1
-    await until(all, { what: `${node} meeting ${nodes.length - 1} peers`, deadlineMs, everyMs: 200 })
-  }
+  for (const node of nodes) await untilPeers(node, nodes.length - 1, deadlineMs)
+}
+
+export async function untilPeers(node: string, peers: number, deadlineMs: number): Promise<void> {
+  const hasMet = async () => ((await metric(node, 'cairn_peers')) ?? 0) >= peers
+  await until(hasMet, { what: `${node} meeting ${peers} peers`, deadlineMs, everyMs: 400 })
 }

@@ -6,7 +6,7 @@ import type { NodeLocation } from '../../node/mesh/connections/locations.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { PROGRAM } from './cairn.js'
 import { type RigProcess, start } from './child.js'
-import { untilMeshed, untilSettled } from './fleet-state.js'
+import { untilMeshed, untilPeers, untilSettled } from './fleet-state.js'
 import type { NetworkHost } from './network.js'
 import { freeBase, freePort } from './ports.js'
 import { killFamily } from './proc.js'
@@ -51,7 +51,8 @@ export interface Office {
 }
 
 const REPOSITORY = 'files'
-const STARTED_AT_ONCE = 4
+const STARTED_AT_ONCE = 2
+const UNMET_PEERS = 4
 const READY_MS = 120_000
 
 export async function office(
@@ -83,7 +84,14 @@ export async function office(
     return run(name, port, host, ['node', '--join', await rest.invite(name), ...mesh])
   }
   const queue = new ParallelQueue(STARTED_AT_ONCE)
-  const numbered = (at: number) => startNode(`node-${at}`, port + at, hosts[at], locations[at - 1])
+  const numbered = async (at: number) => {
+    const location = locations[at - 1]
+    const node = await startNode(`node-${at}`, port + at, hosts[at], location)
+    // All nodes share this machine's processors, and handshakes that pile up on them miss their deadlines.
+    const earlier = locations.slice(0, at - 1).filter(({ region }) => region === location?.region)
+    await untilPeers(node.url, earlier.length - UNMET_PEERS, READY_MS)
+    return node
+  }
   const starts = Array.from({ length: nodes }, (_, index) => queue.run(() => numbered(index + 1)))
   // No node may start after a failure has closed the rig.
   await Promise.allSettled(starts)

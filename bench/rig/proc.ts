@@ -1,5 +1,6 @@
 /** CPU time and memory of processes, from /proc. Linux only. */
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { setPriority } from 'node:os'
 
 /** USER_HZ, which is 100 on every Linux that Node.js supports. */
 const TICKS_PER_SECOND = 100
@@ -66,4 +67,11 @@ export async function killFamily(text: string): Promise<void> {
 async function stat(pid: number): Promise<string[] | undefined> {
   const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined)
   return text?.slice(text.lastIndexOf(')') + 2).split(' ')
+}
+
+/** Gives a process about a quarter of the usual share of a busy processor. Where Linux groups by session, only the group's priority counts. */
+export async function lowerPriority(pid: number): Promise<void> {
+  const nice = 6
+  await writeFile(`/proc/${pid}/autogroup`, String(nice)).catch(() => undefined)
+  setPriority(pid, nice)
 }
