@@ -5,6 +5,7 @@
  * nothing while its own records may be incomplete. Copies of changes that peers accepted are visible here too, until the log contains them
  * or the lease is over, because this node may not hear of their outcome for a long time.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import { covers, DRIFT_MS, isVoided } from '../../protocol/leases/lease.js'
 import type { Ledger, Proposal } from '../../protocol/ledger.js'
@@ -26,6 +27,7 @@ import { failpoint } from '../../protocol/runtime/failpoint.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'
 import type { LeaseEntry } from '../../protocol/wire/lease.js'
+import { leaseIntervalMs } from './interval.js'
 import { changesOf, type Pending, type PendingEntry } from './pending.js'
 
 /** Replicates accepted changes to peers before the client gets its reply, where the lease demands that. */
@@ -109,6 +111,11 @@ export class Leasing implements Ledger {
     // Waits for commits that had begun before.
     await this.#committing.run(async () => undefined)
     return over.filter(({ id }) => !pending.entries.some(({ lease }) => lease === id))
+  }
+
+  /** The time until leases should be looked after again. */
+  get intervalMs(): number {
+    return leaseIntervalMs(this.#options.state)
   }
 
   commit(proposal: Proposal): Promise<Position> {

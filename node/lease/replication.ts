@@ -21,6 +21,7 @@ import {
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import type { ConnectedPeer } from '../mesh/mesh.js'
 import type { Neighbours } from '../mesh/neighbours.js'
+import { leaseIntervalMs } from './interval.js'
 import type { CopyingToPeers } from './leasing.js'
 import type { Pending } from './pending.js'
 
@@ -39,7 +40,6 @@ export interface LeaseReplicationOptions {
   onError: (error: unknown) => void
 }
 
-const EVERY_MS = 1000
 /** Peers send a sign of life every second while they work. */
 const SILENCE_MS = 5000
 const ANSWER_BYTES = 1_048_576
@@ -61,7 +61,11 @@ export class LeaseReplication implements CopyingToPeers {
 
   constructor(options: LeaseReplicationOptions) {
     this.#options = options
-    this.#periodic = new Periodic(() => this.run(), EVERY_MS, options.onError)
+    this.#periodic = new Periodic(
+      () => this.run(),
+      () => leaseIntervalMs(options.metadata),
+      options.onError,
+    )
     const { mesh } = options
     mesh.onLeave(({ peer }) => this.#confirmed.delete(peer))
     mesh.handle('lease-entry', (from, payload) => this.#entry(from, payload))

@@ -30,7 +30,6 @@ export interface PendingReturnerOptions {
   clock?: TimerClock
 }
 
-const EVERY_MS = 1000
 const SWEEP_MS = 3_600_000
 /** If nothing of a peer's lease has been returned for this long although the primary can be reached, the peer is assumed to be down. */
 const PEER_MS = 10_000
@@ -52,7 +51,12 @@ export class PendingReturner {
   constructor(options: PendingReturnerOptions) {
     this.#options = options
     const { pending, onError, clock = wallClock } = options
-    this.#periodic = new Periodic(() => this.run(), EVERY_MS, onError, clock.after)
+    this.#periodic = new Periodic(
+      () => this.run(),
+      () => options.leasing.intervalMs,
+      onError,
+      clock.after,
+    )
     this.#sweeping = new Periodic(() => pending.deleteUnused(clock.now() - GRACE_MS), SWEEP_MS, onError, clock.after)
   }
 

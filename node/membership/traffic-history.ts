@@ -11,6 +11,7 @@ import { ifRefused } from '../disk/disk-refusal.js'
 
 const DAYS = 30
 const DAY_MS = 86_400_000
+const COUNTERS = nodeTrafficSchema.keyof().options
 const NOTHING: NodeTraffic = {
   toClients: 0,
   toPeers: 0,
@@ -76,7 +77,7 @@ export class TrafficHistory {
 
 function added(one: NodeTraffic, other: NodeTraffic, sign = 1): NodeTraffic {
   const sum = { ...one }
-  for (const name of nodeTrafficSchema.keyof().options) sum[name] += sign * other[name]
+  for (const name of COUNTERS) sum[name] += sign * other[name]
   return sum
 }
 

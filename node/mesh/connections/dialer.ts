@@ -55,6 +55,7 @@ export class Dialer {
   readonly #known = new Map<string, KnownPeer>()
   readonly #dials = new Map<string, Promise<void>>()
   readonly #stop = new AbortController()
+  #lastList: readonly PeerAddresses[] | undefined
   #endTimer: () => void = () => undefined
 
   constructor(options: DialerOptions) {
@@ -66,6 +67,9 @@ export class Dialer {
   introduce(list: readonly PeerAddresses[]): void {
     const { self, most, random } = this.#options
     const connected = this.#options.connected()
+    // Every heartbeat repeats the list.
+    if (list === this.#lastList && list.every(({ peer }) => connected.has(peer) && this.#known.has(peer))) return
+    this.#lastList = list
     const candidates = new Coverage(CANDIDATES)
     const working = [...this.#known.values()].filter(({ failures }) => failures === 0)
     for (const known of working) candidates.add(known.directions)

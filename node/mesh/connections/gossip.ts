@@ -34,6 +34,9 @@ export function gossipOptions(topic: string, points: (peer: string) => number, f
     fallbackToFloodsub: false,
     floodPublish: flood,
     doPX: false,
+    // Each message is announced three times to peers outside the mesh, who nearly always have it. Nodes also ask for what they missed.
+    Dlazy: 2,
+    gossipFactor: 0.05,
     // Nodes suppress messages that are already known (rebroadcast.ts). Announcing each one to every peer would cost more than the few
     // duplicates.
     idontwantMinDataSize: MAX_RPC_BYTES,
@@ -52,6 +55,9 @@ export function gossipOptions(topic: string, points: (peer: string) => number, f
       maxPeerInfos: 0,
     },
     scoreParams: {
+      // The default of a second wakes an idle node for nothing. The factors apply once in each interval.
+      decayInterval: 10_000,
+      behaviourPenaltyDecay: 0.01,
       // A whole office may share one IP address.
       IPColocationFactorWeight: 0,
       appSpecificWeight: 1,
@@ -104,7 +110,7 @@ const TOPIC_SCORE = {
   meshFailurePenaltyWeight: 0,
   meshFailurePenaltyDecay: 0.5,
   invalidMessageDeliveriesWeight: -10,
-  invalidMessageDeliveriesDecay: 0.998,
+  invalidMessageDeliveriesDecay: 0.98,
 }
 
 export interface ValidatorOptions {
