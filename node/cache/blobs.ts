@@ -2,6 +2,7 @@
  * The blobs of a node, from its cache, or else from the mesh and the primary. All readers of a blob share one transfer, and read it while
  * it arrives; each piece is verified first. Clients cannot write blobs here: a node forwards what they publish.
  */
+
 import { createHash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { isDiskFailure } from '../../protocol/blobs/descriptor.js'
@@ -12,6 +13,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import { hashed } from '../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
+import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { NodeCertificate } from '../../protocol/trust/certificate.js'
 import { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import { blobUnavailable } from '../mesh/fetching/blob-unavailable.js'
@@ -82,7 +84,13 @@ export class NodeBlobs implements Blobs {
       keep: (stored, bytes) => this.#cache.keep(stored, bytes),
     })
     this.#cache.repairWith((...damage) => this.repair(...damage))
-    this.#serving = new BlobServer(options.mesh, this.#holdings(), options.entitled, limits, clock)
+    this.#serving = new BlobServer(
+      options.mesh,
+      this.#holdings(),
+      options.entitled,
+      limits,
+      options.clock ?? patientClock,
+    )
   }
 
   /** Bytes of pieces sent to peers since the start. */
@@ -283,7 +291,7 @@ export class NodeBlobs implements Blobs {
       if (!isDiskFailure(error)) throw error
     })
     if (!partial) return undefined
-    const { clock = wallClock, random = Math.random, verify = verifyPiece, lingerMs } = this.#options
+    const { clock = patientClock, random = Math.random, verify = verifyPiece, lingerMs } = this.#options
     const parts = {
       stored,
       scope,

@@ -12,6 +12,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { wallClock } from '../../protocol/runtime/clock.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { lru } from '../../protocol/runtime/lru.js'
+import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import { isExpired, type Keyring, type NodeCertificate, verifyCertificate } from '../../protocol/trust/certificate.js'
 import { EXCHANGE } from '../../protocol/wire/peer.js'
 import { privateKeyOf } from '../membership/key.js'
@@ -160,7 +161,7 @@ export class Mesh {
     this.#self = node.peerId.toString()
     this.#dialer = this.#newDialer(node)
     this.#sweepPeerStore = peerStoreSweep(node, this.#members)
-    this.#relayed = relayForPeers(node)
+    this.#relayed = relayForPeers(node, (peer) => this.#requests.forget(peer))
     node.addEventListener('peer:connect', ({ detail }) => this.#connected(detail))
     node.addEventListener('peer:disconnect', ({ detail }) => this.#disconnected(detail))
     node.addEventListener('peer:discovery', ({ detail }) =>
@@ -303,7 +304,8 @@ export class Mesh {
     options: PeerRequestOptions,
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const channel = options.bulk ? await this.#channels?.to(peer, options.signal) : undefined
-    yield* channel?.ask(name, payload, options) ?? this.#requests.request(peer, name, payload, options)
+    if (channel && (yield* channel.ask(name, payload, options))) return
+    yield* this.#requests.request(peer, name, payload, options)
   }
 
   /** Number of open bulk channels. */
@@ -367,7 +369,7 @@ export class Mesh {
       seed,
       listen: listen ?? ['/ip4/0.0.0.0/tcp/0'],
       announce,
-      mdns: this.#options.mdns ? { fleet: keyring.fleet } : undefined,
+      mdns: this.#options.mdns ? { fleet: keyring.fleet, isConnected: (peer) => this.#members.has(peer) } : undefined,
       connections: 2 * this.#maxConnections,
       judge: {
         certificate,
@@ -425,7 +427,7 @@ export class Mesh {
           await node.dial(relayedAddresses(others, peer, random), { signal })
         })
       },
-      clock: { ...wallClock, now: this.#options.now ?? Date.now },
+      clock: { after: patientClock.after, now: this.#options.now ?? patientClock.now },
       random,
     })
   }

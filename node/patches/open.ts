@@ -5,8 +5,8 @@ import { KeptPatches } from '../../protocol/deltas/kept-patches.js'
 import { hasLargeNeighbour, similarFiles } from '../../protocol/deltas/similar-files.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
-import { wallClock } from '../../protocol/runtime/clock.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
+import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { NodeSettings } from '../../protocol/settings.js'
 import { ASSUMED_BYTES } from '../../protocol/wire/patch.js'
 import type { Neighbours } from '../mesh/neighbours.js'
@@ -41,13 +41,13 @@ export function openPatches(
   const kept = hub ? new KeptPatches(join(data, 'patches'), cacheBytes * KEPT_SHARE) : undefined
   life.onClose(async () => kept?.close())
   const supply = new PatchSupply({ ...parts, kept })
-  const line = new LineSpeed(() => downloadRate && bytesPerSecond(downloadRate, Date.now()), Date.now)
+  const line = new LineSpeed(() => downloadRate && bytesPerSecond(downloadRate, Date.now()), patientClock.now)
   const patching = new Patching({
     ...parts,
     supply,
     line,
     similar: (blob, scope) => similarBlobs(replica, blob, scope),
-    clock: wallClock,
+    clock: patientClock,
     onFailure: (error, { digest }) =>
       log.warn({ digest, ...errorFields(error) }, 'a patch failed; the rest of the blob is fetched whole'),
   })

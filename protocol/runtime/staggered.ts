@@ -3,21 +3,28 @@
  * `staggerMs`. The first success wins, and the other attempts are aborted. Throws the last failure if all fail, or the signal's reason
  * when it is aborted. `extend` is asked whenever the first attempt is late, and may grant it another interval; it must not reject.
  */
+import type { TimerClock } from './clock.js'
+
 export type Attempt<T> = (signal: AbortSignal) => Promise<T>
 
 export function staggered<T>(
   attempts: readonly Attempt<T>[],
-  options: { staggerMs: number; signal: AbortSignal; extend?: (() => Promise<boolean>) | undefined },
+  options: {
+    staggerMs: number
+    after: TimerClock['after']
+    signal: AbortSignal
+    extend?: (() => Promise<boolean>) | undefined
+  },
 ): Promise<T> {
-  const { staggerMs, signal, extend } = options
+  const { staggerMs, after, signal, extend } = options
   return new Promise<T>((resolve, reject) => {
     const stop = new AbortController()
     let [begun, running] = [0, 0]
-    let timer: NodeJS.Timeout | undefined
+    let cancelTimer: (() => void) | undefined
     let isOver = false
     const end = (settle: () => void): void => {
       isOver = true
-      clearTimeout(timer)
+      cancelTimer?.()
       signal.removeEventListener('abort', abort)
       settle()
       if (running > 0) stop.abort(signal.reason ?? new Error('Another way was faster'))
@@ -26,15 +33,15 @@ export function staggered<T>(
     const reconsider = (): void =>
       void extend?.().then((isExtended) => {
         if (isOver || begun > 1) return
-        if (isExtended) timer = setTimeout(reconsider, staggerMs)
+        if (isExtended) cancelTimer = after(staggerMs, reconsider)
         else begin()
       })
     const begin = (): void => {
-      clearTimeout(timer)
+      cancelTimer?.()
       const attempt = attempts[begun++]
       if (!attempt) return
       running++
-      timer = setTimeout(extend && begun === 1 ? reconsider : begin, staggerMs)
+      cancelTimer = after(staggerMs, extend && begun === 1 ? reconsider : begin)
       attempt(stop.signal).then(
         (value) => {
           running--

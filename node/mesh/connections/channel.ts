@@ -1,5 +1,6 @@
 /** One TLS connection to a member of the fleet. Both sides can send requests on it and answer them. */
 
+import { RegistryError } from '../../../protocol/errors.js'
 import type { FramedSocket } from './framed-socket.js'
 import type { FrameHandlers, OpenFrames } from './frames.js'
 import type { Offence } from './reputation.js'
@@ -39,8 +40,23 @@ export class BulkChannel {
     return this.#asker.closed
   }
 
-  ask(name: string, payload: Uint8Array, options: PeerRequestOptions): AsyncGenerator<Uint8Array, void, undefined> {
-    return this.#asker.ask(name, payload, options)
+  /** Returns false if the channel closed before the response to a repeatable request began. The peer may still answer over libp2p. */
+  async *ask(
+    name: string,
+    payload: Uint8Array,
+    options: PeerRequestOptions,
+  ): AsyncGenerator<Uint8Array, boolean, undefined> {
+    let { isRepeatable } = options
+    try {
+      for await (const part of this.#asker.ask(name, payload, options)) {
+        isRepeatable = false
+        yield part
+      }
+      return true
+    } catch (error) {
+      if (isRepeatable && error instanceof RegistryError && error.code === 'peer_gone') return false
+      throw error
+    }
   }
 
   abort(): void {

@@ -22,8 +22,9 @@ import { z } from 'zod'
 import { RegistryError } from '../../../protocol/errors.js'
 import { rawPublicKey } from '../../../protocol/log/checkpoint.js'
 import { abortable } from '../../../protocol/runtime/abortable.js'
-import { deadline } from '../../../protocol/runtime/deadline.js'
+import { deadlineBy } from '../../../protocol/runtime/deadline.js'
 import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import { patientClock } from '../../../protocol/runtime/patient-clock.js'
 import { peerIdOf } from '../../../protocol/trust/peer-id.js'
 import { BulkChannel, type BulkChannelParts } from './channel.js'
 import { FramedSocket } from './framed-socket.js'
@@ -110,7 +111,7 @@ export class BulkChannels {
     if (open?.dialled) return open
     const opening = this.#opening.get(peer) ?? this.#begin(peer)
     if (open || !opening) return open
-    const patience = deadline(PATIENCE_MS, signal)
+    const patience = deadlineBy(patientClock.after, PATIENCE_MS, signal)
     await abortable(opening, patience).catch(() => undefined)
     return this.#usable(peer)
   }
@@ -158,7 +159,7 @@ export class BulkChannels {
   }
 
   async #connect(peer: string): Promise<void> {
-    const signal = deadline(OPEN_MS, this.#stop.signal)
+    const signal = deadlineBy(patientClock.after, OPEN_MS, this.#stop.signal)
     const ask = async (dial: boolean): Promise<number> => {
       const payload = Buffer.from(JSON.stringify({ port: this.#port, dial }))
       return request.parse(jsonIn(await this.#parts.ask(peer, payload, signal))).port
@@ -183,16 +184,16 @@ export class BulkChannels {
       const framed = new FramedSocket((onread) => connect({ ...options, host, port, onread } as ConnectionOptions))
       const { socket } = framed
       const fail = (cause?: unknown): void => {
-        clearTimeout(timer)
+        cancelTimer()
         socket.destroy()
         reject(new RegistryError('unavailable', 'The peer takes no bulk connection', { cause }))
       }
-      const timer = setTimeout(fail, DIAL_MS)
+      const cancelTimer = patientClock.after(DIAL_MS, fail)
       socket.once('error', fail)
       socket.once('close', fail)
       socket.once('secureConnect', () => {
         if (peerIdOfSocket(socket) !== peer || !this.#parts.isMember(peer) || this.#stop.signal.aborted) return fail()
-        clearTimeout(timer)
+        cancelTimer()
         socket.off('error', fail)
         socket.off('close', fail)
         this.#add(peer, framed, true)

@@ -14,7 +14,7 @@ import { rawPublicKey } from '../../../protocol/log/checkpoint.js'
 import { provideWithResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { privateKeyOf } from '../../membership/key.js'
 import { corkWrites } from './corking.js'
-import { multicastDiscovery } from './multicast.js'
+import { type MulticastOptions, multicastDiscovery } from './multicast.js'
 import { speaksOther } from './negotiation.js'
 import { pingConnections } from './ping.js'
 import { type CertificateExchange, SECURED, secured } from './secured.js'
@@ -31,7 +31,7 @@ export interface MeshNodeOptions {
   listen: string[]
   announce: string[] | undefined
   /** Discover peers of this fleet by multicast. */
-  mdns: { fleet: string } | undefined
+  mdns: MulticastOptions | undefined
   /** Maximum number of connections. */
   connections: number
   judge: CertificateExchange
@@ -83,7 +83,7 @@ export async function newMeshNode(options: MeshNodeOptions): Promise<MeshNode> {
       reconnectRetries: 0,
     },
     connectionMonitor: { enabled: false },
-    peerDiscovery: options.mdns ? [multicastDiscovery(options.mdns.fleet)] : [],
+    peerDiscovery: options.mdns ? [multicastDiscovery(options.mdns)] : [],
     services: {
       identify: identify(),
       gossip: gossipsub(options.gossip),

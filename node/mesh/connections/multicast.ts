@@ -9,21 +9,39 @@ import { mdns } from '@libp2p/mdns'
 /** The parts of a started discovery that the package's own type leaves out. */
 interface MulticastInternals {
   mdns?: EventEmitter
+  _onMdnsResponse: (response: { answers: { data?: unknown }[] }) => void
   _queryInterval?: NodeJS.Timeout | null
 }
 
 const ASK_EVERY_MS = 30_000
 
-export function multicastDiscovery(fleet: string): ReturnType<typeof mdns> {
+export interface MulticastOptions {
+  fleet: string
+  /** The answers of connected peers are skipped, since libp2p would parse and store their addresses each time. */
+  isConnected: (peer: string) => boolean
+}
+
+export function multicastDiscovery({ fleet, isConnected }: MulticastOptions): ReturnType<typeof mdns> {
   const serviceTag = `_cairn-${fleet.toLowerCase().slice(0, 40)}._udp.local`
   // The intervals differ, so that one node is the first to ask.
   const create = mdns({ serviceTag, interval: ASK_EVERY_MS * (1 + Math.random() / 4) })
   return (components) =>
     Object.assign(create(components), {
+      beforeStart(this: MulticastInternals): void {
+        const learn = this._onMdnsResponse
+        this._onMdnsResponse = (response) => {
+          if (!response.answers.some(({ data }) => isConnected(peerIn(data)))) learn(response)
+        }
+      },
       afterStart(this: MulticastInternals): void {
         this.mdns?.on('query', ({ questions }: { questions: { name: string }[] }) => {
           if (questions[0]?.name === serviceTag) this._queryInterval?.refresh()
         })
       },
     })
+}
+
+/** The peer id at the end of an address in a TXT record; empty for other records. */
+function peerIn(data: unknown): string {
+  return (Array.isArray(data) && /\/p2p\/(\w+)$/.exec(data.join(''))?.[1]) || ''
 }

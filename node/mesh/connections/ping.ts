@@ -3,7 +3,10 @@
  * when something that this node sent got no reply, when the connection was quiet for long, or when the round trip is due to be measured.
  * libp2p's own monitor pings all connections at the same moment, each over a new stream.
  */
+
 import type { Connection, Libp2p, MessageStream } from '@libp2p/interface'
+import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { patientClock } from '../../../protocol/runtime/patient-clock.js'
 
 /** The parts that libp2p's own type leaves out: the socket, and yamux's `ping`, which sends one frame and waits for the reply. */
 interface ConnectionInternals {
@@ -85,13 +88,16 @@ function watch({ maConn: socket }: Connection & ConnectionInternals): PingSchedu
  * Closes the connection after ten seconds without any byte; the reply itself may take longer behind data on a thin line. `rtt`, in
  * milliseconds, is the shortest measured so far, so that a busy machine makes no peer look more distant.
  */
-export async function ping(connection: Connection & ConnectionInternals): Promise<void> {
+export async function ping(
+  connection: Connection & ConnectionInternals,
+  clock: TimerClock = patientClock,
+): Promise<void> {
   if (!connection.muxer) return
   const close = (error: Error) => connection.status === 'open' && connection.abort(error)
-  let timer: NodeJS.Timeout | undefined
+  let cancelTimer: (() => void) | undefined
   const restartTimer = () => {
-    clearTimeout(timer)
-    timer = setTimeout(() => close(new Error('The peer does not answer a ping')), SILENCE_MS).unref()
+    cancelTimer?.()
+    cancelTimer = clock.after(SILENCE_MS, () => close(new Error('The peer does not answer a ping')))
   }
   restartTimer()
   connection.maConn?.addEventListener('message', restartTimer)
@@ -102,6 +108,6 @@ export async function ping(connection: Connection & ConnectionInternals): Promis
     close(error as Error)
   } finally {
     connection.maConn?.removeEventListener('message', restartTimer)
-    clearTimeout(timer)
+    cancelTimer?.()
   }
 }

@@ -22,9 +22,12 @@ export function isRelayed(address: Multiaddr): boolean {
 
 /**
  * Makes each directly connected peer reachable through this node while it stays connected. Returns the set of peers that are connected only
- * through a relay; it is kept up to date.
+ * through a relay; it is kept up to date. `onDirect` is called when such a peer has got a direct connection.
  */
-export function relayForPeers(node: Libp2p<{ relay: CircuitRelayService }>): ReadonlySet<string> {
+export function relayForPeers(
+  node: Libp2p<{ relay: CircuitRelayService }>,
+  onDirect: (peer: string) => void,
+): ReadonlySet<string> {
   const { reservations } = node.services.relay
   const relayed = new Set<string>()
   // The reservation ends with the connection, not by time.
@@ -34,8 +37,9 @@ export function relayForPeers(node: Libp2p<{ relay: CircuitRelayService }>): Rea
     const direct = open.find((connection) => connection.direct)
     if (direct) reservations.set(remotePeer, { addr: direct.remoteAddr, expiry: new Date(8.64e15), signal })
     else reservations.delete(remotePeer)
-    if (open.length > 0 && !direct) relayed.add(remotePeer.toString())
-    else relayed.delete(remotePeer.toString())
+    const peer = remotePeer.toString()
+    if (open.length > 0 && !direct) relayed.add(peer)
+    else if (relayed.delete(peer) && direct) onDirect(peer)
   }
   node.addEventListener('connection:open', look)
   node.addEventListener('connection:close', look)

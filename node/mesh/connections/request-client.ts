@@ -17,6 +17,8 @@ export interface PeerRequestOptions {
   memory?: () => Uint8Array
   /** Use the bulk channel if there is one (channels.ts). */
   bulk?: boolean
+  /** The request changes nothing at the peer, so it may be sent again if the bulk channel closes. */
+  isRepeatable?: boolean
 }
 
 const IDLE_MS = 30_000

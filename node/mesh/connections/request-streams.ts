@@ -43,7 +43,7 @@ export class RequestStreams {
     yield* (await this.#asker(peer)).ask(name, payload, options)
   }
 
-  /** Called when the peer disconnected. Its pending requests end by themselves. */
+  /** The next request opens a new stream, since the peer has disconnected or needs no relay any more. Pending requests end by themselves. */
   forget(peer: string): void {
     this.#askers.delete(peer)
   }
@@ -86,7 +86,8 @@ export class RequestStreams {
   }
 
   async #newAsker(peer: string, closed: () => void): Promise<RequestClient> {
-    const connection = this.#parts.connections(peer).find(({ status }) => status === 'open')
+    const usable = this.#parts.connections(peer).filter(({ status }) => status === 'open')
+    const connection = usable.find(({ direct }) => direct) ?? usable[0]
     if (!connection) throw notConnected()
     const stream = await connection.newStream(EXCHANGE, { signal: deadline(OPEN_MS), negotiateFully: false })
     const open = (handlers: FrameHandlers) => new FramedStream(stream, handlers)

@@ -11,6 +11,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES, isRoot, rootOf } from '../../../protocol/log/merkle.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { patientClock } from '../../../protocol/runtime/patient-clock.js'
 import { type Attempt, staggered } from '../../../protocol/runtime/staggered.js'
 import type { PieceAnswer, PieceAsk } from '../../../protocol/wire/swarm.js'
 import { blobUnavailable } from './blob-unavailable.js'
@@ -80,7 +81,7 @@ export class PieceFetcher {
       if (only && attempts.length === 1) return await only(signal)
       let extensions = EXTENSIONS
       const extend = async (): Promise<boolean> => home !== undefined && extensions-- > 0 && this.#swarm.isWorking(home)
-      return await staggered(attempts, { staggerMs: STAGGER_MS, signal, extend })
+      return await staggered(attempts, { staggerMs: STAGGER_MS, after: patientClock.after, signal, extend })
     } catch (cause) {
       signal.throwIfAborted()
       throw blobUnavailable(this.#stored, this.#name, this.#primary.reachable, cause)
@@ -122,15 +123,11 @@ export class PieceFetcher {
 
   /** Reports the home as silent if an attempt that started later finished first. */
   async #fromHome(home: string, span: Span, signal: AbortSignal): Promise<FetchedPiece> {
-    let overtaken = false
-    const timer = setTimeout(() => {
-      overtaken = true
-    }, STAGGER_MS)
+    const askedMs = patientClock.now()
     try {
       return await this.#fromPeer(home, span, { fetch: true }, signal)
     } finally {
-      clearTimeout(timer)
-      if (overtaken && signal.aborted) this.#swarm.reportSilent(home)
+      if (signal.aborted && patientClock.now() - askedMs >= STAGGER_MS) this.#swarm.reportSilent(home)
     }
   }
 

@@ -5,7 +5,8 @@
 
 import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
-import { deadline } from '../../../protocol/runtime/deadline.js'
+import { deadlineBy } from '../../../protocol/runtime/deadline.js'
+import { patientClock } from '../../../protocol/runtime/patient-clock.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
 import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
 import {
@@ -185,6 +186,7 @@ export class MeshSwarm implements Swarm {
         idleMs: PIECE_IDLE_MS,
         memory,
         bulk: true,
+        isRepeatable: true,
       })) {
         parts.push(part)
         this.#received += part.length
@@ -213,7 +215,7 @@ export class MeshSwarm implements Swarm {
   ): AsyncGenerator<BundledBlob, void, undefined> {
     await this.#limits.download(peer, bytes, signal)
     const limit = bytes + BUNDLE_OVERHEAD_BYTES
-    const options = { signal, limit, idleMs: PIECE_IDLE_MS, bulk: true }
+    const options = { signal, limit, idleMs: PIECE_IDLE_MS, bulk: true, isRepeatable: true }
     for await (const blob of decodeBundle(this.#mesh.request(peer, 'bundle', encodeBundleAsk(ask), options))) {
       this.#received += blob.bytes.length
       yield blob
@@ -227,8 +229,9 @@ export class MeshSwarm implements Swarm {
   }
 
   async #inquire(peer: string): Promise<boolean> {
+    const signal = deadlineBy(patientClock.after, this.near(peer) ? NEAR_INQUIRY_MS : FAR_INQUIRY_MS)
     // On the bulk channel, the answer comes after the blobs that the peer has sent already.
-    const options = { signal: deadline(this.near(peer) ? NEAR_INQUIRY_MS : FAR_INQUIRY_MS), limit: 1, bulk: true }
+    const options = { signal, limit: 1, bulk: true, isRepeatable: true }
     try {
       return (await collect(this.#mesh.request(peer, 'working', Buffer.of(), options), 1))[0] === 1
     } catch {

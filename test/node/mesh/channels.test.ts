@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { connect, type TLSSocket } from 'node:tls'
+import { BulkChannel } from '../../../node/mesh/connections/channel.js'
 import { selfSigned } from '../../../node/mesh/connections/self-signed.js'
 import type { Mesh } from '../../../node/mesh/mesh.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
@@ -19,8 +20,8 @@ async function withRig(run: (rig: Rig) => Promise<void>): Promise<void> {
   }
 }
 
-async function body(from: Mesh, to: Mesh, bulk = true): Promise<Buffer> {
-  return collect(from.request(to.self, 'body', Buffer.of(), { signal: never, limit: 1e8, bulk }))
+async function body(from: Mesh, to: Mesh, isRepeatable = false): Promise<Buffer> {
+  return collect(from.request(to.self, 'body', Buffer.of(), { signal: never, limit: 1e8, bulk: true, isRepeatable }))
 }
 
 async function portOf(from: Mesh, to: Mesh): Promise<number> {
@@ -94,6 +95,22 @@ test('libp2p carries bulk bytes if neither node can be dialled, or one has no ch
       assert.equal((await body(a, mesh)).toString(), 'here')
     }
     assert.equal(a.channels, 0)
+  }))
+
+test('libp2p repeats a request whose channel closes before the response has begun, but only a repeatable one', (t) =>
+  withRig(async (rig) => {
+    const [a, b] = [await rig.join('a'), await rig.join('b')]
+    await connectAll([a, b])
+    const asked = t.mock.method(BulkChannel.prototype, 'ask')
+    b.handle('body', async function* () {
+      for (const call of asked.mock.calls) (call.this as BulkChannel).abort()
+      yield Buffer.from('here')
+    })
+    while (asked.mock.callCount() === 0) assert.equal((await body(a, b, true)).toString(), 'here')
+    const untilChannelIsUsed = async () => {
+      while (asked.mock.callCount() === 1) await body(a, b)
+    }
+    await assert.rejects(untilChannelIsUsed, { code: 'peer_gone' })
   }))
 
 test('a stranger is refused before a single byte, even with a valid name and a key of its own', () =>

@@ -7,12 +7,14 @@ import type { Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { type Connection, type MessageStream, StreamMessageEvent } from '@libp2p/interface'
 import { type MeshNode, newMeshNode } from '../../../node/mesh/connections/libp2p.js'
+import type { MulticastOptions } from '../../../node/mesh/connections/multicast.js'
 import { PingSchedule, ping } from '../../../node/mesh/connections/ping.js'
+import { wallClock } from '../../../protocol/runtime/clock.js'
 import { until } from '../../support/fleet.js'
 
 type OpenedConnection = Connection & { maConn: MessageStream & { socket: Socket } }
 
-async function started(t: TestContext, mdns?: { fleet: string }): Promise<MeshNode> {
+async function started(t: TestContext, mdns?: MulticastOptions): Promise<MeshNode> {
   const node: MeshNode = await newMeshNode({
     seed: randomBytes(32),
     listen: ['/ip4/127.0.0.1/tcp/0'],
@@ -48,7 +50,7 @@ test('a connection whose ping is unanswered stays open for as long as bytes arri
   const connection = await connected(t)
   // Nothing is awaited from here on, so the reply cannot arrive.
   t.mock.timers.enable({ apis: ['setTimeout'] })
-  void ping(connection)
+  void ping(connection, wallClock)
   t.mock.timers.tick(9000)
   connection.maConn.dispatchEvent(new StreamMessageEvent(new Uint8Array(0)))
   t.mock.timers.tick(9000)
@@ -67,7 +69,7 @@ test("a multicast question for the fleet's nodes postpones a node's own, and one
   })
   t.mock.method(dgram, 'createSocket', () => socket)
   const intervals = t.mock.method(globalThis, 'setInterval')
-  await started(t, { fleet: 'acme' })
+  await started(t, { fleet: 'acme', isConnected: () => false })
   await until(async () => packets.length > 0)
   const refreshes = intervals.mock.calls.map(({ result }) => t.mock.method(result as NodeJS.Timeout, 'refresh'))
   const postponedAfter = (fleet: string) => {
@@ -75,4 +77,22 @@ test("a multicast question for the fleet's nodes postpones a node's own, and one
     return refreshes.filter(({ mock }) => mock.callCount() > 0).length
   }
   assert.deepEqual(['else', 'acme'].map(postponedAfter), [0, 1])
+})
+
+test('the multicast answer of a connected peer is skipped, and that of another peer is taken', async (t) => {
+  const network = new EventEmitter()
+  t.mock.method(dgram, 'createSocket', () => {
+    const socket = new EventEmitter()
+    network.on('packet', (packet: Buffer) => socket.emit('message', packet, {}))
+    return Object.assign(socket, {
+      bind: (_port: number, _address: string, done: () => void) => done(),
+      send: (packet: Buffer) => setImmediate(() => network.emit('packet', packet)),
+      close: (done: () => void) => done(),
+    })
+  })
+  const mdns = { fleet: 'acme', isConnected: () => false }
+  const [known, other] = [await started(t, mdns), await started(t, mdns)]
+  const node = await started(t, { ...mdns, isConnected: (peer) => peer === known.peerId.toString() })
+  await until(() => node.peerStore.has(other.peerId))
+  assert.equal(await node.peerStore.has(known.peerId), false)
 })

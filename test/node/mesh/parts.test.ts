@@ -22,6 +22,12 @@ const never = new AbortController().signal
 /** A single region and site. */
 const places = { near: () => true, isTopLevel: () => true }
 
+/** This timer keeps the process alive. */
+function after(delayMs: number, call: () => void): () => void {
+  const timer = setTimeout(call, delayMs)
+  return () => clearTimeout(timer)
+}
+
 test('homes are evenly distributed and the same for every node, and only those of a lost node move', () => {
   const nodes = ['a', 'b', 'c', 'd', 'e']
   const counts = new Map<string, number>()
@@ -162,7 +168,7 @@ test('the next attempt starts when the previous one fails or is slow, and the lo
     if (outcome === 'works') return Promise.resolve(name)
     return outcome === 'fails' ? Promise.reject(new Error(name)) : new Promise<string>(() => undefined)
   }
-  const options = { staggerMs: 10_000, signal: never }
+  const options = { after, staggerMs: 10_000, signal: never }
   assert.equal(await staggered([way('a', 'fails'), way('b', 'works'), way('c', 'works')], options), 'b')
   assert.deepEqual(begun, ['a', 'b'])
   assert.equal(await staggered([way('slow', 'hangs'), way('fast', 'works')], { ...options, staggerMs: 1 }), 'fast')
@@ -361,5 +367,5 @@ test('a node among 3,000 dials a nearer node for every blob of which it is not t
 test('a late first attempt runs alone for as long as it is granted more time', async () => {
   let asked = 0
   const attempts = [() => new Promise<number>(() => undefined), async () => asked]
-  assert.equal(await staggered(attempts, { staggerMs: 1, signal: never, extend: async () => ++asked < 3 }), 3)
+  assert.equal(await staggered(attempts, { after, staggerMs: 1, signal: never, extend: async () => ++asked < 3 }), 3)
 })

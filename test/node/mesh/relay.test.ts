@@ -46,7 +46,7 @@ test('two nodes that cannot dial each other connect through a third one, and ser
     }
   }))
 
-test('relayed nodes switch to a direct connection as soon as that is possible', () =>
+test('relayed nodes switch to a direct connection as soon as that is possible, and their requests need the relay no more', () =>
   withRig(async (rig) => {
     const [a, b, third] = [await rig.join('a'), await rig.join('b'), await rig.join('third')]
     for (const mesh of [a, b]) await mesh.dial(third.addresses)
@@ -59,6 +59,11 @@ test('relayed nodes switch to a direct connection as soon as that is possible', 
       return !a.isRelayed(b.self) && !b.isRelayed(a.self)
     })
     assert.equal(a.members().length, 2)
+    b.handle('reply', async function* () {
+      await third.close()
+      yield Buffer.from('direct')
+    })
+    assert.equal(String(await collect(a.request(b.self, 'reply', Buffer.of(), { signal: never, limit: 6 }))), 'direct')
   }))
 
 test('a banned peer is refused through a relay as well, and relayed connections end with the relay', () =>
