@@ -84,11 +84,11 @@ async function pullRound(fleet: WideFleet, name: string): Promise<PullRound> {
   const startedAt = performance.now()
   const failures: string[] = []
   await Promise.all(
-    fleet.nodes.map(({ url }) => {
+    fleet.nodes.map(({ url, process }) => {
       const pull = () => pullImage(url, image, fleet.rest.authorization)
       // A failed pull is a result of its own. It is repeated, since the copies count only if every node has the image.
       return pull().catch((error: unknown) => {
-        failures.push(String(error))
+        failures.push(`${error}; the node's last words: ${process.lastWords().split('\n').at(-1)}`)
         return pause(RETRY_MS).then(pull)
       })
     }),
