@@ -84,9 +84,10 @@ export async function readNodeViews(source: NodeViewSource, id?: string): Promis
 function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource): NodeView {
   const record = metadata.access('node', row.id)
   const heartbeat = row.status === null ? undefined : (JSON.parse(row.status) as StoredHeartbeat)
-  const online = row.at !== null && nowMs - row.at.getTime() < Math.max(ONLINE_MS, 3 * everyMs)
-  // An online node is compared with the log as it was at its last heartbeat, since it gets newer changes within moments.
-  const head = (online && heartbeat?.log) || metadata.head
+  const silentMs = row.at === null ? Number.POSITIVE_INFINITY : nowMs - row.at.getTime()
+  const online = silentMs < Math.max(ONLINE_MS, 3 * everyMs)
+  // A node that reports on time is compared with the log as it was at its last heartbeat, since it gets newer changes within moments.
+  const head = (silentMs < 2 * everyMs && heartbeat?.log) || metadata.head
   const state = stateOf(row, record !== undefined, online)
   return {
     id: row.id,

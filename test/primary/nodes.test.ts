@@ -194,6 +194,10 @@ describe('members of the fleet', () => {
     assert.equal((await nodes.get(id)).state, 'offline')
     await hear(id, heartbeat(head))
     assert.deepEqual([(await nodes.get(id)).state, (await nodes.get(id)).lag], ['online', 0])
+    await member(B)
+    assert.equal((await nodes.get(id)).lag, 0)
+    clock.ms += 10_000
+    assert.deepEqual([(await nodes.get(id)).state, (await nodes.get(id)).lag], ['online', 1])
   })
 
   it('a node hears of other members that reported recently and are not revoked', async () => {
