@@ -1,6 +1,7 @@
 /** What the nodes of this site hold. A blob enters a site through its home there, so that node and its successors know. */
 import type { StoredBlob } from '../../protocol/records/files.js'
-import { deadline } from '../../protocol/runtime/deadline.js'
+import { deadlineBy } from '../../protocol/runtime/deadline.js'
+import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import { Bitmap } from '../mesh/fetching/bitmap.js'
 import { homes } from '../mesh/fetching/homes.js'
 import { geometryOf } from '../mesh/fetching/pieces.js'
@@ -24,7 +25,7 @@ export async function isAtNearPeer(blob: StoredBlob, site: SiteView): Promise<bo
     for await (const { have } of swarm.follow(
       peer,
       { digest: blob.digest, scope, fetch: false },
-      deadline(ANSWER_MS, signal),
+      deadlineBy(patientClock.after, ANSWER_MS, signal),
     ))
       return have !== undefined && Bitmap.parse(have.bitmap, geometryOf(blob.size).pieces)?.full === true
     return false

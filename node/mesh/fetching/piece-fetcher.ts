@@ -10,7 +10,7 @@ import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES, isRoot, rootOf } from '../../../protocol/log/merkle.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
-import { deadline } from '../../../protocol/runtime/deadline.js'
+import { deadlineBy } from '../../../protocol/runtime/deadline.js'
 import { patientClock } from '../../../protocol/runtime/patient-clock.js'
 import { type Attempt, staggered } from '../../../protocol/runtime/staggered.js'
 import type { PieceAnswer, PieceAsk } from '../../../protocol/wire/swarm.js'
@@ -116,7 +116,7 @@ export class PieceFetcher {
 
   /** Starts a piece. If it fails, the error is thrown when the reader reaches it, not before. */
   #begun(index: number, signal: AbortSignal): Promise<FetchedPiece> {
-    const fetched = this.piece(index, deadline(DEADLINE_MS, signal))
+    const fetched = this.piece(index, deadlineBy(patientClock.after, DEADLINE_MS, signal))
     fetched.catch(() => undefined)
     return fetched
   }
