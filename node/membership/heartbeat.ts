@@ -50,6 +50,8 @@ const replySchema = z.object({
   syncRequestedAt: z.string().optional(),
   /** Interval until the next heartbeat; older primaries do not send one. */
   everyMs: z.number().positive().max(3_600_000).optional(),
+  /** The end of the primary's log, if this node is behind it. Older primaries do not tell. */
+  logNumber: z.number().optional(),
   /** A checkpoint for a witness to cosign. */
   cosign: z.string().max(4096).optional(),
 })
@@ -155,7 +157,7 @@ export class HeartbeatSender {
     await removal.note(false)
     this.#everyMs = learned.everyMs ?? EVERY_MS
     await this.#options.learn(learned)
-    const { cosign: _, everyMs: _pause, peers, ...lasting } = learned
+    const { cosign: _, everyMs: _pause, logNumber: _number, peers, ...lasting } = learned
     await this.#remember(JSON.stringify({ peers, ...lasting }))
   }
 

@@ -63,6 +63,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     await witnessing
       .consider(reply.cosign)
       .catch((error: unknown) => log.warn(errorFields(error), 'a checkpoint was not cosigned'))
+    follow.primaryIsAt(reply.logNumber ?? 0)
     // The list is complete: it contains every peer that the primary heard from lately.
     mesh.introduce(reply.peers, true)
     // In a large registry a run takes so long that the primary would take the node for offline.

@@ -83,6 +83,8 @@ export class LogFollower {
   #catching: Promise<void> | undefined
   /** True once the primary itself was heard since the start. A node that does not know the time cannot learn it from peers. */
   #heard = false
+  /** The end of the primary's log at the last heartbeat. */
+  #primaryNumber = 0
 
   constructor(options: LogFollowerOptions) {
     this.#options = options
@@ -125,8 +127,23 @@ export class LogFollower {
 
   /** Fetches missing entries. Runs only once at a time. */
   catchUp(): void {
+    this.#runAlone(() => this.#catchUp())
+  }
+
+  /**
+   * Takes the end of the primary's log from the reply to a heartbeat. If the hubs have not told of it by the next heartbeat, the node asks
+   * the primary. So a revocation does not wait until a silent hub has been given up.
+   */
+  primaryIsAt(number: number): void {
+    const { replica, hasHub } = this.#options
+    const isUntold = replica.current && replica.head.number < this.#primaryNumber
+    this.#primaryNumber = number
+    if (isUntold && hasHub() && !replica.contradiction && !replica.refusal) this.#runAlone(() => this.#fetchTail())
+  }
+
+  #runAlone(fetch: () => Promise<void>): void {
     if (this.#stop.signal.aborted) return
-    this.#catching ??= this.#catchUp().finally(() => {
+    this.#catching ??= fetch().finally(() => {
       this.#catching = undefined
     })
   }

@@ -297,7 +297,7 @@ export class Fleet {
   }
 
   async #heartbeat(node: NodeRecord, request: HttpRequest): Promise<Reply> {
-    const { members, witnesses } = this.#options
+    const { members, witnesses, metadata } = this.#options
     const status = await readJson(request, heartbeatSchema, MAX_HEARTBEAT_BYTES)
     const { cosignature, peersTag: knownTag, ...told } = this.#substantiated(status)
     if (cosignature !== undefined) witnesses.receive(node, cosignature)
@@ -307,6 +307,7 @@ export class Fleet {
     return json({
       peers: peersTag === knownTag ? undefined : peers,
       peersTag,
+      logNumber: status.position.number < metadata.head.number ? metadata.head.number : undefined,
       everyMs: members.pauseMs(status),
       ...(await members.syncOrders(node.id)),
       repositories: node.repositories,

@@ -115,6 +115,15 @@ describe('a node that listens to the primary', () => {
     assert.deepEqual([replica.head.number, resume.mock.callCount()], [0, 0])
   })
 
+  it('a node asks the primary for a change that its hub has not told of by the second heartbeat', async () => {
+    hasHub = true
+    feeds.push(singleChunk(batch(START)))
+    follow.primaryIsAt(1)
+    assert.equal(counts.requests, 0)
+    follow.primaryIsAt(1)
+    await until(async () => replica.head.number === 1)
+  })
+
   it('does not treat messages from before a sleep as new', async () => {
     let isRead = false
     feeds.push(
