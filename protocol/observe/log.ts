@@ -18,9 +18,11 @@ export interface RequestLine {
   ms: number
   bytes: number
   remote: string
+  error?: unknown
 }
 
 const SLOW_MS = 1000
+const CUT = 499
 
 export function logger(part: string, level: string, to?: DestinationStream): Logger {
   const timestamp = () => `,"time":"${new Date().toISOString()}"`
@@ -30,11 +32,14 @@ export function logger(part: string, level: string, to?: DestinationStream): Log
 export function logRequest(log: Logger, line: RequestLine): void {
   const { id, traced, method, path, status, ms, bytes } = line
   const read = method === 'GET' || method === 'HEAD'
-  const notable = !read || traced || status >= 500 || ms >= SLOW_MS
+  // The client sees only that its connection ended, so the reason is nowhere else.
+  const isBrokenOff = status === CUT && line.error !== undefined && read
+  const notable = !read || traced || status >= 500 || isBrokenOff || ms >= SLOW_MS
   if (!notable && !log.isLevelEnabled('debug')) return
   // Read the address only here, because it costs as much as a small reply.
   const fields = { id, method, path: masked(path), status, ms: Math.round(ms * 10) / 10, bytes, remote: line.remote }
-  log[notable ? 'info' : 'debug'](fields, 'request')
+  if (isBrokenOff) log.warn({ ...fields, ...errorFields(line.error) }, 'request')
+  else log[notable ? 'info' : 'debug'](fields, 'request')
 }
 
 /** Some clients put a token into the path (`npm logout` does). */
