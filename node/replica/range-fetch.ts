@@ -9,6 +9,7 @@ import { type KnownLog, ProvedRange } from '../../protocol/log/range.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { deadlineBy } from '../../protocol/runtime/deadline.js'
+import { staggered } from '../../protocol/runtime/staggered.js'
 import {
   decodeRange,
   MAX_RANGE,
@@ -22,6 +23,8 @@ export interface LogSource {
   name: string
   /** Asked only if no other source is available. */
   isReserve?: boolean
+  /** The source is a hub of this node's region. */
+  isHub?: boolean
   /** The primary decides what this node may see, and hides the entries of deleted repositories from every node. */
   mayHide?: boolean
   range(ask: RangeAsk, signal: AbortSignal): AsyncIterable<Uint8Array>
@@ -58,6 +61,8 @@ const AT_ONCE = 3
 /** One fetch ends early once its entries have this size. */
 const FETCH_BYTES = 8 * 1024 * 1024
 const DEADLINE_MS = 30_000
+/** If so few entries are missing, a second hub is asked after this time. A revocation must not wait until a dead hub is given up. */
+const SECOND_HUB = { entries: 16, afterMs: 400 }
 const REST_MS: Record<SourceRefusal, number> = { wrong: 600_000, silent: 60_000, absent: 5_000 }
 
 export class RangeFetch {
@@ -94,22 +99,29 @@ export class RangeFetch {
     return fetched
   }
 
-  async #part(log: KnownLog, start: number, held: (LogItem | undefined)[], signal: AbortSignal): Promise<FetchedRange> {
+  #part(log: KnownLog, start: number, held: (LogItem | undefined)[], signal: AbortSignal): Promise<FetchedRange> {
     // Among many distant peers, the first has rested before the last was asked, and the reserve's turn would never come.
     const tried = new Set<string>()
-    for (;;) {
-      const source = await this.#choose(tried, signal)
-      tried.add(source.name)
-      this.#count(source.name, 1)
-      try {
-        return await this.#ask(source, log, start, held, signal)
-      } catch (error) {
-        signal.throwIfAborted()
-        this.#leave(source, error)
-      } finally {
-        this.#count(source.name, -1)
+    const fromOneOf = (sources: () => LogSource[]) => async (stop: AbortSignal) => {
+      for (;;) {
+        const source = await this.#choose(sources, tried, stop)
+        tried.add(source.name)
+        this.#count(source.name, 1)
+        try {
+          return await this.#ask(source, log, start, held, stop)
+        } catch (error) {
+          stop.throwIfAborted()
+          this.#leave(source, error)
+        } finally {
+          this.#count(source.name, -1)
+        }
       }
     }
+    const { sources } = this.#options
+    const hubs = (): LogSource[] => sources().filter(({ isHub }) => isHub)
+    if (held.filter((item) => !item).length > SECOND_HUB.entries || hubs().length < 2) return fromOneOf(sources)(signal)
+    const { after } = this.#clock
+    return staggered([fromOneOf(sources), fromOneOf(hubs)], { staggerMs: SECOND_HUB.afterMs, after, signal })
   }
 
   async #ask(
@@ -153,13 +165,11 @@ export class RangeFetch {
   }
 
   /** Returns the least busy source that was not tried. Throws `unavailable` if there is none. */
-  async #choose(tried: ReadonlySet<string>, signal: AbortSignal): Promise<LogSource> {
+  async #choose(sources: () => LogSource[], tried: ReadonlySet<string>, signal: AbortSignal): Promise<LogSource> {
     for (;;) {
       signal.throwIfAborted()
       const nowMs = this.#clock.now()
-      const all = this.#options
-        .sources()
-        .filter(({ name }) => !tried.has(name) && (this.#resting.get(name) ?? 0) <= nowMs)
+      const all = sources().filter(({ name }) => !tried.has(name) && (this.#resting.get(name) ?? 0) <= nowMs)
       const others = all.filter(({ isReserve = false }) => !isReserve)
       const awake = others.length > 0 ? others : all
       if (awake.length === 0)

@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Level } from 'level'
 import type { ConnectedPeer, PeerRequestHandler } from '../../node/mesh/mesh.js'
 import { catchUp } from '../../node/replica/catch-up.js'
@@ -144,6 +145,18 @@ describe('a replica that is behind', () => {
     const sources = [...behind, { ...honest('primary', peer), isReserve: true }]
     const ranges = fetching(sources, node, { clock: { ...wallClock, now: () => nowMs } })
     assert.equal(await catchUp(node, ranges, stop.signal), true)
+  })
+
+  it('takes a new entry from the second hub before it has given up a silent first one', async () => {
+    await tell(node)
+    await publishMany(1, COUNT)
+    await node.receive([], await tell(peer))
+    const silent = counted('silent', async function* (_, asked) {
+      yield await sleep(60_000, Buffer.of(), { signal: asked })
+    })
+    const ranges = fetching([silent, honest('second', peer)].map((source) => ({ ...source, isHub: true })))
+    assert.equal(await catchUp(node, ranges, signal), true)
+    assert.deepEqual([silent.asks.length, ranges.refusals.silent], [1, 0])
   })
 
   it('a hub waits for its feed before it refuses a request for entries that it lacks', async (t) => {
