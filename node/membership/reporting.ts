@@ -15,17 +15,16 @@ import type { NodeBlobs } from '../cache/blobs.js'
 import type { Prefetch } from '../cache/prefetch.js'
 import type { LinkBytes } from '../link/bytes.js'
 import type { PrimaryLink } from '../link/link.js'
-import type { Mesh, PeerStatus } from '../mesh/mesh.js'
+import type { Mesh } from '../mesh/mesh.js'
 import type { LogFollower } from '../replica/follow.js'
 import type { Replica } from '../replica/replica.js'
 import { type HeartbeatReply, HeartbeatSender } from './heartbeat.js'
 import { rejoin } from './identity.js'
 import type { OwnIdentity } from './own-identity.js'
 import type { NodeRemoval } from './removal.js'
+import { reportedLinks } from './reported-links.js'
 import type { TrafficHistory } from './traffic-history.js'
 import { Witnessing } from './witness.js'
-
-const MOST_LINKS = 64
 
 export interface ReportingParts {
   own: OwnIdentity
@@ -93,7 +92,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       peers: mesh.members().length,
       version,
       site: settings.site,
-      links: linksOf(mesh.peers()),
+      links: reportedLinks(mesh, settings),
       traffic: {
         fromPrimary: parts.primary.received,
         fromPeers: parts.blobs.received,
@@ -111,11 +110,4 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     rejoin: sharedJoin && hasJoinedItself(node) ? () => rejoin(link, own.current, sharedJoin.secret) : undefined,
     onError: (error) => link.reachable && log.warn(errorFields(error), 'the heartbeat was not taken'),
   })
-}
-
-/** Hubs have many links, so only the nearest are reported. */
-function linksOf(peers: readonly PeerStatus[]): { node: string; rttMs?: number | undefined }[] {
-  const far = Number.POSITIVE_INFINITY
-  const nearest = peers.toSorted((a, b) => (a.rttMs ?? far) - (b.rttMs ?? far) || 0)
-  return nearest.slice(0, MOST_LINKS).map(({ node, rttMs }) => ({ node, rttMs }))
 }
