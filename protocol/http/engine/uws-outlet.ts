@@ -110,7 +110,8 @@ export class UwsOutlet implements Outlet {
       const [sent, full] = this.#size === undefined ? this.#writeSlice(rest) : this.#writeSized(rest, this.#size)
       at += sent
       if (sent > 0) taken(sent)
-      if (full) await this.#writable(taken)
+      if (this.#alive && !this.#listening) this.#listen(taken)
+      if (full) await this.#writable()
     }
   }
 
@@ -228,15 +229,21 @@ export class UwsOutlet implements Outlet {
     return [slice.byteLength, !taken]
   }
 
-  async #writable(taken: (bytes: number) => void): Promise<void> {
-    if (!this.#listening) {
-      this.#listening = true
-      this.#response.onWritable(() => {
-        taken(0)
-        this.#wake?.()
-        return true
-      })
-    }
+  /**
+   * A write of less than 16 KiB counts as sent even if the connection is full, and its rest stays in the library. Without a listener, the
+   * library sends that rest, and closes the connection 10 s later. With one, it sends the rest only when the response is written or corked.
+   */
+  #listen(taken: (bytes: number) => void): void {
+    this.#listening = true
+    this.#response.onWritable(() => {
+      this.#response.cork(() => undefined)
+      taken(0)
+      this.#wake?.()
+      return true
+    })
+  }
+
+  async #writable(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#wake = resolve
     })
