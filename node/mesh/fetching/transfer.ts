@@ -1,7 +1,7 @@
 /**
  * One blob on its way into this node, shared by all its readers. The plan decides which pieces to request from which source, and
- * piece-requests.ts fetches and verifies them. This class returns bytes in order while others still arrive. It finds the
- * sources itself: the blob's home (the node that fetches it for the others), the primary, and finally every connected peer.
+ * piece-requests.ts fetches and verifies them. This class returns bytes in order while others still arrive. source-search.ts finds the
+ * sources: the blob's home (the node that fetches it for the others), the primary, and finally every connected peer.
  *
  * A download, from beginning to end:
  *
@@ -36,6 +36,7 @@ import { PrimarySource } from './primary-source.js'
 import { type PieceRebuilder, releasedPart } from './rebuilder.js'
 import { ReceivedPieces, type VerifiedPiece } from './received-pieces.js'
 import { type Demand, PRIMARY, RequestPlan } from './request-plan.js'
+import { SourceSearch } from './source-search.js'
 import { STANDSTILL_MS, Standstill } from './standstill.js'
 import type { Swarm } from './swarm.js'
 import { TransferPeers } from './transfer-peers.js'
@@ -82,6 +83,7 @@ export class Transfer {
   readonly #primary: PrimarySource
   readonly #peers: TransferPeers
   readonly #standstill: Standstill
+  readonly #search: SourceSearch
   readonly #stall = new LongestStall()
   readonly #stop = new AbortController()
   readonly #work = new Set<Promise<void>>()
@@ -99,7 +101,6 @@ export class Transfer {
   #released = Number.POSITIVE_INFINITY
   #cancelTimer: () => void = () => undefined
   #cancelLinger: (() => void) | undefined
-  #wasPrimaryLate = false
   #pumping = false
   #awaitingRoom = false
   #closed = false
@@ -140,6 +141,14 @@ export class Transfer {
         this.#peers.restart()
         this.#pump()
       },
+    })
+    this.#search = new SourceSearch({
+      plan,
+      peers: this.#peers,
+      primary: this.#primary,
+      standstill: this.#standstill,
+      request: () => this.#pump(),
+      releasePeers: () => this.changed.beat(),
     })
     this.#endLeave = swarm.onLeave((peer) => {
       if (this.#requests.drop(peer)) this.#pump()
@@ -362,7 +371,7 @@ export class Transfer {
     const mayHelp = this.#plan.hasFarWindow && this.#primary.helps && this.#peers.mayHelp
     this.#plan.aloneMs = mayHelp ? tookMs / Math.max(this.#plan.fromPeers, 1) : undefined
     for (const late of this.#plan.overdue(nowMs)) {
-      this.#wasPrimaryLate ||= late.source === PRIMARY
+      this.#search.wasPrimaryLate ||= late.source === PRIMARY
       this.#requests.giveUp(late)
     }
     let full = false
@@ -373,12 +382,8 @@ export class Transfer {
     for (const ask of this.#plan.next(nowMs, room)) this.#run(this.#requests.send(ask))
     this.#pumping = false
     if (full) this.#awaitRoom()
-    else if (this.#plan.isMissingPieces && (this.#peers.hasLostHome || this.#idle)) this.#seek()
+    else if (this.#search.isDue && !this.#search.next()) this.#end('failed', this.#nobodyHas())
     this.#watchTime(nowMs)
-  }
-
-  get #idle(): boolean {
-    return this.#plan.underWay === 0 && !this.#plan.isWaitingForOthers && !this.#peers.isAwaitingUpdate
   }
 
   /** Updates from peers are frequent. While enough pieces are in flight, they are taken into account when the next piece arrives. */
@@ -397,44 +402,8 @@ export class Transfer {
     )
   }
 
-  /** Called when nothing is in flight, or the home is gone. The next source is the home, then the primary, then every peer. */
-  #seek(): void {
-    if (!this.#plan.usesPrimary && this.#peers.seekHome()) return
-    if (!this.#plan.usesPrimary && this.#mayAskPrimary) {
-      this.#plan.usesPrimary = true
-      if (this.#plan.have.count > 0) this.#peers.watchHomes()
-      this.#pump()
-    } else if (this.#idle && !this.#peers.askEveryPeer() && !this.#seekStandIn() && !this.#standstill.wait()) {
-      if (!this.#retryLatePrimary()) this.#end('failed', this.#nobodyHas())
-    }
-  }
-
-  /** A late primary is given up early in favour of peers. If they cannot help, it is asked once more. */
-  #retryLatePrimary(): boolean {
-    if (!this.#wasPrimaryLate || this.#plan.isPrimaryLastResort || !this.#primary.reachable) return false
-    this.#plan.isPrimaryLastResort = true
-    this.#plan.usesPrimary = true
-    this.#pump()
-    return true
-  }
-
   #nobodyHas(): RegistryError {
     return blobUnavailable(this.#parts.stored, this.#parts.name, this.#primary.reachable)
-  }
-
-  /** After an outage, the home tries the primary first, even if the primary is not yet known to be back. */
-  get #mayAskPrimary(): boolean {
-    const wasCutOff = this.#standstill.hasStood || (this.#peers.cutOff && this.#plan.have.count > 0)
-    if (!wasCutOff) return this.#primary.helps
-    return this.#peers.isOwnHome ? !this.#primary.isPaused : this.#primary.helps && this.#standstill.isGraceOver
-  }
-
-  /** Releases peers that wait for this node without waiting for an answer, because one of them may become the stand-in. */
-  #seekStandIn(): boolean {
-    if (this.#primary.reachable) return false
-    const found = this.#peers.seekStandIn()
-    this.changed.beat()
-    return found
   }
 
   #watchTime(nowMs: number): void {
