@@ -59,6 +59,8 @@ export class Standstill {
   wait(): boolean {
     const { clock, hasAnswered, retry } = this.#parts
     if (this.#arrivedMs === undefined) return false
+    // The primary's return from an earlier outage says nothing about this one.
+    if (!this.#isActive) this.#backMs = undefined
     const nowMs = clock.now()
     const askedSinceMs = Math.max(this.#backMs ?? Number.POSITIVE_INFINITY, this.#arrivedMs)
     if (nowMs - this.#arrivedMs >= STANDSTILL_MS || nowMs - askedSinceMs >= REACHABLE_MS) return false

@@ -63,3 +63,17 @@ test('after an outage, a node that is not the home leaves the primary to the hom
   for (let round = 0; round < 3; round++) await again()
   assert.ok(standstill.isGraceOver)
 })
+
+test('a transfer waits through a second outage, even if it notices that one late', async () => {
+  let isReachable = true
+  const { clock, standstill } = standing(() => isReachable)
+  standstill.arrived()
+  standstill.wait()
+  await clock.run(() => false)
+  standstill.arrived()
+  isReachable = false
+  clock.after(20_000, () => undefined)
+  await clock.run(() => false)
+  while (standstill.wait()) await clock.run(() => false)
+  assert.ok(clock.elapsedMs >= STANDSTILL_MS, `${clock.elapsedMs} ms`)
+})
