@@ -1,7 +1,8 @@
-/** Adds a gap to the guards that nodes apply by themselves while an offline node lacks changes, such as a new block. */
+/** Adds a gap to the guards that nodes apply by themselves while a node lacks changes, because it is offline or rejects the log. */
 import { isWithinLimits } from '../../../protocol/access/rule.js'
 import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { NodeView } from '../../fleet/node-views.js'
 import type { Nodes } from '../../fleet/nodes.js'
 import { gapAbout } from './guard-row.js'
 
@@ -23,19 +24,28 @@ export async function withOfflineNodes(
   rows: readonly GuardRow[],
   repositories: readonly RepositoryRecord[],
 ): Promise<GuardRow[]> {
-  const behind = (await nodes.list()).filter(
-    ({ state, replacedBy, lag }) => state === 'offline' && replacedBy === undefined && lag !== 0,
-  )
+  const behind = (await nodes.list()).filter((node) => isOfflineAndBehind(node) || rejectsLog(node))
   return rows.map((row) => {
     if (behind.length === 0 || row.state !== 'on' || !APPLIED_BY_NODES.has(row.guard)) return row
     const keys = new Set(row.repositories)
     const guarded = repositories.filter(({ key }) => keys.has(key))
     const serving = behind.filter((node) => guarded.some((record) => isWithinLimits(node.repositories, record)))
-    const gaps = gapAbout(
-      serving.map(({ id, name }) => name || id),
-      '/admin/nodes',
-      (names) => `Offline nodes lack the latest changes, and may still serve what this guard now refuses: ${names}.`,
-    )
+    const gap = (isNamed: (node: NodeView) => boolean, who: string): GuardRow['gaps'] =>
+      gapAbout(
+        serving.filter(isNamed).map(({ id, name }) => name || id),
+        '/admin/nodes',
+        (names) => `${who} lack the latest changes, and may still serve what this guard now refuses: ${names}.`,
+      )
+    const gaps = [...gap(isOfflineAndBehind, 'Offline nodes'), ...gap(rejectsLog, 'Nodes that reject the signed log')]
     return { ...row, gaps: [...gaps, ...row.gaps] }
   })
+}
+
+function isOfflineAndBehind({ state, replacedBy, lag }: NodeView): boolean {
+  return state === 'offline' && replacedBy === undefined && lag !== 0
+}
+
+/** The lag of such a node says nothing, since it counts in another history. */
+function rejectsLog({ state, heartbeat }: NodeView): boolean {
+  return state === 'online' && heartbeat?.contradiction !== undefined
 }
