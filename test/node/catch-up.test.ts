@@ -148,7 +148,7 @@ describe('a replica that is behind', () => {
   })
 
   it('takes a new entry from the second hub before it has given up a silent first one', async () => {
-    await tell(node)
+    await catchUp(node, fetching([honest('first', peer)]), signal)
     await publishMany(1, COUNT)
     await node.receive([], await tell(peer))
     const silent = counted('silent', async function* (_, asked) {
