@@ -133,6 +133,8 @@ export function clientPort(
     onTlsFault: (error) => log.warn(errorFields(error), 'the certificate was not renewed'),
     publicUrls,
     trustedProxies,
+    // A client that limits its rate reads megabytes from its buffers, and seems idle for minutes.
+    patience: { downloadIdleMs: 300_000 },
     // Cached replies skip the handler, which enforces the limit for downloads.
     ...(rates.downloads === 0 && { hot }),
     log: (entry) => {

@@ -4,6 +4,7 @@
  * rest of the request's body is discarded.
  */
 import { setImmediate } from 'node:timers/promises'
+import { RegistryError } from '../errors.js'
 import { negotiate } from './conditional.js'
 import { Inbox, type IncomingRequest } from './incoming.js'
 import type { Outlet } from './outlet.js'
@@ -15,6 +16,8 @@ import { ResponseWriter, sentSize } from './writer.js'
 export interface Patience {
   /** The connection is closed if no byte moves in the expected direction for this long. */
   idleMs: number
+  /** The same while a reply of known length is sent. Default: `idleMs`. */
+  downloadIdleMs?: number
   /**
    * How long, and how many bytes, to keep reading a body that nobody needs, so that a client that is busy sending gets to see the reply.
    */
@@ -111,7 +114,9 @@ export class HttpExchange {
     this.incoming.remember()
     const waitsForClient = (this.receiving && this.#inbox?.paused === false) || this.#writer.waiting
     const idleMs = now - Math.max(this.#heardAt, this.#writer.movedAt)
-    if (waitsForClient && idleMs > this.#context.patience.idleMs) this.cut()
+    const { patience } = this.#context
+    const limitMs = (this.#writer.isSized ? patience.downloadIdleMs : undefined) ?? patience.idleMs
+    if (waitsForClient && idleMs > limitMs) this.#cutIdle(limitMs)
     // Reading a body can leave the engine's own timer running, however long the handler still needs.
     else if (waitsForClient || this.#inbox) this.#out.holdOpen()
   }
@@ -123,6 +128,11 @@ export class HttpExchange {
       this.#out.close()
     }
     this.#lose()
+  }
+
+  #cutIdle(limitMs: number): void {
+    this.#error ??= new RegistryError('invalid', `The client moved no bytes for ${limitMs / 1000} s`)
+    this.cut()
   }
 
   async #run(ready: Reply | Promise<Reply>, close: boolean): Promise<void> {

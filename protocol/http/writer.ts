@@ -18,6 +18,8 @@ export class ResponseWriter {
   #alive = true
   /** The client has not accepted the current chunk yet. */
   waiting = false
+  /** A body of known length has begun. */
+  isSized = false
   /** Number of bytes of the body that were sent. */
   bytes = 0
   /** When the client last accepted bytes. */
@@ -59,6 +61,7 @@ export class ResponseWriter {
   /** Sends the rest of a body of `size` bytes, after the head and `sent` bytes. */
   async rest(rest: Uint8Array | AsyncIterable<Uint8Array>, sent: number, size: number): Promise<void> {
     this.bytes = sent
+    this.isSized = true
     if (!(rest instanceof Uint8Array)) return this.#exactly(rest, size)
     await this.#write(rest)
     this.#finish()
@@ -96,6 +99,7 @@ export class ResponseWriter {
   }
 
   #begin(reply: Reply, size: number | undefined, close: boolean): void {
+    this.isSized = size !== undefined
     if (this.#alive) this.#out.begin(new ReplyHead(reply, this.#request.id), size, close)
   }
 

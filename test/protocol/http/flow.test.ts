@@ -260,6 +260,32 @@ withEachEngine('clients that stop reading or sending are disconnected', async (t
   assert.deepEqual(statuses, [499, 499])
 })
 
+withEachEngine(
+  'a download may pause for longer than an upload, and the log says why a client was cut off',
+  async (t) => {
+    const reasons: string[] = []
+    const { port } = await serving(
+      t,
+      async (request) => {
+        for await (const _ of request.body);
+        return { status: 200, headers: {}, body: pattern(64 * MIB) }
+      },
+      { patience: { idleMs: 100, downloadIdleMs: 600_000 }, log: ({ error }) => reasons.push(String(error)) },
+    )
+    const reader = await RawClient.open(port)
+    reader.socket.pause()
+    await reader.send(GET)
+    for (let cut = 0; cut < 5; cut++) {
+      const sender = await RawClient.open(port)
+      await sender.send('PUT /up HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\nhello')
+      await sender.untilClosed()
+    }
+    assert.equal(reasons.filter((reason) => reason.includes('moved no bytes for 0.1 s')).length, 5)
+    assert.equal(await digestOfBody(reader, 64 * MIB), sha256(patternBytes(0, 64 * MIB)))
+    reader.end()
+  },
+)
+
 withCurl('uploads above the maximum number are refused with 503', async (t) => {
   const release = gate()
   const started = gate()
