@@ -1,5 +1,6 @@
 /** Every node pulls a new image at the same moment, and the kernel counts the bytes on each line. */
 import type { Context, Row } from '../bench.js'
+import type { OfficeProcess } from '../rig/office.js'
 import { metric } from '../rig/rest.js'
 import { pause } from '../rig/until.js'
 import { median } from '../statistics.js'
@@ -26,7 +27,7 @@ export async function copyRows(fleet: WideFleet, { quick, say }: Context): Promi
   const rounds: PullRound[] = []
   for (let at = 1; at <= (quick ? 1 : 3); at++) {
     say(`everybody pulls image ${at}`)
-    rounds.push(await pullRound(fleet, `pulled-${at}`))
+    rounds.push(await pullRound(fleet, `pulled-${at}`, say))
   }
   const what = `${fleet.nodes.length} nodes pull one image of 48 MiB`
   const worst = rounds.map(({ intoSites }) => Math.max(...intoSites))
@@ -72,26 +73,28 @@ export async function copyRows(fleet: WideFleet, { quick, say }: Context): Promi
   ]
 }
 
-async function pullRound(fleet: WideFleet, name: string): Promise<PullRound> {
+async function pullRound(fleet: WideFleet, name: string, say: Context['say']): Promise<PullRound> {
   const image = await pushImage(fleet, name, LAYER_BYTES)
   const { primary, regions } = fleet.network
   const sites = regions.flatMap((region) => region.sites)
-  const pieces = await growthOf(fleet.nodes, ({ url }) => metric(url, 'cairn_peer_received_bytes_total'))
+  const pieces = await growthOf(fleet.nodes, (node) =>
+    twice(node, (url) => metric(url, 'cairn_peer_received_bytes_total'), say),
+  )
   const intoSites = await growthOf(sites, ({ line }) => line.received())
   const outOfSites = await growthOf(sites, ({ line }) => line.sent())
   const intoRegions = await growthOf(regions, ({ backbone }) => backbone.received())
   const sentBefore = await primary.sent()
   const startedAt = performance.now()
   const failures: string[] = []
+  // A failed pull is a result of its own. It is repeated, since the copies count only if every node has the image.
   await Promise.all(
-    fleet.nodes.map(({ url, process }) => {
-      const pull = () => pullImage(url, image, fleet.rest.authorization)
-      // A failed pull is a result of its own. It is repeated, since the copies count only if every node has the image.
-      return pull().catch((error: unknown) => {
-        failures.push(`${error}; the node's last words: ${process.lastWords().split('\n').at(-1)}`)
-        return pause(RETRY_MS).then(pull)
-      })
-    }),
+    fleet.nodes.map((node) =>
+      twice(
+        node,
+        (url) => pullImage(url, image, fleet.rest.authorization),
+        (why) => failures.push(why),
+      ),
+    ),
   )
   const copies = (grown: number[]) => grown.map((bytes) => bytes / image.bytes)
   return {
@@ -103,4 +106,23 @@ async function pullRound(fleet: WideFleet, name: string): Promise<PullRound> {
     primary: ((await primary.sent()) - sentBefore) / image.bytes,
     pieces: copies(await pieces()),
   }
+}
+
+/** Asks a node once more after a failure. Both failures are described with their cause, and with what the node last printed. */
+async function twice<T>(
+  { url, process }: OfficeProcess,
+  ask: (url: string) => Promise<T>,
+  onFailure: (why: string) => unknown,
+): Promise<T> {
+  const describe = (error: unknown, lines: number): string => {
+    const cause = error instanceof Error && error.cause ? ` (${error.cause})` : ''
+    return `${url}: ${error}${cause}; the node's last words: ${process.lastWords().split('\n').slice(-lines).join('\n')}`
+  }
+  try {
+    return await ask(url)
+  } catch (error) {
+    onFailure(describe(error, 1))
+  }
+  await pause(RETRY_MS)
+  return ask(url).catch((error: unknown) => Promise.reject(new Error(describe(error, 30))))
 }
