@@ -156,6 +156,21 @@ describe('a content store in a bucket', { ...s3Missing }, () => {
     }
   })
 
+  it('readers that pause leave their connections to others, and still get every byte', async (t) => {
+    const location = bucketLocation(service.url('paused'))
+    const bucket = await S3Bucket.open({ location, guard: guard(['127.0.0.1']), heldMs: 500, pauseMs: 1 })
+    t.after(() => bucket.close())
+    const bytes = randomBytes(MIB)
+    await bucket.put('object', bytes)
+    const readers = Array.from({ length: 70 }, () => bucket.stream('object', 0, MIB)[Symbol.asyncIterator]())
+    const firsts: Uint8Array[] = []
+    for (const reader of readers) firsts.push((await reader.next()).value)
+    for (const [at, reader] of readers.entries()) {
+      const rest = await collect({ [Symbol.asyncIterator]: () => reader })
+      assert.ok(Buffer.concat([firsts[at] ?? assert.fail(), rest]).equals(bytes))
+    }
+  })
+
   it('opens no socket to an address that is not allowed', async () => {
     const before = service.requests.length
     for (const host of ['127.0.0.1', 'localhost']) {

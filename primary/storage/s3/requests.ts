@@ -44,6 +44,8 @@ export interface S3RequestsOptions {
   tracing?: Tracing | undefined
   /** Average pause before the first repetition; it doubles with each further one. Default 200 ms. */
   pauseMs?: number
+  /** How long the consumer of a stream may pause before its connection is freed for others. Default 30 s. */
+  heldMs?: number
 }
 
 export interface S3RequestOptions {
@@ -98,16 +100,18 @@ export class S3Requests {
   /** Readers compare all bytes with the hash tree of the blob, so a service that refuses checksums can do without them. */
   readonly #plain: Sender
   readonly #pauseMs: number
+  readonly #heldMs: number
   #sender: Sender
 
   private constructor(
     client: (checksums: 'WHEN_SUPPORTED' | 'WHEN_REQUIRED') => S3Client,
-    { location, pauseMs = 200 }: S3RequestsOptions,
+    { location, pauseMs = 200, heldMs = REQUEST_MS }: S3RequestsOptions,
   ) {
     this.#plain = { client: client('WHEN_REQUIRED'), hasChecksums: false }
     const isPlain = process.env.AWS_REQUEST_CHECKSUM_CALCULATION?.toUpperCase() === 'WHEN_REQUIRED'
     this.#sender = isPlain ? this.#plain : { client: client('WHEN_SUPPORTED'), hasChecksums: true }
     this.#location = location
+    this.#heldMs = heldMs
     this.#pauseMs = pauseMs
   }
 
@@ -214,22 +218,27 @@ export class S3Requests {
         return step.finally(() => clearTimeout(timer))
       }
       let chunks: AsyncIterator<Uint8Array> | undefined
+      let held: NodeJS.Timeout | undefined
       try {
         const abortSignal = signal ? AbortSignal.any([late.signal, signal]) : late.signal
         const answer = await inTime(this.#sender.client.send(command(at), { abortSignal }))
         chunks = bodyOf(answer, end - at)[Symbol.asyncIterator]()
         for (let next = await inTime(chunks.next()); !next.done; next = await inTime(chunks.next())) {
           const chunk = next.value.subarray(0, end - at)
+          held = setTimeout(() => late.abort(), this.#heldMs).unref()
           yield chunk
+          clearTimeout(held)
           at += chunk.length
           attempt = 1
         }
         if (at < end) throw new Error('the object ended early')
       } catch (error) {
         signal?.throwIfAborted()
+        if (at === end) return
         if (attempt === ATTEMPTS || !isTemporary(error, attempt)) throw this.#explained(error)
         await this.#pause(attempt++, signal)
       } finally {
+        clearTimeout(held)
         await chunks?.return?.()
       }
     }
