@@ -124,6 +124,10 @@ it('a node that has begun to receive a file from a slow upstream rebuilds the re
 })
 
 it('a node fetches the blob whole if its hub sends a patch that gives wrong bytes', async () => {
+  // On a faster line, the whole blob could arrive before a busy machine has tried the patch.
+  await start('porto', 50_000)
+  // A peer that has only just connected counts as near, and no patch is needed for a blob that a near peer has.
+  await untilMeshed([...running.keys()].map(urlOf))
   const next = await publish('files/app/4/app.tgz', build(4))
   await download('lisbon', 'files/app/4/app.tgz', next)
   for (const folder of [join(settings.get('hub')?.data ?? '', 'patches'), join(fleet.dir, 'primary/patches')]) {
@@ -132,7 +136,6 @@ it('a node fetches the blob whole if its hub sends a patch that gives wrong byte
     for (const [at, file] of files.entries())
       await writeFile(file, Buffer.concat([patches.at(at - 1) ?? assert.fail(), Buffer.alloc(99_999)]))
   }
-  await start('porto', 400_000)
   await download('porto', 'files/app/4/app.tgz', next)
   assert.equal(await metric(urlOf('porto'), 'cairn_patch_failures_total'), 1)
 })
