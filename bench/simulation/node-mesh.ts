@@ -86,8 +86,15 @@ export class NodeMesh implements Neighbours {
     return handler
   }
 
-  onJoin(listener: (peer: string) => void): void {
+  onJoin(listener: (peer: string) => void): () => void {
     this.#joined.add(listener)
+    return () => this.#joined.delete(listener)
+  }
+
+  onNear(listener: (peer: string) => void): () => void {
+    return this.onJoin((peer) => {
+      if (this.near(peer)) listener(peer)
+    })
   }
 
   onLeave(listener: (member: ConnectedPeer) => void): () => void {

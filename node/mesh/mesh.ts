@@ -112,6 +112,7 @@ export class Mesh {
   readonly #requests: RequestStreams
   readonly #locations: PeerLocations
   readonly #joinListeners = new Set<(member: ConnectedPeer) => void>()
+  readonly #nearListeners = new Set<(peer: string) => void>()
   readonly #leaveListeners = new Set<(member: ConnectedPeer) => void>()
   #gossipHandler: GossipHandler = () => 'ignore'
   #node: MeshNode | undefined
@@ -136,6 +137,9 @@ export class Mesh {
       own: { site, region, hub },
       rttMs: (peer) => this.#rttMs(peer),
       ask: (peer, asking) => this.#requests.request(peer, 'about', Buffer.of(), asking),
+      onNear: (peer) => {
+        for (const listener of this.#nearListeners) listener(peer)
+      },
       clock: wallClock,
     })
     this.handle('certificate', (from, payload) => this.#renewed(from, payload))
@@ -267,6 +271,12 @@ export class Mesh {
   onJoin(listener: (member: ConnectedPeer) => void): () => void {
     this.#joinListeners.add(listener)
     return () => this.#joinListeners.delete(listener)
+  }
+
+  /** Reports each new peer of this node's site, as soon as its location is known. */
+  onNear(listener: (peer: string) => void): () => void {
+    this.#nearListeners.add(listener)
+    return () => this.#nearListeners.delete(listener)
   }
 
   onLeave(listener: (member: ConnectedPeer) => void): () => void {

@@ -11,6 +11,7 @@ export type Neighbours = Pick<
   | 'isTopLevel'
   | 'isRelayed'
   | 'blame'
+  | 'onNear'
   | 'onLeave'
   | 'request'
   | 'handle'

@@ -90,6 +90,10 @@ export class SimulatedMesh implements Neighbours {
     this.#standing.blame(peer, offence)
   }
 
+  onNear(): () => void {
+    return () => undefined
+  }
+
   onLeave(): () => void {
     return () => undefined
   }

@@ -21,6 +21,8 @@ export interface PeerLocationsOptions {
   rttMs: (peer: string) => number | undefined
   /** Sends the "about" request. */
   ask: (peer: string, options: { signal: AbortSignal; limit: number }) => AsyncIterable<Uint8Array>
+  /** Called when a new peer has turned out to be at this node's site. */
+  onNear: (peer: string) => void
   clock: TimerClock
 }
 
@@ -30,6 +32,8 @@ const ABOUT_MS = 5000
 const [RETRY_MIN_MS, RETRY_MAX_MS] = [1000, 60_000]
 /** Typical of one building or one town. */
 const NEAR_MS = 5
+/** The interval at which a new peer's first round trip is looked for. */
+const MEASURED_POLL_MS = 500
 /** What a node reports about itself to every new peer; unknown fields are ignored. */
 const about = z.object({
   site: z.string().max(256).optional(),
@@ -50,10 +54,15 @@ export class PeerLocations {
 
   /** True if the peer is at this node's site: by name if both have one, otherwise by the measured round trip. */
   near(peer: string): boolean {
+    return this.#isKnownNear(peer) ?? true
+  }
+
+  /** Returns undefined while neither names nor a round trip tell. */
+  #isKnownNear(peer: string): boolean | undefined {
     const [own, other] = [this.#options.own.site, this.#others.get(peer)?.site]
     if (own !== undefined && other !== undefined) return own === other
     const rttMs = this.#options.rttMs(peer)
-    return rttMs === undefined || rttMs <= NEAR_MS
+    return rttMs === undefined ? undefined : rttMs <= NEAR_MS
   }
 
   siteOf(peer: string): string | undefined {
@@ -83,12 +92,20 @@ export class PeerLocations {
     yield Buffer.from(JSON.stringify(this.#options.own))
   }
 
-  /** Asks a new peer for its location until it answers or disconnects: a busy peer may miss several requests. */
+  /** Finds out where a new peer is. */
   async meet(peer: string): Promise<void> {
     this.forget(peer)
     const connected = new AbortController()
     const { signal } = connected
     this.#connected.set(peer, connected)
+    await this.#learn(peer, signal)
+    while (!signal.aborted && this.#isKnownNear(peer) === undefined)
+      await pause(this.#options.clock, MEASURED_POLL_MS, signal)
+    if (!signal.aborted && this.near(peer)) this.#options.onNear(peer)
+  }
+
+  /** Asks the peer for its location until it answers or disconnects: a busy peer may miss several requests. */
+  async #learn(peer: string, signal: AbortSignal): Promise<void> {
     for (let retryMs = RETRY_MIN_MS; !signal.aborted; retryMs = Math.min(2 * retryMs, RETRY_MAX_MS)) {
       try {
         const location = await this.#ask(peer, signal)

@@ -57,6 +57,8 @@ export interface Swarm {
   reportSilent(peer: string): void
   /** Reports wrong bytes; the peer is banned. */
   reportWrongPiece(peer: string): void
+  /** Reports each new peer of this node's site. The returned function removes the listener. */
+  onNear(listener: (peer: string) => void): () => void
   /** The returned function removes the listener. */
   onLeave(listener: (peer: string) => void): () => void
 }
@@ -252,6 +254,10 @@ export class MeshSwarm implements Swarm {
 
   reportWrongPiece(peer: string): void {
     this.#mesh.blame(peer, 'wrong_piece')
+  }
+
+  onNear(listener: (peer: string) => void): () => void {
+    return this.#mesh.onNear(listener)
   }
 
   onLeave(listener: (peer: string) => void): () => void {

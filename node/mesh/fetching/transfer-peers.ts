@@ -58,6 +58,7 @@ const HOME_DELAY_MS = 250
 
 export class TransferPeers {
   readonly #parts: TransferPeersParts
+  readonly #endNear: () => void
   readonly #followed = new Map<string, Followed>()
   /** Homes that were tried, and peers that were given up. */
   readonly #tried = new Set<string>()
@@ -79,6 +80,7 @@ export class TransferPeers {
 
   constructor(parts: TransferPeersParts) {
     this.#parts = parts
+    this.#endNear = parts.swarm.onNear((peer) => this.#askNewPeer(peer))
   }
 
   /** True while the first update of a peer is outstanding. */
@@ -253,6 +255,13 @@ export class TransferPeers {
     }
   }
 
+  /** A node that has just started begins transfers before it is connected to its site, where the blob may be already. */
+  #askNewPeer(peer: string): void {
+    const { swarm, scope } = this.#parts
+    if (this.#followed.size < FOLLOWED && !this.#followed.has(peer) && swarm.isEntitled(peer, scope))
+      this.#follow(peer, false, HOME_DELAY_MS)
+  }
+
   /** Follows the peer if there is room, or in place of a farther one. */
   #consider(peer: string): void {
     if (this.#followed.has(peer)) return
@@ -290,6 +299,7 @@ export class TransferPeers {
   }
 
   close(reason: unknown): void {
+    this.#endNear()
     for (const { stop } of this.#followed.values()) stop.abort(reason)
   }
 

@@ -5,19 +5,21 @@ import { type NodeLocation, PeerLocations } from '../../../node/mesh/connections
 import { RegistryError } from '../../../protocol/errors.js'
 
 /** A node at site "a" whose peers answer with what `tell` returns, or not at all. */
-function newLocations(tell: (signal: AbortSignal) => Promise<NodeLocation>) {
+function newLocations(tell: (signal: AbortSignal) => Promise<NodeLocation>, rttMs: () => number | undefined = () => 1) {
   const clock = new Timeline()
   const askedMs: number[] = []
+  const reported: string[] = []
   const locations = new PeerLocations({
     own: { site: 'a' },
-    rttMs: () => 1,
+    rttMs,
+    onNear: (peer) => reported.push(peer),
     ask: async function* (_, { signal }) {
       askedMs.push(clock.elapsedMs)
       yield Buffer.from(JSON.stringify(await tell(signal)))
     },
     clock,
   })
-  return { clock, askedMs, locations }
+  return { clock, askedMs, reported, locations }
 }
 
 function silence(signal: AbortSignal): Promise<never> {
@@ -59,4 +61,24 @@ test('a peer that has disconnected is not asked again, and its late answer is ig
   await met
   assert.ok(locations.near('peer'))
   assert.equal(askedMs.length, 1)
+})
+
+test('a new peer without a site is reported as near only after a short round trip was measured', async () => {
+  for (const [measuredMs, expected] of [
+    [1, ['peer']],
+    [40, []],
+  ] as const) {
+    let rttMs: number | undefined
+    const { clock, reported, locations } = newLocations(
+      async () => ({}),
+      () => rttMs,
+    )
+    const met = locations.meet('peer')
+    await clock.run(() => false, 7000)
+    assert.equal(reported.length, 0)
+    rttMs = measuredMs
+    await clock.run(() => false)
+    await met
+    assert.deepEqual(reported, expected)
+  }
 })
