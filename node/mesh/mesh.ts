@@ -28,6 +28,7 @@ import {
 } from './connections/gossip.js'
 import { DIAL_MS, type MeshNode, newMeshNode, peerStoreSweep } from './connections/libp2p.js'
 import { type NodeLocation, PeerLocations } from './connections/locations.js'
+import { pingConnections } from './connections/ping.js'
 import { isRelayed, relayedAddresses, relayForPeers } from './connections/relay.js'
 import { type Offence, type RateLimitedAction, Reputation } from './connections/reputation.js'
 import type { PeerRequestOptions } from './connections/request-client.js'
@@ -166,6 +167,7 @@ export class Mesh {
     this.#dialer = this.#newDialer(node)
     this.#sweepPeerStore = peerStoreSweep(node, this.#members)
     this.#relayed = relayForPeers(node, (peer) => this.#requests.forget(peer))
+    pingConnections(node, (peer) => this.#locations.review(peer))
     node.addEventListener('peer:connect', ({ detail }) => this.#connected(detail))
     node.addEventListener('peer:disconnect', ({ detail }) => this.#disconnected(detail))
     node.addEventListener('peer:discovery', ({ detail }) =>

@@ -16,7 +16,6 @@ import { privateKeyOf } from '../../membership/key.js'
 import { corkWrites } from './corking.js'
 import { type MulticastOptions, multicastDiscovery } from './multicast.js'
 import { speaksOther } from './negotiation.js'
-import { pingConnections } from './ping.js'
 import { type CertificateExchange, SECURED, secured } from './secured.js'
 
 export type MeshNode = Libp2p<{
@@ -95,7 +94,6 @@ export async function newMeshNode(options: MeshNodeOptions): Promise<MeshNode> {
     },
     start: false,
   })
-  pingConnections(node)
   node.addEventListener('connection:open', ({ detail }) => corkWrites(detail))
   return node
 }

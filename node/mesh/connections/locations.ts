@@ -32,8 +32,6 @@ const ABOUT_MS = 5000
 const [RETRY_MIN_MS, RETRY_MAX_MS] = [1000, 60_000]
 /** Typical of one building or one town. */
 const NEAR_MS = 5
-/** The interval at which a new peer's first round trip is looked for. */
-const MEASURED_POLL_MS = 500
 /** What a node reports about itself to every new peer; unknown fields are ignored. */
 const about = z.object({
   site: z.string().max(256).optional(),
@@ -47,6 +45,8 @@ export class PeerLocations {
   readonly #others = new Map<string, NodeLocation>()
   /** Aborted when the peer disconnects. */
   readonly #connected = new Map<string, AbortController>()
+  /** Peers that have answered, and were not reported as near so far. */
+  readonly #unreported = new Set<string>()
 
   constructor(options: PeerLocationsOptions) {
     this.#options = options
@@ -99,9 +99,14 @@ export class PeerLocations {
     const { signal } = connected
     this.#connected.set(peer, connected)
     await this.#learn(peer, signal)
-    while (!signal.aborted && this.#isKnownNear(peer) === undefined)
-      await pause(this.#options.clock, MEASURED_POLL_MS, signal)
-    if (!signal.aborted && this.near(peer)) this.#options.onNear(peer)
+    if (signal.aborted) return
+    this.#unreported.add(peer)
+    this.review(peer)
+  }
+
+  /** Call this after each measurement of a round trip: a peer that was busy at first may turn out to be near. */
+  review(peer: string): void {
+    if (this.#isKnownNear(peer) && this.#unreported.delete(peer)) this.#options.onNear(peer)
   }
 
   /** Asks the peer for its location until it answers or disconnects: a busy peer may miss several requests. */
@@ -129,6 +134,7 @@ export class PeerLocations {
     this.#connected.get(peer)?.abort()
     this.#connected.delete(peer)
     this.#others.delete(peer)
+    this.#unreported.delete(peer)
   }
 
   close(): void {

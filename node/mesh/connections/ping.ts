@@ -56,7 +56,7 @@ export class PingSchedule {
   }
 }
 
-export function pingConnections(node: Pick<Libp2p, 'addEventListener'>): void {
+export function pingConnections(node: Pick<Libp2p, 'addEventListener'>, onPinged: (peer: string) => void): void {
   const schedules = new Map<Connection, PingSchedule>()
   const pinging = new WeakSet<Connection>()
   const timer = setInterval(() => {
@@ -64,7 +64,10 @@ export function pingConnections(node: Pick<Libp2p, 'addEventListener'>): void {
       if (connection.status !== 'open') schedules.delete(connection)
       else if (schedule.tick(schedules.size) && !pinging.has(connection)) {
         pinging.add(connection)
-        void ping(connection).then(() => pinging.delete(connection))
+        void ping(connection).then(() => {
+          pinging.delete(connection)
+          onPinged(connection.remotePeer.toString())
+        })
       }
     }
   }, PING_TICK_MS).unref()

@@ -255,10 +255,14 @@ export class TransferPeers {
     }
   }
 
-  /** A node that has just started begins transfers before it is connected to its site, where the blob may be already. */
+  /**
+   * A node that has just started begins transfers before it is connected to its site, where the blob may be already. A peer that was given
+   * up gets another chance when it reconnects, since it may have restarted.
+   */
   #askNewPeer(peer: string): void {
     const { swarm, scope } = this.#parts
-    if (this.#followed.size < FOLLOWED && !this.#followed.has(peer) && swarm.isEntitled(peer, scope))
+    const near = [...this.#followed.keys()].filter((other) => swarm.near(other))
+    if (near.length < FOLLOWED && !this.#followed.has(peer) && swarm.isEntitled(peer, scope))
       this.#follow(peer, false, HOME_DELAY_MS)
   }
 

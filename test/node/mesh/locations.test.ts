@@ -63,22 +63,17 @@ test('a peer that has disconnected is not asked again, and its late answer is ig
   assert.equal(askedMs.length, 1)
 })
 
-test('a new peer without a site is reported as near only after a short round trip was measured', async () => {
-  for (const [measuredMs, expected] of [
-    [1, ['peer']],
-    [40, []],
-  ] as const) {
-    let rttMs: number | undefined
-    const { clock, reported, locations } = newLocations(
-      async () => ({}),
-      () => rttMs,
-    )
-    const met = locations.meet('peer')
-    await clock.run(() => false, 7000)
-    assert.equal(reported.length, 0)
+test('a new peer without a site is reported as near once, after its first short round trip', async () => {
+  let rttMs: number | undefined
+  const { reported, locations } = newLocations(
+    async () => ({}),
+    () => rttMs,
+  )
+  await locations.meet('peer')
+  const counts = [undefined, 40, 1, 1].map((measuredMs) => {
     rttMs = measuredMs
-    await clock.run(() => false)
-    await met
-    assert.deepEqual(reported, expected)
-  }
+    locations.review('peer')
+    return reported.length
+  })
+  assert.deepEqual(counts, [0, 0, 1, 1])
 })
