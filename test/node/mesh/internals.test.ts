@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { type Connection, type MessageStream, StreamMessageEvent } from '@libp2p/interface'
 import { type MeshNode, newMeshNode } from '../../../node/mesh/connections/libp2p.js'
 import type { MulticastOptions } from '../../../node/mesh/connections/multicast.js'
-import { PingSchedule, ping } from '../../../node/mesh/connections/ping.js'
+import { PingSchedule, ping, pingConnections } from '../../../node/mesh/connections/ping.js'
 import { wallClock } from '../../../protocol/runtime/clock.js'
 import { until } from '../../support/fleet.js'
 
@@ -25,6 +25,7 @@ async function started(t: TestContext, mdns?: MulticastOptions): Promise<MeshNod
     denied: () => false,
     gossip: {},
   })
+  pingConnections(node, () => undefined)
   await node.start()
   t.after(() => node.stop())
   return node
