@@ -26,10 +26,10 @@ import {
   MAX_GOSSIP_BYTES,
   validator,
 } from './connections/gossip.js'
-import { DIAL_MS, type MeshNode, newMeshNode, peerStoreSweep } from './connections/libp2p.js'
+import { DIAL_MS, dialTargets, type MeshNode, newMeshNode, peerStoreSweep } from './connections/libp2p.js'
 import { type NodeLocation, PeerLocations } from './connections/locations.js'
 import { pingConnections } from './connections/ping.js'
-import { isRelayed, relayedAddresses, relayForPeers } from './connections/relay.js'
+import { directAddresses, relayedAddresses, relayForPeers } from './connections/relay.js'
 import { type Offence, type RateLimitedAction, Reputation } from './connections/reputation.js'
 import type { PeerRequestOptions } from './connections/request-client.js'
 import { RequestStreams } from './connections/request-streams.js'
@@ -156,8 +156,7 @@ export class Mesh {
 
   /** Addresses at which other nodes can dial this one. */
   get addresses(): string[] {
-    const all = this.#running().getMultiaddrs()
-    return all.filter((address) => !isRelayed(address)).map(String)
+    return directAddresses(this.#running().getMultiaddrs())
   }
 
   async start(): Promise<void> {
@@ -171,7 +170,7 @@ export class Mesh {
     node.addEventListener('peer:connect', ({ detail }) => this.#connected(detail))
     node.addEventListener('peer:disconnect', ({ detail }) => this.#disconnected(detail))
     node.addEventListener('peer:discovery', ({ detail }) =>
-      this.introduce([{ peer: detail.id.toString(), addresses: detail.multiaddrs.map(String) }]),
+      this.introduce([{ peer: detail.id.toString(), addresses: directAddresses(detail.multiaddrs) }]),
     )
     const validated = validator({
       handler: (bytes, peer) => this.#gossipHandler(bytes, peer),
@@ -357,8 +356,8 @@ export class Mesh {
     try {
       const node = this.#running()
       const { addresses } = await node.peerStore.get(peerIdFromString(peer))
-      const direct = addresses.map((address) => address.multiaddr).filter((address) => !isRelayed(address))
-      if (direct.length > 0) await node.dial(direct, { signal: deadline(DIAL_MS) })
+      const direct = directAddresses(addresses.map((address) => address.multiaddr))
+      if (direct.length > 0) await node.dial(dialTargets(peer, direct), { signal: deadline(DIAL_MS) })
     } catch {
       // The peer still cannot be dialled, and the relayed connection remains.
     }
@@ -430,10 +429,7 @@ export class Mesh {
       connected: () => new Set(this.#members.keys()),
       allowed: (peer) => !this.reputation.isBanned(peer),
       dial: async ({ peer, addresses }, signal) => {
-        const targets = addresses.map((address) =>
-          multiaddr(address.includes('/p2p/') ? address : `${address}/p2p/${peer}`),
-        )
-        await node.dial(targets, { signal }).catch(async (error: unknown) => {
+        await node.dial(dialTargets(peer, addresses), { signal }).catch(async (error: unknown) => {
           const others = this.members().flatMap((member) => (this.isRelayed(member.peer) ? [] : [member.peer]))
           if (others.length === 0 || signal.aborted) throw error
           await node.dial(relayedAddresses(others, peer, random), { signal })

@@ -9,6 +9,7 @@ import type { Libp2p, PeerId } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
+import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { rawPublicKey } from '../../../protocol/log/checkpoint.js'
 import { provideWithResolvers } from '../../../protocol/runtime/with-resolvers.js'
@@ -51,6 +52,11 @@ const RELAYED = 32
 /** The peer id of a private key, for the certificate. */
 export async function peerOf(seed: Uint8Array): Promise<string> {
   return peerIdFromPrivateKey(await generateKeyPairFromSeed('Ed25519', seed)).toString()
+}
+
+/** Adds the peer's id to its addresses. Without it, libp2p accepts whoever answers there, and opens one connection for each dial. */
+export function dialTargets(peer: string, addresses: readonly string[]): Multiaddr[] {
+  return addresses.map((address) => multiaddr(address.includes('/p2p/') ? address : `${address}/p2p/${peer}`))
 }
 
 /** The returned node is not started. */

@@ -16,8 +16,12 @@ export function relayedAddresses(others: readonly string[], peer: string, random
   return shuffled.slice(0, TRIED).map(({ other }) => multiaddr(`/p2p/${other}/p2p-circuit/p2p/${peer}`))
 }
 
-export function isRelayed(address: Multiaddr): boolean {
-  return address.toString().includes('/p2p-circuit')
+/**
+ * Returns the addresses that need no relay. A node that was once reached through a relay announces that way too, and libp2p refuses a
+ * whole list that contains it.
+ */
+export function directAddresses(addresses: readonly Multiaddr[]): string[] {
+  return addresses.map(String).filter((address) => !address.includes('/p2p-circuit'))
 }
 
 /**

@@ -11,6 +11,7 @@ import type { MulticastOptions } from '../../../node/mesh/connections/multicast.
 import { PingSchedule, ping, pingConnections } from '../../../node/mesh/connections/ping.js'
 import { wallClock } from '../../../protocol/runtime/clock.js'
 import { until } from '../../support/fleet.js'
+import { localMulticast } from './local-multicast.js'
 
 type OpenedConnection = Connection & { maConn: MessageStream & { socket: Socket } }
 
@@ -81,16 +82,7 @@ test("a multicast question for the fleet's nodes postpones a node's own, and one
 })
 
 test('the multicast answer of a connected peer is skipped, and that of another peer is taken', async (t) => {
-  const network = new EventEmitter()
-  t.mock.method(dgram, 'createSocket', () => {
-    const socket = new EventEmitter()
-    network.on('packet', (packet: Buffer) => socket.emit('message', packet, {}))
-    return Object.assign(socket, {
-      bind: (_port: number, _address: string, done: () => void) => done(),
-      send: (packet: Buffer) => setImmediate(() => network.emit('packet', packet)),
-      close: (done: () => void) => done(),
-    })
-  })
+  localMulticast(t)
   const mdns = { fleet: 'acme', isConnected: () => false }
   const [known, other] = [await started(t, mdns), await started(t, mdns)]
   const node = await started(t, { ...mdns, isConnected: (peer) => peer === known.peerId.toString() })

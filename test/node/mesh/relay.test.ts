@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import type { Mesh } from '../../../node/mesh/mesh.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { until } from '../../support/fleet.js'
+import { localMulticast } from './local-multicast.js'
 import { newRig, type Rig, reached } from './rig.js'
 
 const never = new AbortController().signal
@@ -64,6 +65,35 @@ test('relayed nodes switch to a direct connection as soon as that is possible, a
       yield Buffer.from('direct')
     })
     assert.equal(String(await collect(a.request(b.self, 'reply', Buffer.of(), { signal: never, limit: 6 }))), 'direct')
+  }))
+
+test('many reviews at once open one direct connection to a relayed peer, which would ban the node for more', (t) =>
+  withRig(async (rig) => {
+    const [a, b, third] = [await rig.join('a'), await rig.join('b'), await rig.join('third')]
+    for (const mesh of [a, b]) await mesh.dial(third.addresses)
+    await reached(third, 2)
+    const allowed = t.mock.method(b.reputation, 'allows')
+    await a.dial([`/p2p/${third.self}/p2p-circuit/p2p/${b.self}`])
+    await until(async () => {
+      for (let change = 0; change < 50; change++) a.review()
+      return !a.isRelayed(b.self)
+    })
+    const handshakes = allowed.mock.calls.filter(({ arguments: [, doing] }) => doing === 'connection')
+    assert.equal(handshakes.length, 2, 'one through the relay, and a direct one')
+    assert.equal(b.reputation.offences, 0)
+  }))
+
+test('a node that was reached through a relay is still found by multicast, and dialled directly', (t) =>
+  withRig(async (rig) => {
+    localMulticast(t)
+    const [a, b, third] = [await rig.join('a'), await rig.join('b', {}, { mdns: true }), await rig.join('third')]
+    for (const mesh of [a, b]) await mesh.dial(third.addresses)
+    await reached(third, 2)
+    await a.dial([`/p2p/${third.self}/p2p-circuit/p2p/${b.self}`])
+    // The neighbour cannot be dialled, so only its own dial can connect the two.
+    const neighbour = await rig.join('neighbour', {}, { mdns: true, listen: [] })
+    await until(async () => neighbour.member(b.self) !== undefined)
+    assert.equal(neighbour.isRelayed(b.self), false)
   }))
 
 test('a banned peer is refused through a relay as well, and relayed connections end with the relay', () =>
