@@ -1,6 +1,7 @@
 /** Every node pulls a new image at the same moment, and the kernel counts the bytes on each line. */
 import type { Context, Row } from '../bench.js'
 import type { OfficeProcess } from '../rig/office.js'
+import { withPriority } from '../rig/proc.js'
 import { metric } from '../rig/rest.js'
 import { pause } from '../rig/until.js'
 import { median } from '../statistics.js'
@@ -27,7 +28,8 @@ export async function copyRows(fleet: WideFleet, { quick, say }: Context): Promi
   const rounds: PullRound[] = []
   for (let at = 1; at <= (quick ? 1 : 3); at++) {
     say(`everybody pulls image ${at}`)
-    rounds.push(await pullRound(fleet, `pulled-${at}`, say))
+    // This process is the client of every node. With an equal share, it stalls for longer than a node keeps a silent connection.
+    rounds.push(await withPriority(() => pullRound(fleet, `pulled-${at}`, say)))
   }
   const what = `${fleet.nodes.length} nodes pull one image of 48 MiB`
   const worst = rounds.map(({ intoSites }) => Math.max(...intoSites))

@@ -1,6 +1,6 @@
 /** CPU time and memory of processes, from /proc. Linux only. */
 import { readdir, readFile, writeFile } from 'node:fs/promises'
-import { setPriority } from 'node:os'
+import { getPriority, setPriority } from 'node:os'
 
 /** USER_HZ, which is 100 on every Linux that Node.js supports. */
 const TICKS_PER_SECOND = 100
@@ -69,9 +69,24 @@ async function stat(pid: number): Promise<string[] | undefined> {
   return text?.slice(text.lastIndexOf(')') + 2).split(' ')
 }
 
-/** Gives a process about a quarter of the usual share of a busy processor. Where Linux groups by session, only the group's priority counts. */
-export async function lowerPriority(pid: number): Promise<void> {
-  const nice = 6
+/** Gives a process about a quarter of the usual share of a busy processor. */
+export function lowerPriority(pid: number): Promise<void> {
+  return setNice(pid, 6)
+}
+
+/** Gives this process about nine times the usual share of a busy processor while `work` runs. Requires root. */
+export async function withPriority<T>(work: () => Promise<T>): Promise<T> {
+  const before = getPriority()
+  await setNice(process.pid, -10)
+  try {
+    return await work()
+  } finally {
+    await setNice(process.pid, before)
+  }
+}
+
+/** Where Linux groups processes by session, only the group's priority counts. */
+async function setNice(pid: number, nice: number): Promise<void> {
   await writeFile(`/proc/${pid}/autogroup`, String(nice)).catch(() => undefined)
   setPriority(pid, nice)
 }
