@@ -165,7 +165,10 @@ export class Mesh {
     this.#self = node.peerId.toString()
     this.#dialer = this.#newDialer(node)
     this.#sweepPeerStore = peerStoreSweep(node, this.#members)
-    this.#relayed = relayForPeers(node, (peer) => this.#requests.forget(peer))
+    this.#relayed = relayForPeers(node, (peer) => {
+      this.#requests.forget(peer)
+      this.#locations.report(peer)
+    })
     pingConnections(node, (peer) => this.#locations.review(peer))
     node.addEventListener('peer:connect', ({ detail }) => this.#connected(detail))
     node.addEventListener('peer:disconnect', ({ detail }) => this.#disconnected(detail))
@@ -274,7 +277,7 @@ export class Mesh {
     return () => this.#joinListeners.delete(listener)
   }
 
-  /** Reports each new peer of this node's site, as soon as its location is known. */
+  /** Reports each new peer of this node's site, as soon as its location is known, and again when it needs no relay any more. */
   onNear(listener: (peer: string) => void): () => void {
     this.#nearListeners.add(listener)
     return () => this.#nearListeners.delete(listener)

@@ -99,7 +99,11 @@ export class PeerLocations {
     const { signal } = connected
     this.#connected.set(peer, connected)
     await this.#learn(peer, signal)
-    if (signal.aborted) return
+    if (!signal.aborted) this.report(peer)
+  }
+
+  /** Reports a connected peer once, as soon as it is known to be near. */
+  report(peer: string): void {
     this.#unreported.add(peer)
     this.review(peer)
   }

@@ -67,6 +67,20 @@ test('relayed nodes switch to a direct connection as soon as that is possible, a
     assert.equal(String(await collect(a.request(b.self, 'reply', Buffer.of(), { signal: never, limit: 6 }))), 'direct')
   }))
 
+test('a relayed neighbour is reported again when its connection becomes direct, so that running transfers can use it', () =>
+  withRig(async (rig) => {
+    const [a, b] = [await rig.join('a', {}, { site: 'oslo' }), await rig.join('b', {}, { site: 'oslo' })]
+    const third = await rig.join('third')
+    for (const mesh of [a, b]) await mesh.dial(third.addresses)
+    await reached(third, 2)
+    const wasRelayed: boolean[] = []
+    a.onNear((peer) => peer === b.self && wasRelayed.push(a.isRelayed(peer)))
+    await a.dial([`/p2p/${third.self}/p2p-circuit/p2p/${b.self}`])
+    await until(async () => wasRelayed.length > 0)
+    await a.dial(b.addresses)
+    assert.deepEqual(wasRelayed, [true, false])
+  }))
+
 test('many reviews at once open one direct connection to a relayed peer, which would ban the node for more', (t) =>
   withRig(async (rig) => {
     const [a, b, third] = [await rig.join('a'), await rig.join('b'), await rig.join('third')]
