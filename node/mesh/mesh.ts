@@ -4,7 +4,7 @@
  * modules register handlers and send requests by name.
  */
 
-import type { Connection, PeerId } from '@libp2p/interface'
+import type { Connection, PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { RegistryError } from '../../protocol/errors.js'
@@ -172,9 +172,7 @@ export class Mesh {
     pingConnections(node, (peer) => this.#locations.review(peer))
     node.addEventListener('peer:connect', ({ detail }) => this.#connected(detail))
     node.addEventListener('peer:disconnect', ({ detail }) => this.#disconnected(detail))
-    node.addEventListener('peer:discovery', ({ detail }) =>
-      this.introduce([{ peer: detail.id.toString(), addresses: directAddresses(detail.multiaddrs) }]),
-    )
+    node.addEventListener('peer:discovery', ({ detail }) => this.introduce([addressesOf(detail)]))
     const validated = validator({
       handler: (bytes, peer) => this.#gossipHandler(bytes, peer),
       blame: (peer) => this.blame(peer, 'invalid_gossip'),
@@ -379,11 +377,16 @@ export class Mesh {
 
   #newNode(): Promise<MeshNode> {
     const { seed, listen, announce, certificate, keyring } = this.#options
+    const multicast = {
+      fleet: keyring.fleet,
+      isConnected: (peer: string) => this.#members.has(peer),
+      onFound: (peer: PeerInfo) => this.#dialer?.found(addressesOf(peer)),
+    }
     return newMeshNode({
       seed,
       listen: listen ?? ['/ip4/0.0.0.0/tcp/0'],
       announce,
-      mdns: this.#options.mdns ? { fleet: keyring.fleet, isConnected: (peer) => this.#members.has(peer) } : undefined,
+      mdns: this.#options.mdns ? multicast : undefined,
       connections: 2 * this.#maxConnections,
       judge: {
         certificate,
@@ -526,4 +529,8 @@ export class Mesh {
     if (!handler) throw new RegistryError('unsupported', 'This request is not known here')
     return handler(member, payload, signal)
   }
+}
+
+function addressesOf({ id, multiaddrs }: PeerInfo): PeerAddresses {
+  return { peer: id.toString(), addresses: directAddresses(multiaddrs) }
 }

@@ -27,6 +27,8 @@ export interface DialerOptions {
 
 interface KnownPeer {
   addresses: string[]
+  /** Addresses that the peer itself has announced since it was last connected. */
+  announced: string[]
   directions: Directions
   /** Random order of dialling, so that not every node starts with the same peer. */
   lot: number
@@ -88,6 +90,13 @@ export class Dialer {
     this.wake()
   }
 
+  /** Adds a peer that announced itself. Its addresses outlast later lists, which are outdated if the peer cannot reach the primary. */
+  found(announcement: PeerAddresses): void {
+    this.introduce([announcement])
+    const known = this.#known.get(announcement.peer)
+    if (known) known.announced = announcement.addresses.slice(0, ADDRESSES)
+  }
+
   #remember({ peer, addresses, near, hub }: PeerAddresses, towards: Directions): void {
     const { self, clock, random } = this.#options
     const known = this.#known.get(peer)
@@ -96,6 +105,7 @@ export class Dialer {
     if (known && addresses.every((address) => known.addresses.includes(address))) return
     this.#known.set(peer, {
       addresses: addresses.slice(0, ADDRESSES),
+      announced: known?.announced ?? [],
       directions: known?.directions ?? towards,
       lot: random(),
       failures: 0,
@@ -123,6 +133,7 @@ export class Dialer {
   changed(peer: string): void {
     const known = this.#known.get(peer)
     if (known) {
+      known.announced = []
       known.failures = 0
       known.nextMs = this.#options.clock.now() + backoffMs(0, this.#options.random)
     }
@@ -178,7 +189,7 @@ export class Dialer {
 
   #dial(peer: string, known: KnownPeer): void {
     const dial = this.#options
-      .dial({ peer, addresses: known.addresses }, this.#stop.signal)
+      .dial({ peer, addresses: [...known.announced, ...known.addresses] }, this.#stop.signal)
       .then(
         () => 0,
         () => known.failures + 1,

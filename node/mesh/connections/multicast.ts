@@ -4,6 +4,7 @@
  * node's traffic grows with the square of their number.
  */
 import type { EventEmitter } from 'node:events'
+import type { PeerInfo } from '@libp2p/interface'
 import { mdns } from '@libp2p/mdns'
 
 /** The parts of a started discovery that the package's own type leaves out. */
@@ -19,14 +20,18 @@ export interface MulticastOptions {
   fleet: string
   /** The answers of connected peers are skipped, since libp2p would parse and store their addresses each time. */
   isConnected: (peer: string) => boolean
+  /** Receives every other answer. libp2p itself does not report a peer that it has already dialled in vain. */
+  onFound?: (peer: PeerInfo) => void
 }
 
-export function multicastDiscovery({ fleet, isConnected }: MulticastOptions): ReturnType<typeof mdns> {
+export function multicastDiscovery({ fleet, isConnected, onFound }: MulticastOptions): ReturnType<typeof mdns> {
   const serviceTag = `_cairn-${fleet.toLowerCase().slice(0, 40)}._udp.local`
   // The intervals differ, so that one node is the first to ask.
   const create = mdns({ serviceTag, interval: ASK_EVERY_MS * (1 + Math.random() / 4) })
-  return (components) =>
-    Object.assign(create(components), {
+  return (components) => {
+    const discovery = create(components)
+    discovery.addEventListener('peer', ({ detail }) => onFound?.(detail))
+    return Object.assign(discovery, {
       beforeStart(this: MulticastInternals): void {
         const learn = this._onMdnsResponse
         this._onMdnsResponse = (response) => {
@@ -39,6 +44,7 @@ export function multicastDiscovery({ fleet, isConnected }: MulticastOptions): Re
         })
       },
     })
+  }
 }
 
 /** The peer id at the end of an address in a TXT record; empty for other records. */

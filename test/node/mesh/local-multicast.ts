@@ -4,7 +4,7 @@ import { EventEmitter } from 'node:events'
 import type { TestContext } from 'node:test'
 
 export function localMulticast(t: TestContext): void {
-  const network = new EventEmitter()
+  const network = new EventEmitter().setMaxListeners(0)
   t.mock.method(dgram, 'createSocket', () => {
     const socket = new EventEmitter()
     network.on('packet', (packet: Buffer) => socket.emit('message', packet, {}))
