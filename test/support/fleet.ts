@@ -106,6 +106,19 @@ export async function until(condition: () => Promise<boolean>, deadlineMs = 180_
   }
 }
 
+/** Repeats an attempt that is expected to fail at first, and returns its result. After the deadline, it throws the attempt's last error. */
+export async function eventually<Result>(attempt: () => Promise<Result>, deadlineMs = 180_000): Promise<Result> {
+  const end = Date.now() + deadlineMs
+  for (let pauseMs = 10; ; pauseMs = Math.min(1.3 * pauseMs, 200)) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (Date.now() > end) throw error
+    }
+    await new Promise((resolve) => setTimeout(resolve, pauseMs))
+  }
+}
+
 /** With a database on the run's shared server; `databaseUrl: undefined` asks for the embedded one. */
 export async function primaryAt(dir: string, settings: Partial<PrimarySettings> = {}): Promise<PrimarySettings> {
   return {
