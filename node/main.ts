@@ -537,7 +537,7 @@ async function compose(
     },
     'node is ready',
   )
-  return { url: listening.url, drain: () => drainPorts(listening), close: () => life.close() }
+  return { url: listening.url, drain: () => drainPorts(listening), idle: () => life.idle(), close: () => life.close() }
 }
 
 /** Proxies may use HTTP/1.0, and the requests that they pass on must be parsed strictly. */

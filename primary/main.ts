@@ -100,6 +100,7 @@ async function compose(
     url: clients.url,
     adminPassword: parts.adminPassword,
     drain: () => drainPorts(clients, nodes),
+    idle: () => life.idle(),
     close: () => life.close(),
     listening: (count, timeoutMs) => storage.pieceRequests.waitForNodes(count, timeoutMs),
     fetchMissing: parts.fetchMissingBlobs,

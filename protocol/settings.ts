@@ -210,5 +210,7 @@ export interface RunningPart {
   url: string
   /** Asks balancers and clients to go elsewhere. Requests are still answered until `close`. */
   drain(): void
+  /** Resolves when indexes, catalogue and followers of the log have taken in the changes that this part has so far. */
+  idle(): Promise<void>
   close(): Promise<void>
 }

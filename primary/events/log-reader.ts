@@ -65,6 +65,11 @@ export class LogReader {
     return [...lags].map(([follower, value]) => ({ labels: { follower }, value }))
   }
 
+  /** Resolves when each follower has had a run since the last change. Rejects if one fails. */
+  async idle(): Promise<void> {
+    await Promise.all([...this.#followers].map((follower) => follower.catchUp()))
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#followers].map((follower) => follower.close()))
   }

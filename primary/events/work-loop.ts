@@ -39,6 +39,11 @@ export class WorkLoop {
     })
   }
 
+  /** Resolves when the loop does not run, and has no wake to answer. */
+  async idle(): Promise<void> {
+    while (this.#running) await this.#running
+  }
+
   async close(): Promise<void> {
     this.#isOpen = false
     clearTimeout(this.#timer)

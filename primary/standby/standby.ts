@@ -117,6 +117,7 @@ export async function standBy(
     url: clients.url,
     adminPassword: terms.running?.adminPassword,
     drain: () => drainPorts(clients, nodes),
+    idle: async () => terms.running?.idle(),
     close: () => life.close(),
     listening: async (...wait) => (await terms.running?.listening(...wait)) ?? 0,
     fetchMissing: (onProgress) => {

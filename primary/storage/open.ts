@@ -114,6 +114,7 @@ export async function openStorage(
       log.warn({ follower, ...errorFields(error) }, 'a follower of the log has failed, and will be retried'),
   })
   life.onClose(() => logReader.close())
+  life.following(() => logReader.idle())
   followTiles(logReader)
   const usage = new StoredUsage({ pool, logReader, metadata: state, packageOf: packagesOf(state), nowMs: Date.now })
   const kept = {

@@ -45,11 +45,19 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
       handle: async ({ query, principal }) => {
         const parsed = parseQuery(query.q)
         const records = repositoriesToSearch(reads, principal, query)
-        const search = new PackageSearch(reads, principal, { records, query: parsed, licence: query.licence })
-        const { found, next } =
-          parsed.checksum === undefined
-            ? await searchPackages(search, query)
-            : await byChecksum(reads, principal, parsed.checksum, query)
+        const find = async (isComplete: boolean) => {
+          const search = new PackageSearch(reads, principal, { records, query: parsed, licence: query.licence })
+          const page =
+            parsed.checksum === undefined
+              ? await searchPackages(search, query)
+              : await byChecksum(reads, principal, parsed.checksum, query)
+          return { ...page, search, isComplete }
+        }
+        const wasCurrent = reads.catalogue.isCurrent(records)
+        const first = await find(reads.catalogue.isComplete)
+        // Somebody always publishes in a large registry, so only a search that would say "nothing" waits for the newest changes.
+        const { found, next, search, isComplete } =
+          wasCurrent || first.found.length > 0 ? first : await find(await reads.catalogue.catchUp(records))
         const count = async () => {
           const isAll = next === null && query.after === undefined && found.length < query.limit
           if (!isAll && parsed.checksum === undefined) return countPackages(search)
@@ -83,7 +91,7 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
             ...(record.type === 'local' && staged.has(record.key) && { is_staged: true }),
           })),
           next,
-          is_complete: reads.catalogue.isComplete && notice === undefined,
+          is_complete: isComplete && notice === undefined,
           ...(notice !== undefined && { notice }),
           ...(query.counts === 'true' && { counts: countsJson(await count()) }),
         }

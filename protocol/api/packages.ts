@@ -61,7 +61,7 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         const { sort, after: cursor, prefix = '', limit: most } = query
         const isDescending = query.descending === 'true'
         const request = { sort, isDescending, prefix, part: query.name.trim(), after: cursor, limit: most }
-        const { items, next } = await listPackages(reads, repository, principal, request)
+        const { items, next, isComplete } = await listPackages(reads, repository, principal, request)
         const view = CatalogueView.ofStored(reads, repository, principal)
         const tags =
           query.tags === 'true' ? await Promise.all(items.map(({ entry }) => firstTags(view, entry.name))) : []
@@ -79,6 +79,7 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
             refusal: refusal ? refusalJson(refusal) : null,
           })),
           next,
+          is_complete: isComplete,
         }
       },
     }),

@@ -16,7 +16,10 @@ import { type Blocks, SeenLines } from './seen-lines.js'
 import { CatalogueView, describeKnown, ignoreRefusal, type ViewParts } from './view.js'
 
 export interface CatalogueParts extends ViewParts {
-  catalogue: Pick<Catalogue, 'texts' | 'needs' | 'seen' | 'largePackages' | 'offers' | 'recorded' | 'isComplete'>
+  catalogue: Pick<
+    Catalogue,
+    'texts' | 'needs' | 'seen' | 'largePackages' | 'offers' | 'recorded' | 'isComplete' | 'isCurrent' | 'catchUp'
+  >
 }
 
 export interface PackageHit {

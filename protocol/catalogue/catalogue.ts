@@ -52,6 +52,8 @@ const PAGE = 200
 const LATE_LIST_MS = 60_000
 /** Packages that are read at the same time. At the primary, they share their queries. Each can have an entry of 16 MiB. */
 const AT_ONCE = 8
+/** How long a list or a search waits for the newest changes. */
+const READER_PATIENCE_MS = 1000
 /** If at least this many packages of a page are due, the whole page is read at once. */
 const MANY = 50
 
@@ -75,6 +77,8 @@ export class Catalogue {
   /** Counts what was noted, and how much of it the catalogue contains. */
   #noted = 0
   #written = 0
+  /** The count of the last note about each scope, until the catalogue contains it. */
+  readonly #unwritten = new Map<string, number>()
   readonly #events = new EventEmitter().setMaxListeners(0)
   /** Number of callers of `settled` that wait. */
   #waiting = 0
@@ -122,7 +126,7 @@ export class Catalogue {
   /** The packages that the catalogue has of it are not read again. */
   #noteSnapshot({ scope, type }: RepositoryRecord): void {
     if (type === 'virtual') return
-    this.#noted++
+    this.#unwritten.set(scope, ++this.#noted)
     if (!this.#missed.has(scope)) this.#missed.set(scope, Number.POSITIVE_INFINITY)
     if (type === 'remote') this.#listed.add(scope)
     this.#update()
@@ -143,7 +147,7 @@ export class Catalogue {
   notePackage(scope: string, name: string): void {
     const record = this.#options.metadata.scope(scope)
     if (!record) return
-    this.#noted++
+    this.#unwritten.set(scope, ++this.#noted)
     if (isIndexSet(name)) this.#listed.add(scope)
     else {
       const names = this.#changed.get(scope) ?? new Set()
@@ -163,6 +167,19 @@ export class Catalogue {
     while (this.#written < noted && !signal.aborted)
       await once(this.#events, 'written', { signal }).catch(() => undefined)
     this.#waiting--
+  }
+
+  /** Whether the catalogue has all changes of these repositories. */
+  isCurrent(records: readonly RepositoryRecord[]): boolean {
+    return this.isComplete && !records.some(({ scope }) => this.#unwritten.has(scope))
+  }
+
+  /** Waits a moment for the changes so far of these repositories. False: the catalogue may still lack some of them. */
+  async catchUp(records: readonly RepositoryRecord[]): Promise<boolean> {
+    if (this.isCurrent(records)) return true
+    const noted = this.#noted
+    await this.settled(READER_PATIENCE_MS)
+    return this.isComplete && this.#written >= noted
   }
 
   async close(): Promise<void> {
@@ -196,6 +213,7 @@ export class Catalogue {
 
   #report(written: number): void {
     this.#written = written
+    for (const [scope, noted] of this.#unwritten) if (noted <= written) this.#unwritten.delete(scope)
     this.#events.emit('written')
   }
 

@@ -55,15 +55,16 @@ interface Place {
 
 type FindRows = (last: Place | undefined, most: number) => Promise<Candidates<Row>>
 
-/** Without `packageUses`, a list by size or downloads is sorted by name. */
+/** Without `packageUses`, a list by size or downloads is sorted by name. `isComplete` is false if the newest changes may be missing. */
 export async function listPackages(
   parts: ListParts,
   record: RepositoryRecord,
   principal: Principal,
   request: PackageListRequest,
-): Promise<{ items: PackageListItem[]; next: string | null }> {
+): Promise<{ items: PackageListItem[]; next: string | null; isComplete: boolean }> {
   const view = CatalogueView.ofStored(parts, record, principal)
   const members = view.repository.members?.map((member) => member.record) ?? [record]
+  const isComplete = await parts.catalogue.catchUp(members)
   const { sort, limit, after } = request
   const [value, name] = after === undefined ? [] : placeOf(after, z.tuple([z.number(), z.string()]))
   const start = value === undefined || name === undefined ? undefined : { value, name }
@@ -79,6 +80,7 @@ export async function listPackages(
   return {
     items: found.map(({ entry, refusal }, i) => ({ entry, refusal, use: uses[i] })),
     next: last ? cursorAt([last.value, last.name]) : null,
+    isComplete,
   }
 }
 

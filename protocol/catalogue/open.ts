@@ -16,7 +16,7 @@ export interface OpenCatalogueParts {
   /** True while a node borrows its rows, which must not be read as a whole. The catalogue is made when they are replaced. */
   isPostponed?: () => boolean
   log: Logger
-  life: Pick<Lifetime, 'onClose'>
+  life: Pick<Lifetime, 'onClose' | 'following'>
 }
 
 /** Returns at once with what the folder has. What is missing is read in the background. */
@@ -36,6 +36,7 @@ export async function openCatalogue(parts: OpenCatalogueParts): Promise<Catalogu
   })
   registry.search = (...asked) => searchForClient(catalogue, ...asked)
   life.onClose(() => catalogue.close())
+  life.following(() => catalogue.settled())
   state.onChange((change) => isPostponed() || catalogue.note(change))
   state.onTouched((scope, name) => isPostponed() || catalogue.notePackage(scope, name))
   state.onReplaced(() => isPostponed() || catalogue.start())

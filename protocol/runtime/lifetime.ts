@@ -5,6 +5,7 @@ type End = () => Promise<unknown>
 
 export class Lifetime {
   readonly #ends: End[] = []
+  readonly #workers: (() => Promise<unknown>)[] = []
   readonly #ending = new AbortController()
   readonly #failed: (failure: string, error: unknown) => void
 
@@ -31,6 +32,16 @@ export class Lifetime {
 
   onClose(end: End): void {
     this.#ends.push(end)
+  }
+
+  /** Registers work that follows changes in the background. `idle` resolves when that work has taken in all changes so far. */
+  following(idle: () => Promise<unknown>): void {
+    this.#workers.push(idle)
+  }
+
+  /** Waits for all work that follows changes, in the order in which it was registered. */
+  async idle(): Promise<void> {
+    for (const idle of this.#workers) await idle()
   }
 
   /** `failure`: a sentence for the log that says what did not happen if a run fails. */

@@ -153,7 +153,7 @@ describe('messages', () => {
   const waiting = () => new MessageBacklog(database.pool).waiting()
   /** Notes what has happened, and moves the clock. */
   const pass = async (ms: number) => {
-    await primary.messages.catchUp()
+    await primary.messages.idle()
     nowMs += ms
     await primary.messages.catchUp()
   }

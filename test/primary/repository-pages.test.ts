@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { plant } from '../access/flowers.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import type { Send } from '../support/memory-fleet.js'
 import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
 
@@ -81,11 +81,9 @@ describe('the pages about repositories', () => {
     for (const tag of ['pr-7', '1.9', '1.10'])
       assert.ok((await client(`${path}/${tag}`, { method: 'PUT', ...image })).ok)
     const listed = async () => ((await known('images/packages?tags=true')) as { items: { tags: string[] }[] }).items
-    // The catalogue follows the log in the background.
-    await until(async () => (await listed()).length > 0)
+    await fleet.settled()
     assert.deepEqual((await listed())[0]?.tags, ['latest', '1.10', '1.9', 'pr-7'])
-    // The page names the newest version first, and the catalogue may not have seen all tags yet.
-    await until(async () => /violet .*1\.9 pr-7/.test(await words('/browse/images')), 30_000)
+    assert.match(await words('/browse/images'), /violet .*1\.9 pr-7/)
   })
 
   it('the page of a file links to its package only if that has a page, which indexes and layers have not', async () => {
@@ -107,6 +105,7 @@ describe('the pages about repositories', () => {
   })
 
   it('plain files are shown as folders, which lead to uploads and access for those who may', async () => {
+    await fleet.settled()
     assert.doesNotMatch(await words('/browse/files'), /Packages|Newest version/)
     assert.match((await admin.get('/browse/files?name=file')).text, /href="\/browse\/files\/files\/violet\/file.txt"/)
     const links = /href="\/browse\/files\/(upload|access)\?path=violet%2F"/g
@@ -117,6 +116,16 @@ describe('the pages about repositories', () => {
       (await admin.get('/browse/files/upload?path=violet%2F')).text,
       /name="field-path"[^>]* value="violet\/"/,
     )
+  })
+
+  it('a list or a search never says of a file that was just stored that there is none', async () => {
+    await fleet.api('POST', '/api/v1/repositories', { key: 'fresh', format: 'generic' })
+    const pages = ['/browse/fresh?name=', '/search?q=']
+    for (const [i, name] of ['aster', 'bluebell', 'cowslip', 'foxglove'].entries()) {
+      assert.equal((await client(`/repository/fresh/${name}.txt`, { method: 'PUT', body: name })).status, 201)
+      assert.match(await words(pages[i % 2] + name), new RegExp(`${name} ?\\.txt|being brought up to date`))
+    }
+    await fleet.api('DELETE', '/api/v1/repositories/fresh')
   })
 
   it('a plain file is removed from its page, and can be restored', async () => {

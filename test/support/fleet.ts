@@ -29,6 +29,11 @@ export interface TestFleet {
   startNode(index: number): Promise<void>
   /** JSON REST call at the primary as administrator; throws for a status of 400 and above. */
   api(method: string, path: string, body?: unknown): Promise<unknown>
+  /**
+   * Resolves when the changes so far have arrived everywhere: in the primary's indexes, catalogue and followers of the log, and in the
+   * records and catalogues of all running nodes.
+   */
+  settled(): Promise<void>
   close(): Promise<void>
 }
 
@@ -83,6 +88,16 @@ export async function testFleet(draft: FleetDraft = {}): Promise<TestFleet> {
       const own = settings[index]
       if (own) nodes[index] ??= await startNode(own, program(index))
     },
+    settled: async () => {
+      await primary?.idle()
+      const running = nodes.filter((node) => node !== undefined)
+      if (primary)
+        await caughtUp(
+          primaryUrl,
+          running.map(({ url }) => url),
+        )
+      for (const node of running) await node.idle()
+    },
     close: async () => {
       for (const node of nodes) await node?.close()
       await primary?.close()
@@ -91,6 +106,13 @@ export async function testFleet(draft: FleetDraft = {}): Promise<TestFleet> {
   }
   await Promise.all(nodeUrls.map((url) => until(async () => (await fetch(`${url}/ready`)).status === 200)))
   return fleet
+}
+
+/** Resolves when the nodes have applied all changes that the primary has now. A `TestFleet` has `settled`, which waits for more. */
+export async function caughtUp(primaryUrl: string, nodeUrls: readonly string[]): Promise<void> {
+  const numberAt = async (url: string) => ((await (await fetch(`${url}/health`)).json()) as { number: number }).number
+  const number = await numberAt(primaryUrl)
+  for (const url of nodeUrls) await until(async () => (await numberAt(url)) >= number)
 }
 
 /**

@@ -88,7 +88,8 @@ async function results(wanted: RestQuery, context: PageContext): Promise<Html> {
     ([name, value]) => value && html`<input type="hidden" form="search" name="${name}" value="${value}">`,
   )
   const others = after === null && q !== undefined && (await places(q, context))
-  const empty = found.notice === undefined ? nothing(wanted, context) : noAdvisorySearch(q ?? '', context)
+  const none = found.is_complete ? nothing(wanted, context) : nothingSoFar()
+  const empty = found.notice === undefined ? none : noAdvisorySearch(q ?? '', context)
   if (!found.counts || found.items.length === 0) return html`${kept}${others}${empty}${syntax()}`
   const groups = withStages(found.items)
   const { is_exact } = found.counts
@@ -109,6 +110,10 @@ function nothing({ q, sort: _, ...filters }: RestQuery, { visitor, query, hasAcc
     !visitor.session &&
     html` <a href="/admin/login?${queryOf({ next: `/search?${query}` })}">Log in</a> to search private repositories, too.`
   return html`<p class="empty" role="status">No package that you may see matches${q !== undefined && html` <strong>${q}</strong>`}.${wider}${login}</p>`
+}
+
+function nothingSoFar(): Html {
+  return html`<p class="empty" role="status">Nothing matches so far, but the search is still being brought up to date. Try again in a moment.</p>`
 }
 
 function noAdvisorySearch(q: string, { visitor, hasAccounts }: PageContext): Html {

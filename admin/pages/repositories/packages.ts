@@ -105,7 +105,13 @@ async function packages(
   ]
   const part = wanted.name ?? wanted.prefix
   const empty = part === undefined ? nothingYet(known) : `No ${isPlain ? 'file' : 'package'} has ${part} in its name.`
-  return [table(columns, rows, empty), pager(path, wanted, found, after)]
+  const isBehind = found.is_complete === false
+  return [
+    isBehind &&
+      html`<p class="notice">This list is being brought up to date, and may lack some entries. Reload it in a moment.</p>`,
+    (rows.length > 0 || !isBehind) && table(columns, rows, empty),
+    pager(path, wanted, found, after),
+  ]
 }
 
 function nothingYet({ key }: RepositoryJson): Html {

@@ -40,10 +40,21 @@ export class MessageDispatcher {
     this.#loop.wake()
   }
 
+  /** Resolves when no message is due or under way. */
+  async idle(): Promise<void> {
+    await this.#loop.idle()
+    const underWay = this.#underWay()
+    if (underWay.length > 0) await Promise.all(underWay).then(() => this.idle())
+  }
+
   async close(): Promise<void> {
     await this.#loop.close()
     this.#stop.abort()
-    await Promise.all([...this.#sending.mail.values(), ...this.#sending.chat.values()])
+    await Promise.all(this.#underWay())
+  }
+
+  #underWay(): Promise<void>[] {
+    return [...this.#sending.mail.values(), ...this.#sending.chat.values()]
   }
 
   /** Returns after how many milliseconds the next message is due. */

@@ -58,6 +58,12 @@ export class Messages {
     this.#dispatcher.wake()
   }
 
+  /** Like `catchUp`, but also waits until the messages that are due have been sent or have failed. */
+  async idle(): Promise<void> {
+    await this.catchUp()
+    await this.#dispatcher.idle()
+  }
+
   /** Changes the subscriptions. The change applies to the events from now on. */
   change(write: (table: SubscriptionTable) => Promise<void>): Promise<void> {
     return this.#follower.inTurn(async () => {

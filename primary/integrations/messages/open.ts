@@ -71,6 +71,7 @@ async function start(settings: PrimarySettings, { storage, access, outside, mail
     await close()
     throw error
   })
+  life.following(() => messages.idle())
   return { subscriptions, close }
 }
 

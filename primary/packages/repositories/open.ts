@@ -162,6 +162,7 @@ export function openRepositories(
   })
   indexer.start()
   life.onClose(() => indexer.close())
+  life.following(() => indexer.settled())
   const endKeys = async () => {
     for (const scope of await signingKeys.deleteEnded())
       await indexer.signAgain(repositoryAfter(state, scope)?.scope ?? scope)

@@ -150,7 +150,12 @@ export const versionShape = versionRowShape
   })
   .meta({ id: 'PackageVersionDetail' })
 
-export const packageList = pageOf(listedPackageShape)
+export const packageList = pageOf(listedPackageShape).extend({
+  is_complete: z
+    .boolean()
+    .optional()
+    .meta({ description: 'False while packages may be missing, because the catalogue is catching up' }),
+})
 
 export const versionList = pageOf(
   versionRowShape.extend({

@@ -55,7 +55,10 @@ export const searchCountsShape = z
 export const foundPackageList = pageOf(foundPackageShape).extend({
   is_complete: z
     .boolean()
-    .meta({ description: 'False while packages may be missing after an upgrade, and if there is a `notice`' }),
+    .meta({
+      description:
+        'False while packages may be missing, because the catalogue is catching up, and if there is a `notice`',
+    }),
   notice: z
     .string()
     .optional()
