@@ -17,7 +17,7 @@ import { importAll } from './import/command.js'
 import { doctor, finds } from './operating/doctor-run.js'
 import { type SignedFleet, signedFleet } from './releases/signature-fleet.js'
 import { isLong } from './runner/long.js'
-import { until } from './support/fleet.js'
+import { untilDespiteErrors } from './support/fleet.js'
 import { importFolder } from './support/importing.js'
 import { packed, publishDocument } from './support/npm-package.js'
 import { installing, pluginSource } from './support/plugin.js'
@@ -107,7 +107,7 @@ describe('the main path of each feature', () => {
     await registry.create('used', 'npm')
     await publish('used', 'leaf')
     await publish('used', 'branch', { dependencies: { leaf: '^1.0.0' } })
-    await until(async () => /branch/.test(await cairn('who-uses leaf@1.0.0')))
+    await untilDespiteErrors(async () => /branch/.test(await cairn('who-uses leaf@1.0.0')))
   })
 
   it('the assessment of a version finds malware among its pinned dependencies', async () => {

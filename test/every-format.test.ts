@@ -13,7 +13,7 @@ import { plant } from './access/flowers.js'
 import { APK } from './clients/apk.js'
 import { built, type Client, missing, newHome, ofPython, program, succeeds } from './clients/client.js'
 import { aptRoot } from './support/apt-root.js'
-import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from './support/fleet.js'
 import { pointerOf } from './support/lfs-object.js'
 import type { SendOptions } from './support/memory-fleet.js'
 
@@ -36,7 +36,7 @@ const MAVEN_PLUGINS = join(packageRoot(), '.build', 'clients', 'maven-plugins')
 const VISITS: Record<string, (url: string, folder: string) => Visit | Promise<Visit>> = {
   generic: (url) => ({ client: program('curl'), runs: [['-fsSO', `${url}/moss/file.txt`]], leaves: 'file.txt' }),
   alpine: async (url, folder) => {
-    await until(async () => (await textOf(`${url}/keys.txt`)).startsWith('cairn-'))
+    await untilDespiteErrors(async () => (await textOf(`${url}/keys.txt`)).startsWith('cairn-'))
     const key = (await textOf(`${url}/keys.txt`)).trim()
     const source = ['--root', folder, '--arch', 'x86_64', '--no-cache', '-X', `${url}/edge/main`]
     return {
@@ -227,7 +227,7 @@ describe('a real client fetches from a node', () => {
         await mkdir(dirname(join(home, path)), { recursive: true })
         await writeFile(join(home, path), content)
       }
-      if (index) await until(async () => (await index()).includes('moss'))
+      if (index) await untilDespiteErrors(async () => (await index()).includes('moss'))
       for (const args of runs) await succeeds(client, args, { cwd: home, home, variables })
       const left = await readdir(home, { recursive: true })
       assert.ok(

@@ -6,14 +6,14 @@
 import { after, before, describe, it } from 'node:test'
 import type { Place, Script } from './formats/script.js'
 import { scripts } from './formats/scripts.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet } from './support/fleet.js'
 
 describe('the format matrix', () => {
   let fleet: TestFleet
   before(async () => {
     fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
     for (const script of scripts) await makeRepositories(fleet, script)
-    await caughtUp(fleet)
+    await fleet.settled()
   })
   after(() => fleet.close())
 
@@ -41,7 +41,7 @@ describe('the format matrix', () => {
   steps('reads', 'remote')
   describe('cut off', () => {
     before(async () => {
-      await caughtUp(fleet)
+      await fleet.settled()
       await fleet.stopPrimary()
     })
     steps('reads', 'virtual')
@@ -60,11 +60,4 @@ async function makeRepositories({ api, primaryUrl }: TestFleet, { format, upstre
   if (upstream === undefined) return
   await make(`${key}-far`, { repo_type: 'remote', upstream_url: `${primaryUrl}/repository/${key}${upstream}` })
   await make(`${key}-remote`, { repo_type: 'virtual', members: [`${key}-far`, `${key}-empty`] })
-}
-
-/** Waits until the node has applied all changes of the primary. */
-async function caughtUp(fleet: TestFleet): Promise<void> {
-  const number = async (url: string | undefined) =>
-    ((await (await fetch(`${url}/health`)).json()) as { number: number }).number
-  await until(async () => (await number(fleet.nodeUrls[0])) === (await number(fleet.primaryUrl)))
 }

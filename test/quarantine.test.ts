@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test'
 import { reviewQueueShape } from '../protocol/api/shapes/quarantine.js'
 import { cairn } from './deploy/scripted.js'
 import { consoleSession } from './support/console-session.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until, untilDespiteErrors } from './support/fleet.js'
 import { packed, publishDocument } from './support/npm-package.js'
 import { openReceiver } from './support/receiver.js'
 
@@ -75,7 +75,9 @@ describe('a repository that quarantines every new version', () => {
     assert.match(partly.err, /left@9.0.0 is not quarantined in own/)
     await run('quarantine', 'reject', 'own', 'left@1.1.0', '--reason', 'it phones home')
     assert.deepEqual([await labels(), await labels('--rejected')], [[], ['left@1.1.0']])
-    await until(async () => (await download(node, 'left', '1.1.0')).includes('was rejected in own: it phones home'))
+    await untilDespiteErrors(async () =>
+      (await download(node, 'left', '1.1.0')).includes('was rejected in own: it phones home'),
+    )
     assert.match(await download(node, 'left', '1.0.0'), /^200 /)
 
     const reviews = (types: string[]) => types.filter((type) => /held|released|rejected/.test(type))
@@ -114,7 +116,7 @@ describe('a repository that quarantines every new version', () => {
     slow.answer = (response, { event }) =>
       response.end(JSON.stringify({ verdict: event.data.version === '1.0.0' ? 'allow' : 'block', reason: 'a virus' }))
     reply('{"verdict":"allow"}')
-    await until(async () => (await download(node, 'right', '1.0.0')).startsWith('200 '))
+    await untilDespiteErrors(async () => (await download(node, 'right', '1.0.0')).startsWith('200 '))
     await publish('right', '2.0.0')
     await until(async () => (await labels('--rejected')).includes('right@2.0.0'))
     for (const name of ['quick', 'slow']) await run('webhook', 'delete', name)
@@ -264,6 +266,6 @@ describe('a repository that quarantines every new version', () => {
     await fleet.stopPrimary()
     await fleet.stopNode(0)
     await fleet.startNode(0)
-    await until(async () => /^403 .*is quarantined/.test(await download(node, 'stays', '1.0.0')))
+    await untilDespiteErrors(async () => /^403 .*is quarantined/.test(await download(node, 'stays', '1.0.0')))
   })
 })

@@ -7,7 +7,7 @@ import { identity as joined } from '../node/membership/identity.js'
 import { parseVerifierKey, publicKeyObject } from '../protocol/log/checkpoint.js'
 import { verifyCertificate } from '../protocol/trust/certificate.js'
 import { cairn } from './deploy/scripted.js'
-import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from './support/fleet.js'
 
 interface Told {
   fleet: string
@@ -95,7 +95,7 @@ describe('rotation of the key that signs the log', () => {
     const { fleet: name, publicKey } = parseVerifierKey(now.key)
     const keyring = { fleet: name, keys: [publicKeyObject(publicKey)] }
     for (const node of [0, 1])
-      await until(
+      await untilDespiteErrors(
         async () => (await verifyCertificate((await identity(node)).certificate, keyring, new Date())).fleet === name,
       )
     const peers = async (node: number) =>
@@ -117,7 +117,7 @@ describe('rotation of the key that signs the log', () => {
     await put('restarted')
     for (const node of [0, 1]) await has(node, 'restarted')
     const logKey = Buffer.from(parseVerifierKey(key).publicKey).toString('base64url')
-    await until(async () => (await identity(1)).logKey === logKey)
+    await untilDespiteErrors(async () => (await identity(1)).logKey === logKey)
     assert.equal((await joined(join(fleet.dir, 'late'), joinToken, undefined)).logKey, logKey)
   })
 

@@ -23,10 +23,6 @@ describe('simultaneous publishes', () => {
 
   const node = (i: number) => fleet.nodeUrls[i % 2] ?? assert.fail()
   const health = async (url: string) => (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
-  const caughtUp = async () => {
-    const { number } = await health(fleet.primaryUrl)
-    for (const url of fleet.nodeUrls) await until(async () => Number((await health(url)).number) >= Number(number))
-  }
   const send = async (url: string, key: string, { method, path, body, headers }: Request) => {
     const init = { method, body, headers: { ...headers, authorization: fleet.admin } }
     const reply = await fetch(`${url}/repository/${key}${path}`, init as RequestInit)
@@ -85,7 +81,7 @@ describe('simultaneous publishes', () => {
           if (builtFirst) assert.notEqual(await reader(url, key)(builtFirst), '')
           else if (isBuilt) assert.equal(await count(format, 'moss', reader(url, key)), 0)
         }
-        await caughtUp()
+        await fleet.settled()
       })
 
       it(`${JOBS} ${format} publishes of one package at the primary all arrive, and the next read lists them`, async () => {
@@ -95,7 +91,7 @@ describe('simultaneous publishes', () => {
 
       it(`${NODE_JOBS} ${format} publishes of one package through two nodes all arrive, and the next read lists them`, async () => {
         await publishAll(format, `${format}-own`, 'fern', NODE_JOBS, node)
-        await caughtUp()
+        await fleet.settled()
         await Promise.all([0, 1].map((i) => assertListed(format, node(i), 'fern', NODE_JOBS)))
       })
 
@@ -146,7 +142,7 @@ describe('simultaneous publishes', () => {
     before(async () => {
       for (const { name } of formats)
         await fleet.api('POST', '/api/v1/leases', { repository: `${name}-own`, node: 'node-1', names: ['*'] })
-      await caughtUp()
+      await fleet.settled()
       for (const url of fleet.nodeUrls) await until(async () => (await health(url)).peers === 1)
     })
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { withResolvers } from '../protocol/runtime/with-resolvers.js'
-import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from './support/fleet.js'
 import { packed } from './support/npm-package.js'
 import { bytes, gated, hang, type ScriptedUpstream, scriptedUpstream, tagged } from './support/upstream.js'
 
@@ -90,7 +90,7 @@ describe('remote repositories', () => {
         const body = randomBytes(size)
         upstream.answer('/moving.bin', tagged(body))
         // A busy machine may answer later than readers wait for it.
-        await until(async () => (await digestAt(node, 'moving/moving.bin')) === sha256(body))
+        await untilDespiteErrors(async () => (await digestAt(node, 'moving/moving.bin')) === sha256(body))
       }
   })
 

@@ -8,7 +8,7 @@ import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
 import { packageRoot } from '../deploy/root.js'
 import { cairn } from './deploy/scripted.js'
 import { consoleSession } from './support/console-session.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until, untilDespiteErrors } from './support/fleet.js'
 import { publishDocument } from './support/npm-package.js'
 import { freePort } from './support/ports.js'
 import { openReceiver, type Receiver } from './support/receiver.js'
@@ -58,7 +58,7 @@ describe('webhooks of a registry', () => {
       return all.filter(({ state }) => state === 'delivered').length === 2
     })
     for (const url of [fleet.primaryUrl, ...fleet.nodeUrls])
-      await until(async () => String(await versions(url, 'left')) === '1.0.0')
+      await untilDespiteErrors(async () => String(await versions(url, 'left')) === '1.0.0')
     const explained = await json('explain', 'npm-local', 'left@1.1.0')
     assert.deepEqual([explained.allowed, explained.rule], [false, 'blocked'])
     assert.equal(explained.reason, `left@1.1.0 is blocked in npm-local: scanner: ${reason}`)
@@ -104,7 +104,9 @@ describe('webhooks of a registry', () => {
     const { secret } = await json('webhook', 'create', 'manual', '--to', `http://127.0.0.1:${port}/`)
     const child = spawn(process.execPath, [path], { env: { SECRET: secret, PORT: String(port) }, stdio: 'pipe' })
     try {
-      await until(async () => (await fetch(`http://127.0.0.1:${port}`, { method: 'POST', body: '{}' })).status === 401)
+      await untilDespiteErrors(
+        async () => (await fetch(`http://127.0.0.1:${port}`, { method: 'POST', body: '{}' })).status === 401,
+      )
       const printed = once(child.stdout, 'data')
       assert.equal((await json('webhook', 'test', 'manual')).status, 204)
       assert.match(String(await printed), /type: 'test'/)

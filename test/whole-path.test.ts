@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../deploy/root.js'
-import { until } from './support/fleet.js'
+import { until, untilDespiteErrors } from './support/fleet.js'
 import { freePortOfUp } from './support/ports.js'
 
 const PASSWORD = 'whole-path-password-1'
@@ -86,11 +86,11 @@ describe('the whole path', () => {
 
   it('the primary started again by its own command line takes a publish, and both nodes have it', async () => {
     const primary = run([program, 'primary', '--data', join(dir, 'data', 'primary'), '--port', String(port)], dir)
-    await until(async () => (await fetch(url(0, '/ready'))).status === 200)
+    await untilDespiteErrors(async () => (await fetch(url(0, '/ready'))).status === 200)
     await project('hello', { name: '@acme/hello', version: '1.1.0', main: 'index.js' })
     await npm('hello', 'publish', '--registry', registry(0))
     for (const part of [1, 2])
-      await until(
+      await untilDespiteErrors(
         async () =>
           '1.1.0' in ((await (await fetch(`${registry(part)}@acme%2fhello`)).json()) as { versions: object }).versions,
       )
@@ -129,7 +129,7 @@ describe('the whole path', () => {
     for (const part of [0, 1, 2]) await assert.rejects(fetch(url(part, '/health')))
     up = start()
     await until(async () => up.output.includes('is ready') || ended(up))
-    await until(
+    await untilDespiteErrors(
       async () =>
         '1.1.0' in ((await (await fetch(`${registry(2)}@acme%2fhello`)).json()) as { versions: object }).versions,
     )

@@ -205,7 +205,7 @@ describe('an account and a project that were deleted and made again', () => {
     heir = (await estate.staged.user('olga', { files: ['write'] })).token
     await estate.ok(estate.admin, 'POST', 'projects', { key: 'team' })
     await estate.ok(estate.admin, 'PUT', 'projects/team/users/olga', { role: 'admin' })
-    await estate.staged.caughtUp()
+    await estate.staged.fleet.settled()
   })
 
   it('no route names the things of the earlier account or project to the new ones', async () => {
@@ -257,7 +257,7 @@ function readingUrls(): string[] {
 /** The replies that name something private, at the primary and at the node. A refusal may repeat the name that was asked for. */
 async function leaksTo(token: string): Promise<string[]> {
   const { primaryUrl, nodeUrls } = estate.staged.fleet
-  await estate.staged.caughtUp()
+  await estate.staged.fleet.settled()
   const leaks: string[] = []
   for (const origin of [primaryUrl, ...nodeUrls])
     for (const url of [...readingUrls(), '/', '/admin/account', '/metrics', '/health']) {

@@ -146,6 +146,6 @@ export class Estate {
       scopes: ['*'],
     })
     await this.ok(made.value, 'POST', 'builds', { name: 'hush-team-build', number: '1' })
-    await staged.caughtUp()
+    await staged.fleet.settled()
   }
 }

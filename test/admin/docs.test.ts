@@ -17,7 +17,7 @@ import { manualPath, REFUSAL_PAGES } from '../../protocol/manual.js'
 import { REFUSING } from '../../protocol/rules/reason.js'
 import { cutOff } from '../clients/nodes.js'
 import { cairn } from '../deploy/scripted.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 
 const BROWSER = { accept: 'text/html' }
@@ -229,7 +229,7 @@ describe('the manual of a fleet without anonymous access', () => {
     assert.equal((await at('/docs/private.html', BROWSER)).status, 401)
     assert.match((await at('/docs/clients/npm', BROWSER)).text, /<h1 id="npm">/)
     await fleet.api('DELETE', '/api/v1/repositories/site')
-    for (const server of servers) await until(async () => (await get(`${server}/docs`, {})).status === 200)
+    for (const server of servers) await untilDespiteErrors(async () => (await get(`${server}/docs`, {})).status === 200)
   })
 
   it('the manual is shown by a node that is cut off, also with credentials that it cannot check', async () => {

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { historyList } from '../../protocol/api/shapes/history.js'
-import { caughtUp } from '../clients/nodes.js'
 import { chart } from '../support/chart.js'
 import { conanRecipe } from '../support/conan-package.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
@@ -222,7 +221,7 @@ describe('the history of a package', () => {
 
   it('is reduced to the publishes at a node, which says so', async () => {
     const read = () => visitorGets('/browse/story/package/leaf?tab=history', fleet.nodeUrls[0])
-    await caughtUp(fleet)
+    await fleet.settled()
     assert.deepEqual(sentencesIn(await read()), STORY.slice(-2))
     assert.match(await read(), /The primary knows the whole history/)
   })

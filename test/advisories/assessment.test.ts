@@ -8,7 +8,7 @@ import { containerList, whoUsesShape } from '../../protocol/api/shapes/who-uses.
 import { digestOf, IMAGE, indexOf } from '../formats/oci/images.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, until, untilDespiteErrors } from '../support/fleet.js'
 import { rpmPackage } from '../support/rpm-package.js'
 import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
@@ -191,7 +191,7 @@ describe('the assessment of a version', () => {
     })
 
     it('a node says that it does not know what is inside', async () => {
-      await staged.caughtUp()
+      await staged.fleet.settled()
       const reply = await fetch(`${staged.fleet.nodeUrls[0]}/browse/images/package/shop?version=bad`)
       assert.match(await reply.text(), /not checked.*Only the primary examines what is inside/)
     })
@@ -259,7 +259,7 @@ describe('the assessment of a version', () => {
     it('nobody learns what is inside a private image', async () => {
       await create('secret', 'oci', { is_public: false })
       await staged.image('secret', 'payroll', ['1'], [layerWith('debug', '4.3.4')])
-      await until(async () => /payroll/.test(await page('/advisories/MAL-0000-1')))
+      await untilDespiteErrors(async () => /payroll/.test(await page('/advisories/MAL-0000-1')))
       const dora = await staged.user('dora', {})
       assert.match(await dora.refused('assess secret payroll 1'), /^3 /)
       assert.doesNotMatch(await dora.run('who-uses MAL-0000-1'), /payroll|secret/)

@@ -5,7 +5,7 @@ import { assessmentShape } from '../../protocol/api/shapes/assessment.js'
 import { imageOf, indexOf } from '../formats/oci/images.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
 import { consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, until, untilDespiteErrors } from '../support/fleet.js'
 import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 import { affected, archiveOf, imported, osv, wholeEcosystems } from './osv.js'
@@ -97,7 +97,9 @@ describe('blocks and dependencies in the assessment of a version', () => {
     await upload('2.0', '1.0.0')
     assert.match(await admin.refused(list), /^9 /)
     // Until the new war has been read, that is the gap.
-    await until(async () => /^9 .*hijacked@1\.0\.0 inside g:site@2\.0 in wars/s.test(await admin.refused(list)))
+    await untilDespiteErrors(async () =>
+      /^9 .*hijacked@1\.0\.0 inside g:site@2\.0 in wars/s.test(await admin.refused(list)),
+    )
     const ofAll = await admin.refused('advisory list --severity malware --exit-code')
     assert.match(ofAll, /hijacked@1\.0\.0 inside g:site@2\.0 in wars.*inside images/s, 'other gaps do not hide it')
   })
@@ -149,7 +151,7 @@ describe('blocks and dependencies in the assessment of a version', () => {
     assert.match(await admin.run('rule list'), /Nobody gets leaky \S+, or a copy under another name/)
     await assert.rejects(push('later', 'another'), /403 .*leaks/)
     const other = await staged.image('later', 'copy', ['2'], ['harmless'])
-    await staged.caughtUp()
+    await staged.fleet.settled()
     for (const url of [staged.fleet.primaryUrl, ...staged.fleet.nodeUrls]) {
       const states = ['1', 'part', '2'].map((tag) => staged.imageState('later', 'copy', tag, url))
       assert.deepEqual(await Promise.all(states), ['403', '403', other])

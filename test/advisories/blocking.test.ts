@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { openReceiver } from '../support/receiver.js'
 import { affected, archiveOf, downloadNpm, imported, osv, publishNpm, rated } from './osv.js'
 
@@ -170,8 +170,10 @@ describe('advisories in a fleet', () => {
     await fleet.stopNode(0)
     for (const folder of ['advisories', 'cache']) await rm(join(fleet.dir, 'node-1', folder), { recursive: true })
     await fleet.startNode(0)
-    await until(async () => (await (await fetch(`${node}/health`)).text()).includes('"primary":"reachable"'))
-    await until(async () => (await fetch(`${node}/ready`)).ok)
+    await untilDespiteErrors(async () =>
+      (await (await fetch(`${node}/health`)).text()).includes('"primary":"reachable"'),
+    )
+    await untilDespiteErrors(async () => (await fetch(`${node}/ready`)).ok)
     assert.match(await downloadNpm(node, 'own', 'worm-food', '1.1.0'), /^403 .*MAL-0000-1/)
     assert.equal(await downloadNpm(node, 'own', 'worm-food', '1.0.0'), '200')
   })

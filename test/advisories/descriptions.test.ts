@@ -1,7 +1,7 @@
 /** A vulnerability withholds the code of a version and leaves its descriptions readable. Malware withholds both. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { moduleZip } from '../support/go-module.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { affected, archiveOf, imported, osv, rated } from './osv.js'
@@ -105,7 +105,7 @@ describe('descriptions of affected versions', () => {
     await api('PATCH', 'safeguards', { minimum_age_days: 7 })
     await api('PATCH', 'advisory-policy', { block_from: 'high' })
     await imported(fleet, 'files', advisories('TEST', rated('HIGH')))
-    await until(async () => (await read('own/example.com/rope/@v/v1.0.0.zip')).startsWith('403'))
+    await untilDespiteErrors(async () => (await read('own/example.com/rope/@v/v1.0.0.zip')).startsWith('403'))
   })
   after(async () => {
     await fleet?.close()
@@ -140,7 +140,7 @@ describe('descriptions of affected versions', () => {
 
   it('malware withholds the descriptions, too', async () => {
     await imported(fleet, 'worms', advisories('MAL', {}))
-    await until(async () => /malware/.test(await read('own/example.com/rope/@v/v1.0.0.zip')))
+    await untilDespiteErrors(async () => /malware/.test(await read('own/example.com/rope/@v/v1.0.0.zip')))
     for (const [format, { descriptions }] of Object.entries(EXAMPLES))
       for (const path of descriptions) assert.match(await read(`far-${format}/${path}`), /^403 .*malware/, path)
   })

@@ -6,7 +6,6 @@ import { after, afterEach, before, describe, it } from 'node:test'
 import { refusalList, ruleList, ruleReportShape, ruleShape } from '../../protocol/api/shapes/rules.js'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { cairn } from '../deploy/scripted.js'
-import { caughtUp } from '../releases/snapshot-fleet.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -235,7 +234,7 @@ describe('rules of the registry, of projects and of repositories', () => {
     assert.equal(await get('cache', 'stopped'), '200')
     await api('PATCH', 'safeguards', { nothing_newer_than: '2020-01-01' })
     // A node that lags behind would leave the refusal to the primary.
-    await caughtUp(fleet)
+    await fleet.settled()
     assert.match(await downloadNpm(node, 'cache', 'stopped', '1.0.0'), /^403/)
     const counted = async () =>
       refusalList.parse(await api('GET', 'refusals')).items.filter((one) => one.package === 'stopped')

@@ -6,7 +6,7 @@ import { after, afterEach, before, describe, it } from 'node:test'
 import { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { cairn } from '../deploy/scripted.js'
 import { consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { openMailServer, type TestMailServer } from '../support/mail-server.js'
 import { publishDocument } from '../support/npm-package.js'
 import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
@@ -142,7 +142,9 @@ describe('who uses a version', () => {
     for (const headers of [{ authorization: developer }, {}]) await download('cache', headers)
     await downloadNpm(node, 'cache', 'middle', '1.0.0')
     const cached = async () => (await uses('worm-food@1.1.0')).held.find(({ repository }) => repository === 'cache')
-    await until(async () => (await cached())?.downloads === 3 && (await cached())?.nodes?.join() === 'node-1')
+    await untilDespiteErrors(
+      async () => (await cached())?.downloads === 3 && (await cached())?.nodes?.join() === 'node-1',
+    )
     const { downloaders } = await uses('worm-food@1.1.0')
     assert.equal(downloaders?.find(({ user }) => user === 'dora')?.count, 2)
     assert.ok(downloaders?.some(({ user, address }) => user === null && address === '127.0.0.1'))

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
 
 export interface Watched {
@@ -46,8 +46,8 @@ export async function watched(): Promise<Watched> {
       before = await Promise.all(parts.map(look))
     },
     end: async (secrets = [], growthBytes = GROWTH_BYTES) => {
-      await until(async () => (await Promise.all(parts.map(temporary))).flat().length === 0)
-      await until(async () => {
+      await untilDespiteErrors(async () => (await Promise.all(parts.map(temporary))).flat().length === 0)
+      await untilDespiteErrors(async () => {
         const counts = await Promise.all(parts.map(descriptors))
         return counts.every((count, index) => count - (before[index]?.descriptors ?? 0) < GROWTH_DESCRIPTORS)
       })

@@ -12,11 +12,11 @@ import { clients } from '../../formats/alpine/clients.js'
 import { type ClientGuide, TOKEN } from '../../protocol/format/client-guide.js'
 import { affected, imported, osv } from '../advisories/osv.js'
 import { apkIndex, apkOf, apkStanza, listedApks } from '../support/apk-package.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { APK } from './apk.js'
 import { built, missing, newHome, program, succeeds } from './client.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const NFPM = built('nfpm')
 const skip =
@@ -132,7 +132,7 @@ describe('Alpine repositories with real tools', { skip }, () => {
       assert.match(await paste(workshop, guides(base('own'))[0]?.publish?.code), /"sha256"/)
     }
     for (const [key, count] of Object.entries({ own: 2, far: 2, all: 4 }))
-      await until(async () => (await listedApks(await get(`${base(key)}/${INDEX}`))).length === count)
+      await untilDespiteErrors(async () => (await listedApks(await get(`${base(key)}/${INDEX}`))).length === count)
   })
   after(() => Promise.all([fleet?.close(), upstream?.close()]))
 
@@ -186,7 +186,7 @@ describe('Alpine repositories with real tools', { skip }, () => {
       await verify(home, 'noarch/moss-1.0.0-r0')
       if (!withApk.skip) await paste(home, 'apk add -U moss')
     }
-    await caughtUp(fleet)
+    await fleet.settled()
   })
 
   it('a snapshot of a virtual repository has the key, and fetches packages that its index names', async () => {
@@ -224,7 +224,7 @@ describe('Alpine repositories with real tools', { skip }, () => {
     assert.equal(await statusIn('v3.22'), 200)
     // A read at the primary waits for the builds that the advisory has caused.
     for (const key of ['own', 'all']) await listedApks(await get(`${base(key, fleet.primaryUrl)}/${INDEX}`))
-    await caughtUp(fleet)
+    await fleet.settled()
   })
 
   clientsSucceed('at a node', () => fleet.nodeUrls[0])

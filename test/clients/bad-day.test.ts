@@ -6,13 +6,13 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../deploy/root.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { packed } from '../support/npm-package.js'
 import { wheel } from '../support/python-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { fails, missing, newHome, ofPython, program, type RunOptions, succeeds } from './client.js'
 import { NPM } from './installers.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
 const PIP = ofPython('pip')
@@ -44,7 +44,7 @@ describe('the day a package turns bad', { skip: missing(NPM.client).skip || miss
       ...machine,
       variables: { ...machine.variables, ...variables },
     })
-    await caughtUp(fleet)
+    await fleet.settled()
     return said
   }
   const npmVersion = async () =>
@@ -103,8 +103,8 @@ describe('the day a package turns bad', { skip: missing(NPM.client).skip || miss
     )
     // Nodes report their downloads with their next heartbeat.
     const uses = async () => JSON.stringify(await fleet.api('GET', '/api/v1/who-uses?q=left-pad@1.3.1'))
-    await until(async () => /"nodes":\["node-1"\].*"downloaders":\[\{/.test(await uses()))
-    await until(async () => (await uses()).includes('"indirect_dependents":[{'))
+    await untilDespiteErrors(async () => /"nodes":\["node-1"\].*"downloaders":\[\{/.test(await uses()))
+    await untilDespiteErrors(async () => (await uses()).includes('"indirect_dependents":[{'))
     const said = await follow('# or MAL')
     assert.match(said, /^left-pad@1\.3\.1 +npm-remote +served .* node-1$/m)
     assert.match(said, /^table@1\.0\.0 +npm-remote +left-pad \^1\.3\.0$/m)

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { appendFile, mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
 import { cutOff } from './nodes.js'
 
@@ -140,7 +140,7 @@ describe('cargo', () => {
     const at = await crate(1, 'crates', { name: 'x', version: '0.0.0' })
     let found = ''
     // A node hears of a publish a moment later.
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       found = await succeeds(CARGO, ['search', '--registry', 'cairn', '--limit', '5', 'moss'], at)
       return found.includes('moss-stem')
     })
@@ -170,7 +170,7 @@ describe('cargo', () => {
     const at = await crate(0, 'closed', { name: 'secret-leaf', version: '1.0.0' })
     await login(at)
     await succeeds(CARGO, ['publish'], at)
-    await until(async () => (await linesAt(1, 'closed', 'se/cr/secret-leaf')).length === 1)
+    await untilDespiteErrors(async () => (await linesAt(1, 'closed', 'se/cr/secret-leaf')).length === 1)
     const consumer = await crate(1, 'closed', { name: 'meadow', version: '0.0.1' }, { login: true })
     await succeeds(CARGO, ['add', '--registry', 'cairn', 'secret-leaf'], consumer)
     await succeeds(CARGO, ['build'], consumer)
@@ -274,7 +274,7 @@ describe('cargo', () => {
   }
 
   async function seen(at: number, key: Key, path: string, versions: number): Promise<boolean> {
-    await until(async () => (await linesAt(at, key, path)).length === versions)
+    await untilDespiteErrors(async () => (await linesAt(at, key, path)).length === versions)
     return true
   }
 })

@@ -11,10 +11,10 @@ import { TOKEN } from '../../protocol/format/client-guide.js'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
 import { cairn } from '../deploy/scripted.js'
 import { type ComposerUpstream, composerUpstream, composerZip } from '../support/composer-package.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { built, type Client, fails, missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const [OLD, NEW] = [program('composer'), built('composer-new')]
 const NAME = 'your-vendor/your-package'
@@ -76,7 +76,7 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
       { key: 'all', repo_type: 'virtual', members: ['own', 'far'] },
     ])
       await fleet.api('POST', '/api/v1/repositories', { format: 'composer', is_public: false, ...more })
-    await caughtUp(fleet)
+    await fleet.settled()
     const source = await project({ name: NAME, description: 'Yours', require: { 'far/lib': '^1.0' } })
     await paste(
       OLD,
@@ -102,7 +102,7 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
       )
       assert.deepEqual(new Set((await textOf(at, 'composer.lock')).match(/http:\/\/[^/]+/g)), new Set(fleet.nodeUrls))
       await checkLockFile(at.cwd, 'composer.lock', fleet.nodeUrls[0] ?? '', 'all', token)
-      await until(async () => (await ask('all/search.json?q=yours')).includes(NAME))
+      await untilDespiteErrors(async () => (await ask('all/search.json?q=yours')).includes(NAME))
       assert.match(await succeeds(client, ['search', 'yours'], at), /your-package +Yours/)
     })
 
@@ -146,7 +146,7 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
       osv(`TEST-${i}`, affected('Packagist', 'far/lib', events), rated('MODERATE')),
     )
     await imported(fleet, 'files', archiveOf([...known, ...wholeEcosystems('Packagist')]))
-    await until(async () =>
+    await untilDespiteErrors(async () =>
       (await ask('own/security-advisories', { method: 'POST', body: 'packages[]=far/lib' })).includes('TEST-2'),
     )
     for (const [client, at] of projects) assert.deepEqual(await audited(client, at), ['PKSA-1', 'TEST-2'])
@@ -156,7 +156,7 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
     await fleet.api('PATCH', '/api/v1/repositories/far', {
       blocked: [{ name: 'far/lib', versions: '>1.0', reason: 'It leaks' }],
     })
-    await caughtUp(fleet)
+    await fleet.settled()
     for (const [client, at] of projects) {
       await rm(join(at.cwd, 'vendor'), { recursive: true })
       assert.match(await fails(client, ['install', '--prefer-source'], at), /It leaks/)

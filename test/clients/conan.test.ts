@@ -11,7 +11,7 @@ import { snippetText } from '../../protocol/format/guide-text.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { fails, missing, newHome, ofPython, type RunOptions, run, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const CONAN = ofPython('conan')
 const only = missing(CONAN)
@@ -62,7 +62,7 @@ describe('conan', () => {
   })
 
   it('installs the newest version of a range from a virtual repository, and locks it', only, async () => {
-    await caughtUp(fleet)
+    await fleet.settled()
     const at = await machine({ cairn: url(1, 'all') })
     const ranged = ['--requires', 'moss/[>=1 <2]', '-r', 'cairn']
     assert.match(await output(at, 'install', ...ranged, '--lockfile-out', 'conan.lock'), /moss\/1\.1/)

@@ -10,7 +10,7 @@ import { type TestFleet, testFleet } from '../support/fleet.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { built, missing, newHome, program, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const CLIENTS = ['conda', 'micromamba', 'pixi'].map(built)
 const SUBDIR = process.arch === 'arm64' ? 'linux-aarch64' : 'linux-64'
@@ -91,7 +91,7 @@ describe('conda, micromamba and pixi', { skip: CLIENTS.map((one) => missing(one)
     ])
       await fleet.api('POST', '/api/v1/repositories', { format: 'conda', is_public: false, ...repository })
     token = ((await fleet.api('POST', '/api/v1/auth/tokens', { name: 'ci', scopes: ['*'] })) as { value: string }).value
-    await caughtUp(fleet)
+    await fleet.settled()
   })
   after(() => Promise.all([fleet.close(), upstream.close()]))
 
@@ -109,7 +109,7 @@ describe('conda, micromamba and pixi', { skip: CLIENTS.map((one) => missing(one)
     })
     const folder = await run(linesOf('micromamba', `${fleet.primaryUrl}/repository/own`, 'fern'))
     assert.deepEqual(await installed(folder, 'micromamba', 'fern'), ['1.0.0 0'])
-    await caughtUp(fleet)
+    await fleet.settled()
   })
 
   it('micromamba installs from a mirror by the variables of `cairn run`, and its explicit list can be prefetched', async () => {

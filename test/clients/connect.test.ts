@@ -21,7 +21,6 @@ import {
   program,
   succeeds,
 } from './client.js'
-import { caughtUp } from './nodes.js'
 
 interface ConnectedClient {
   name: string
@@ -118,7 +117,7 @@ describe('clients after cairn connect', () => {
     token = (
       (await fleet.api('POST', '/api/v1/auth/tokens', { name: 'laptop', scopes: ['read'] })) as { value: string }
     ).value
-    await caughtUp(fleet)
+    await fleet.settled()
   })
   after(() => fleet.close())
 

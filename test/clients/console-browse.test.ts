@@ -4,12 +4,12 @@ import { mkdtemp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, Locator } from 'playwright-core'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { tgz } from '../support/tar-writer.js'
 import { CHROMIUM, newVisitor, openBrowser, visit, whenLive } from './chromium.js'
 import { fails, missing, newHome, program, succeeds } from './client.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const SHELL = program('sh')
 const README = `# leaf <img src=x onerror="document.title='broken in'">
@@ -62,7 +62,7 @@ describe('browsing packages', missing(CHROMIUM), () => {
     await put('files/docs/app.tgz', tgz([{ name: 'app/main.c', content: 'int main() {}\n' }]))
     await put('plans/secret.txt', 'a plan')
     // Lists, searches and dependents come from the catalogue of each machine, which follows a publish a little later.
-    await caughtUp(fleet)
+    await fleet.settled()
     for (const url of [fleet.primaryUrl, ...fleet.nodeUrls])
       for (const name of ['leaf', '@acme/tree'])
         await until(async () =>
@@ -197,8 +197,8 @@ describe('browsing packages', missing(CHROMIUM), () => {
     const { value: token } = (await fleet.api('POST', '/api/v1/auth/tokens', draft)) as { value: string }
     const authorization = `Basic ${Buffer.from(`admin:${token}`).toString('base64')}`
     const shows = async (path: string) => (await fetch(node + path, { headers: { authorization } })).status === 200
-    await until(() => shows('/browse/plans/files/secret.txt'))
-    await until(() => shows('/browse/packages/package/leaf'))
+    await untilDespiteErrors(() => shows('/browse/plans/files/secret.txt'))
+    await untilDespiteErrors(() => shows('/browse/packages/package/leaf'))
     await cutOff(fleet)
     try {
       await visit(browser, async (page) => {

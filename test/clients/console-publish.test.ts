@@ -11,7 +11,7 @@ import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { packageRoot } from '../../deploy/root.js'
 import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
 import { jar, pom } from '../formats/maven/jar.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { packed } from '../support/npm-package.js'
 import { packageOf } from '../support/nuget-package.js'
 import { writeLayout } from '../support/oci-layout.js'
@@ -20,7 +20,6 @@ import { wheel } from '../support/python-package.js'
 import { tgz } from '../support/tar-writer.js'
 import { CHROMIUM, newVisitor, openBrowser, whenLive } from './chromium.js'
 import { built, type Client, missing, newHome, ofPython, program, succeeds } from './client.js'
-import { caughtUp } from './nodes.js'
 
 const PASSWORD = 'correct horse battery staple'
 const BUILD = join(packageRoot(), '.build')
@@ -195,7 +194,9 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await context.grantPermissions(['clipboard-read', 'clipboard-write'])
     await page.goto(`/browse/${key('npm')}/connect?client=Yarn+4`)
     await page.getByRole('button', { name: /^Copy.*Install/ }).press('Enter')
-    await until(async () => (await page.evaluate('navigator.clipboard.readText()')) === 'yarn add your-package')
+    await untilDespiteErrors(
+      async () => (await page.evaluate('navigator.clipboard.readText()')) === 'yarn add your-package',
+    )
   })
 
   it('an upload continues where it was after a broken connection', async () => {
@@ -314,7 +315,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
       await page.dispatchEvent('.drop', 'drop', { dataTransfer: dropped })
       await page.locator('#uploads').getByRole('link', { name: 'com.example:app 1.0' }).nth(1).waitFor()
       const line = await connect(key('maven'), 'Maven')
-      await caughtUp(fleet)
+      await fleet.settled()
       const at = await place()
       await mkdir(join(at.home, '.m2'))
       cpSync(PLUGINS, join(at.home, '.m2', 'repository'), { recursive: true })

@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { built, packageRoot } from '../../deploy/root.js'
 import { cairn } from '../deploy/scripted.js'
-import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, until, untilDespiteErrors } from '../support/fleet.js'
 import { hear } from '../support/heard.js'
 import { freePort } from '../support/ports.js'
 import { newDatabase } from '../support/shared-postgres.js'
@@ -46,7 +46,7 @@ class Machine {
         hear(text)
       })
     this.#child = child
-    await until(async () => child.exitCode !== null || (await fetch(`${this.url}/ready`)).ok)
+    await untilDespiteErrors(async () => child.exitCode !== null || (await fetch(`${this.url}/ready`)).ok)
     assert.equal(child.exitCode, null, said)
   }
 
@@ -137,8 +137,8 @@ describe('R packages through a format module', missing(R), () => {
     const environment = { CAIRN_URL: primary.url, CAIRN_TOKEN: token }
     const { code, err } = await cairn(['upload', 'lab', file], { folder: dir, environment })
     assert.equal(code, 0, err)
-    await until(async () => (await index(node, 'all')).match(/^Package: /gm)?.length === 3)
-    await until(async () => (await index(node)) === (await index(node, 'all')))
+    await untilDespiteErrors(async () => (await index(node, 'all')).match(/^Package: /gm)?.length === 3)
+    await untilDespiteErrors(async () => (await index(node)) === (await index(node, 'all')))
   })
 
   it('R reads the same from the index as from the one that it writes itself', async () => {
@@ -187,7 +187,7 @@ describe('R packages through a format module', missing(R), () => {
   it('the index of a virtual repository is only for clients who may read all its members', async () => {
     const draft = { format: 'cran', repo_type: 'virtual', members: ['lab', 'secret'], is_public: true }
     await api('POST', API, { ...draft, key: 'mixed' })
-    await until(async () => (await index(primary, 'mixed')).includes('Package: beach'))
+    await untilDespiteErrors(async () => (await index(primary, 'mixed')).includes('Package: beach'))
     for (const path of ['PACKAGES', 'PACKAGES.gz'])
       assert.equal((await fetch(`${primary.url}/repository/mixed/src/contrib/${path}`)).status, 401)
   })
@@ -196,7 +196,7 @@ describe('R packages through a format module', missing(R), () => {
     const { items } = await api('GET', '/api/v1/formats')
     assert.ok(items.some(({ name }: { name: string }) => name === 'cran'))
     for (const at of [primary, node]) {
-      await until(async () => (await found(at, 'beaches')).length === 3)
+      await untilDespiteErrors(async () => (await found(at, 'beaches')).length === 3)
       assert.deepEqual(await found(at, 'beaches'), ['beach', 'pebble', 'pebble'])
       assert.match(await (await fetch(`${at.url}/browse/lab/package/beach`)).text(), /install\.packages/)
     }
@@ -205,7 +205,9 @@ describe('R packages through a format module', missing(R), () => {
 
   it('a blocked version is refused, and R takes the one before it', async () => {
     await api('PATCH', `${API}/lab`, { blocked: [{ name: 'pebble', versions: '>1.9', reason: 'it counts twice' }] })
-    await until(async () => /^Version: 1\.9$/m.test(await index(node)) && !(await index(node)).includes('1.10'))
+    await untilDespiteErrors(
+      async () => /^Version: 1\.9$/m.test(await index(node)) && !(await index(node)).includes('1.10'),
+    )
     for (const path of ['pebble_1.10.tar.gz', 'Archive/pebble/pebble_1.10.tar.gz']) {
       const reply = await fetch(`${node.url}/repository/lab/src/contrib/${path}`)
       assert.match(await reply.text(), /it counts twice/)
@@ -229,7 +231,7 @@ describe('R packages through a format module', missing(R), () => {
     )
     assert.equal(hidden?.status, absent?.status)
     assert.equal(await get(at, '/repository/files/pebble.txt'), 'a pebble')
-    await until(async () => (await found(at, 'pebble')).join() === 'pebble.txt')
+    await untilDespiteErrors(async () => (await found(at, 'pebble')).join() === 'pebble.txt')
     assert.match(await get(at, '/api/v1/search/artifacts?name=*pebble*'), /pebble\.txt/)
     assert.equal((await fetch(`${at.url}/`)).status, 200)
     const { paths } = await api('GET', '/api/v1/openapi.json')
@@ -245,13 +247,13 @@ describe('R packages through a format module', missing(R), () => {
   it('a node that lacked the module serves and finds the packages once it has it', async () => {
     await bare.start(module)
     await downloads(bare, 'beach', '0.1-2')
-    await until(async () => (await found(bare, 'beaches')).includes('beach'))
+    await untilDespiteErrors(async () => (await found(bare, 'beaches')).includes('beach'))
   })
 
   it('a primary without the module says so, removes nothing, and serves the packages once it has it again', async () => {
     // Beside a blocked version, retention would keep the one before it.
     await api('PATCH', `${API}/lab`, { blocked: [] })
-    await until(async () => (await index(node)).includes('1.10'))
+    await untilDespiteErrors(async () => (await index(node)).includes('1.10'))
     const listed = await index(primary)
     await api('PATCH', '/api/v1/job-schedules/retention', { is_paused: true })
     await api('PUT', `${API}/lab/retention`, { rules: [{ name: 'old', keep_newest: 1 }] })
@@ -273,7 +275,7 @@ describe('R packages through a format module', missing(R), () => {
   })
 
   it('R installs from a node while the primary is away', async () => {
-    await until(async () => (await index(node)) === (await index(primary)))
+    await untilDespiteErrors(async () => (await index(node)) === (await index(primary)))
     await downloads(node, 'beach', '0.1-2')
     await primary.stop()
     await installs(node, 'beach', '0.1-2')

@@ -11,7 +11,7 @@ import { debian } from '../../formats/debian.js'
 import { snippetText } from '../../protocol/format/guide-text.js'
 import { aptRoot } from '../support/apt-root.js'
 import { debOf, uploadOf } from '../support/debian-package.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { type MovingUpstream, movingApt } from '../support/moving-upstream.js'
 import { built, fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
 import { cutOff } from './nodes.js'
@@ -188,7 +188,7 @@ describe('apt', { skip: skip ?? false }, () => {
 
   /** Waits until the node's lists in these folders have all these files. */
   async function listed(key: Key, folders: string[], ...files: string[]): Promise<void> {
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       const texts = folders.map(async (folder) => {
         const list = folder.endsWith('source') ? 'Sources.gz' : 'Packages.gz'
         return gunzipSync(Buffer.from(await (await get(`${url(0, key)}/${folder}/${list}`)).arrayBuffer())).toString()

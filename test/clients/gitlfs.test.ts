@@ -7,10 +7,10 @@ import { after, before, describe, it } from 'node:test'
 import { clients } from '../../formats/gitlfs/clients.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
 import { cairn } from '../import/command.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { lfsPath, pointerOf } from '../support/lfs-object.js'
 import { built, fails, missing, newHome, program, succeeds } from './client.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const GIT_LFS = built('git-lfs')
 const FILES = { 'large.bin': randomBytes(3_000_000), 'small one.bin': Buffer.from('moss') }
@@ -61,7 +61,7 @@ describe('git-lfs', missing(GIT_LFS), () => {
       await writeFile(join(homes[person], '.gitconfig'), `[user]\nname = ${person}\nemail = ${person}@example.test\n`)
       await shell(person, [guide(person).logIn?.code.replace(TOKEN, token)])
     }
-    await caughtUp(fleet)
+    await fleet.settled()
   })
   after(() => fleet?.close())
 
@@ -70,7 +70,7 @@ describe('git-lfs', missing(GIT_LFS), () => {
     for (const [name, bytes] of Object.entries(FILES)) await writeFile(join(homes.admin, 'game', name), bytes)
     const { configure, publish } = guide('admin')
     await shell('admin', ['cd game', configure?.code, publish?.code])
-    await caughtUp(fleet)
+    await fleet.settled()
     await shell('artist', ['git lfs install --skip-repo', 'git clone "$ORIGIN" game'])
     await assertFiles('game')
   })
@@ -106,7 +106,7 @@ describe('git-lfs', missing(GIT_LFS), () => {
 
   it("a lock stops somebody else's git push until it is broken by force", async () => {
     await shell('admin', ['cd game', 'git lfs lock large.bin', "git lfs lock 'small one.bin'"])
-    await caughtUp(fleet)
+    await fleet.settled()
     const refused = (...lines: string[]) => shell('artist', ['cd game', ...lines], fails)
     assert.match(await refused('git lfs lock large.bin'), /large\.bin is locked by admin/)
     assert.match(await refused('git lfs unlock large.bin'), /--force breaks the lock/)
@@ -119,7 +119,7 @@ describe('git-lfs', missing(GIT_LFS), () => {
     const read = async (path: string) => JSON.stringify(await fleet.api('GET', `/api/v1/${path}`))
     const isNewest = (text: string) => text.includes(pointerOf('new\n').oid)
     for (const path of ['admin/audit?repository=own', 'repositories/own/packages']) {
-      await until(async () => isNewest(await read(path)))
+      await untilDespiteErrors(async () => isNewest(await read(path)))
       assert.doesNotMatch(await read(path), /\blocks\b/, path)
     }
     assert.doesNotMatch(await read('repositories/own/removed'), /\blocks\b/)
@@ -151,7 +151,7 @@ describe('git-lfs', missing(GIT_LFS), () => {
 
   it('cairn prefetch reads the output of git lfs ls-files', async () => {
     await shell('artist', ['cd game', 'git lfs ls-files --json > ../lfs-files.json'])
-    await caughtUp(fleet)
+    await fleet.settled()
     const list = join(homes.artist, 'lfs-files.json')
     const done = await cairn(fleet, ['prefetch', list, '--repository', 'own', '--url', fleet.nodeUrls[0] ?? ''])
     assert.match(JSON.stringify(done), /holds 100 % \(2 of 2/)

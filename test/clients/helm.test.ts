@@ -4,10 +4,10 @@ import { mkdir, mkdtemp, readFile, stat, utimes, writeFile } from 'node:fs/promi
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { environment } from '../../formats/helm/environment.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { built, type Client, fails, missing, newHome, program, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const GPG = program('gpg')
 const HELMS = [built('helm'), built('helm-4')]
@@ -28,7 +28,7 @@ for (const helm of HELMS)
     }
     /** Waits until the index of a repository lists a chart. */
     const listed = (chart: string, version: string) =>
-      until(async () => {
+      untilDespiteErrors(async () => {
         await ask('repo', 'update')
         return (await ask('search', 'repo', chart, '--versions')).includes(version)
       })
@@ -54,7 +54,7 @@ for (const helm of HELMS)
         await fleet.api('POST', '/api/v1/repositories', { key, format: 'helm', is_public })
       token = ((await fleet.api('POST', '/api/v1/auth/tokens', { name: 'ci', scopes: ['*'] })) as { value: string })
         .value
-      await caughtUp(fleet)
+      await fleet.settled()
       for (const side of ['primary', 'node'])
         await ask('registry', 'login', new URL(url('', side)).host, '-u', 'admin', '-p', token, '--plain-http')
     })
@@ -138,7 +138,7 @@ for (const helm of HELMS)
       const folder = await mkdtemp(join(home, 'above-'))
       const needs = `dependencies:\n- {name: base, version: ^1.0.0, repository: ${url('charts')}}\n`
       await writeFile(join(folder, 'Chart.yaml'), `apiVersion: v2\nname: above\nversion: 1.0.0\n${needs}`)
-      await until(async () => (await ask('dependency', 'update', folder)) !== '')
+      await untilDespiteErrors(async () => (await ask('dependency', 'update', folder)) !== '')
       await ask('dependency', 'build', folder)
       await stat(join(folder, 'charts', 'base-1.0.0.tgz'))
       await checkLockFile(folder, 'Chart.lock', fleet.nodeUrls[0] ?? '', 'charts')
@@ -151,7 +151,7 @@ for (const helm of HELMS)
       const { variables, files } = environment(target)
       for (const [name, text] of Object.entries(files ?? {})) await writeFile(join(folder, name), text)
       const options = { cwd: folder, home: await newHome(fleet.dir), variables }
-      await until(async () => {
+      await untilDespiteErrors(async () => {
         await succeeds(helm, ['repo', 'update'], options)
         return /^name: run$/m.test(await succeeds(helm, ['show', 'chart', 'closed/run'], options))
       })

@@ -10,7 +10,7 @@ import { type TestFleet, testFleet } from '../support/fleet.js'
 import { hashOf, offer } from '../support/hub.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { built, missing, newHome, program, run } from './client.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const HF = built('hf')
 const WEIGHTS = Buffer.alloc(6_000_000, 'weights')
@@ -64,7 +64,7 @@ describe('Hugging Face clients', missing(HF), () => {
     ])
       await fleet.api('POST', '/api/v1/repositories', { format: 'huggingface', is_public: false, ...draft })
     token = ((await fleet.api('POST', '/api/v1/auth/tokens', { name: 'hf', scopes: ['*'] })) as { value: string }).value
-    await caughtUp(fleet)
+    await fleet.settled()
   })
   after(() => Promise.all([fleet.close(), hub.close()]))
 

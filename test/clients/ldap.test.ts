@@ -13,7 +13,6 @@ import { keepSecrets } from '../support/heard.js'
 import { dnOf, GROUPS, READER, SLAPD, settingsFor, type TestSlapd, testSlapd } from '../support/slapd.js'
 import { CHROMIUM, openBrowser, visit } from './chromium.js'
 import { missing } from './client.js'
-import { caughtUp } from './nodes.js'
 
 const PASSWORD = 'correct horse'
 const SKIP = missing(SLAPD).skip ? missing(SLAPD) : missing(CHROMIUM)
@@ -92,7 +91,7 @@ describe('log-in with the password of a directory', SKIP, () => {
     await logIn('bob', PASSWORD, async (page) => {
       await page.waitForURL(`${fleet.primaryUrl}/admin/account`)
       const node = fleet.nodeUrls[0] ?? ''
-      await caughtUp(fleet)
+      await fleet.settled()
       assert.deepEqual([(await asBob(fleet.primaryUrl)).status, (await asBob(node)).status], [200, 200])
       await corp.change((root) => root.del(dnOf('bob')))
       const { out } = await run('provider', 'sync', 'corp')

@@ -11,7 +11,7 @@ import { packageRoot } from '../../deploy/root.js'
 import { jar, pluginJar, pom } from '../formats/maven/jar.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { missing, newHome, type Ran } from './client.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 import { MAVENS, ResidentMaven } from './resident-maven.js'
 
 const PLUGINS = join(packageRoot(), '.build', 'clients', 'maven-plugins')
@@ -126,7 +126,7 @@ for (const [label, client] of MAVENS) {
       })
       const files = ['-Dfile=plugin.jar', '-DpomFile=plugin.xml']
       await succeeds([DEPLOY, ...files, ...target(at('primary'))], folder, deployer)
-      await caughtUp(fleet)
+      await fleet.settled()
       const { output } = await mvn(['hail:nothing'], folder, await emptyHome(at(0)))
       assert.match(output, new RegExp(`Could not find goal 'nothing' in plugin ${group}:${artifact}:1\\.0`))
     })
@@ -157,7 +157,7 @@ for (const [label, client] of MAVENS) {
     async function deploys(draft: Draft, url?: string): Promise<void> {
       const { code, output } = await deploy(draft, url)
       assert.equal(code, 0, output)
-      await caughtUp(fleet)
+      await fleet.settled()
     }
 
     async function copy(version: string, home: string): Promise<Ran & { folder: string }> {

@@ -2,15 +2,8 @@
 import { type TestFleet, until } from '../support/fleet.js'
 
 interface MachineHealth {
-  number: number
   records?: string
   peers?: number
-}
-
-/** Resolves when every node has all changes so far. */
-export async function caughtUp({ primaryUrl, nodeUrls }: TestFleet): Promise<void> {
-  const { number } = await healthOf(primaryUrl)
-  for (const url of nodeUrls) await until(async () => (await healthOf(url)).number >= number)
 }
 
 /** Stops the primary once the nodes can do without it: they have all records, and the primary has introduced them to each other. */
@@ -20,7 +13,7 @@ export async function cutOff(fleet: TestFleet): Promise<void> {
       const { records, peers = 0 } = await healthOf(url)
       return records === 'complete' && peers >= fleet.nodeUrls.length - 1
     })
-  await caughtUp(fleet)
+  await fleet.settled()
   await fleet.stopPrimary()
 }
 

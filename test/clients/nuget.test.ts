@@ -12,7 +12,7 @@ import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { packageOf } from '../support/nuget-package.js'
 import { built, fails, missing, newHome, type RunOptions, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const NUGET = built('nuget-5')
 const only = missing(NUGET)
@@ -56,7 +56,7 @@ describe('nuget', () => {
   })
 
   it('installs a package with its dependencies from a node', only, async () => {
-    await caughtUp(fleet)
+    await fleet.settled()
     const at = await project(1, 'all')
     assert.deepEqual(await install(at, 'Moss.Stem', '-PreRelease'), ['Moss.Leaf.1.0.0', 'Moss.Stem.0.1.0-beta.1'])
   })

@@ -12,7 +12,7 @@ import { after, before, describe, it } from 'node:test'
 import { Agent, type Dispatcher, request } from 'undici'
 import { packageRoot } from '../../deploy/root.js'
 import { selfSigned } from '../support/certificate.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { freePort } from '../support/ports.js'
 import { missing, program } from './client.js'
@@ -128,7 +128,7 @@ describe('behind a reverse proxy', () => {
         for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text) => (said += text))
         // Caddy issues the certificate of each host in the background.
         const isReady = async (site: string) => (await ask(`${site}/ready`)).status === 200
-        await until(async () => (await isReady(sites[0])) && isReady(sites[1])).catch((error) => {
+        await untilDespiteErrors(async () => (await isReady(sites[0])) && isReady(sites[1])).catch((error) => {
           throw new Error(said, { cause: error })
         })
       })

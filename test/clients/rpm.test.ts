@@ -8,10 +8,10 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { gunzipSync } from 'node:zlib'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { scriptedUpstream } from '../support/upstream.js'
 import { fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const DNF = program('dnf')
 const RPMBUILD = program('rpmbuild')
@@ -79,7 +79,7 @@ describe('dnf', { skip: skip ?? false }, () => {
       members,
     })
     for (const key of [...Object.keys(REPOSITORIES), 'all'] as Key[])
-      await until(async () => (await repomd(0, key)).startsWith('<?xml'))
+      await untilDespiteErrors(async () => (await repomd(0, key)).startsWith('<?xml'))
     made = await build(['moss', '1.0'], ['moss', '1.1'], ['leaf', '1.0', 'Requires: moss >= 1.1'], ['stone', '1.0'])
   })
   after(() => fleet.close())
@@ -98,7 +98,7 @@ describe('dnf', { skip: skip ?? false }, () => {
     await put('packages', 'repodata/modules.yaml', Buffer.from(MODULES))
     await publish('packages', 'moss-1.1')
     await publish('packages', 'leaf-1.0')
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       const types = [...(await repomd('primary', 'packages')).matchAll(/<data type="(\w+)"/g)].map(([, type]) => type)
       return ['group', 'modules', 'updateinfo'].every((type) => types.includes(type))
     })
@@ -129,7 +129,7 @@ describe('dnf', { skip: skip ?? false }, () => {
   })
 
   it('mirrors a repository whose dependencies are complete and whose indexes createrepo_c reads', async () => {
-    await caughtUp(fleet)
+    await fleet.settled()
     const at = await machine(0, 'packages')
     await dnf(['repoclosure'], at)
     await dnf(['reposync', '--download-metadata', '--norepopath', '-p', 'mirror'], at)
@@ -140,8 +140,8 @@ describe('dnf', { skip: skip ?? false }, () => {
 
   it('needs credentials for a private repository, and sees everything in a virtual one', async () => {
     await publish('closed', 'stone-1.0')
-    await until(async () => (await listAt('all')).includes('stone-1.0'))
-    await caughtUp(fleet)
+    await untilDespiteErrors(async () => (await listAt('all')).includes('stone-1.0'))
+    await fleet.settled()
     assert.match(await dnfFails(['repoquery'], await machine(0, 'closed')), /401/)
     const [, password = ''] = fleet.admin.split(' ')
     const own = await machine(0, 'closed', { password })
@@ -163,13 +163,13 @@ describe('dnf', { skip: skip ?? false }, () => {
     try {
       const draft = { key: 'far', name: 'far', format: 'rpm', repo_type: 'remote', is_public: true }
       await fleet.api('POST', '/api/v1/repositories', { ...draft, upstream_url: upstream.url })
-      await until(async () => (await repomd(0, 'far')).startsWith('<?xml'))
+      await untilDespiteErrors(async () => (await repomd(0, 'far')).startsWith('<?xml'))
       const at = await machine(0, 'far', { isSigned: false })
       assert.match(await dnf(['install', 'leaf'], at), /Installed:\s+leaf-1\.0-1\.noarch\s+moss-1\.1-1\.noarch/)
       // Together with packages that were published here, with one signature.
       const members = ['closed', 'far']
       await fleet.api('POST', '/api/v1/repositories', { ...draft, key: 'both', repo_type: 'virtual', members })
-      await until(async () => (await repomd(0, 'both')).startsWith('<?xml'))
+      await untilDespiteErrors(async () => (await repomd(0, 'both')).startsWith('<?xml'))
       const [, password = ''] = fleet.admin.split(' ')
       const both = await machine(0, 'both', { password })
       const found = await dnf(['repoquery', '--qf', '%{name}-%{version} %{repoid}'], both)
@@ -190,13 +190,13 @@ describe('dnf', { skip: skip ?? false }, () => {
       ['-fsS', '-X', 'DELETE', ...login(), `${url('primary', 'packages')}/Packages/moss-1.0-1.noarch.rpm`],
       await plain(),
     )
-    await until(async () => !(await listAt('packages')).includes('moss-1.0-1'))
+    await untilDespiteErrors(async () => !(await listAt('packages')).includes('moss-1.0-1'))
     const at = await machine('primary', 'packages')
     assert.equal(await dnf(['repoquery', 'moss'], at), 'moss-0:1.1-1.noarch\n')
   })
 
   it('installs from a node while the primary is stopped', root, async () => {
-    await until(async () => (await repomd(0, 'packages')) === (await repomd('primary', 'packages')))
+    await untilDespiteErrors(async () => (await repomd(0, 'packages')) === (await repomd('primary', 'packages')))
     await dnf(['makecache'], await machine(0, 'packages'))
     await cutOff(fleet)
     const at = await machine(0, 'packages')
@@ -233,7 +233,7 @@ describe('dnf', { skip: skip ?? false }, () => {
   /** Uploads a package, and waits until the indexes list it. */
   async function publish(key: Key, name: string): Promise<void> {
     await put(key, 'upload', made.get(name) ?? Buffer.alloc(0))
-    await until(async () => (await listAt(key)).includes(`Packages/${name}-1.noarch.rpm`))
+    await untilDespiteErrors(async () => (await listAt(key)).includes(`Packages/${name}-1.noarch.rpm`))
   }
 
   async function put(key: Key, path: string, bytes: Buffer): Promise<void> {

@@ -8,7 +8,7 @@ import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { rubygems } from '../../formats/rubygems.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { type GemDraft, gemOf } from '../support/gem.js'
 import { built, type Client, fails, missing, newHome, program, type RunOptions, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
@@ -79,7 +79,7 @@ describe('RubyGems', () => {
         await succeeds(gem, ['yank', leaf, '-v', '1.0.0', '--host', url(0, 'gems')], at)
         const search = ['search', `^${leaf}$`, '--all', '--details', ...source]
         const remaining = new RegExp(`^${leaf} \\(1\\.1\\.0\\)[\\s\\S]*All about`, 'm')
-        await until(async () => remaining.test(await succeeds(gem, search, at)))
+        await untilDespiteErrors(async () => remaining.test(await succeeds(gem, search, at)))
       })
 
       it(`${version}: installs from an upstream, through a virtual repository`, missing(gem), async () => {

@@ -14,12 +14,12 @@ import { publicKeyObject } from '../../protocol/log/checkpoint.js'
 import type { Digest } from '../../protocol/records/files.js'
 import { encodePieceAsk } from '../../protocol/wire/swarm.js'
 import { cairn } from '../deploy/scripted.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { fails, missing, newHome, succeeds } from './client.js'
 import { NPM } from './installers.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const DAY_MS = 86_400_000
 const API = '/api/v1/repositories'
@@ -55,7 +55,7 @@ describe('rules that are set at the primary', () => {
       const sent = await fetch(`${fleet.primaryUrl}/repository/own/mine`, { method: 'PUT', body, headers })
       assert.equal(sent.status, 201, await sent.text())
     }
-    for (const node of [0, 1]) await until(async () => (await versionsAt(node, 'all/mine')).length === 2)
+    for (const node of [0, 1]) await untilDespiteErrors(async () => (await versionsAt(node, 'all/mine')).length === 2)
   })
   after(async () => {
     await fleet.close()
@@ -83,7 +83,7 @@ describe('rules that are set at the primary', () => {
         { name: 'mine', versions: '>1.0.0', reason: 'it was built on a broken machine' },
       ],
     })
-    await until(async () => (await versionsAt(0, 'all/mine')).length === 1)
+    await untilDespiteErrors(async () => (await versionsAt(0, 'all/mine')).length === 1)
     const home = await newHome(fleet.dir)
     const said = await fails(NPM.client, ['install', 'evil', '--fetch-retries=0'], { cwd: await project({}), home })
     assert.match(said, /403 .*evil@1\.0\.0 is blocked in all: it steals tokens/)
@@ -96,10 +96,10 @@ describe('rules that are set at the primary', () => {
     const tarball = packed({ name: 'mine', version: '1.0.1' })
     const digest = createHash('sha256').update(tarball).digest('hex') as Digest
     const path = 'own/mine/-/mine-1.0.1.tgz'
-    await until(async () => (await versionsAt(0, 'all/mine')).length === 2)
+    await untilDespiteErrors(async () => (await versionsAt(0, 'all/mine')).length === 2)
     assert.equal((await fetch(at(0, path))).status, 200)
     const spy = await joined()
-    await caughtUp(fleet)
+    await fleet.settled()
     const scope = await spy.scopeOf('own')
     try {
       assert.equal(await spy.piece(scope, digest), 'given')
@@ -231,7 +231,7 @@ describe('rules that are set at the primary', () => {
       downloads: [],
     }
     let peer = ''
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       const { peers } = (await link.json('POST', '/fleet/v1/heartbeat', beat)) as {
         peers: { peer: string; addresses: string[] }[]
       }

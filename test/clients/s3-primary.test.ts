@@ -15,7 +15,6 @@ import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
 import { primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { Part } from '../support/processes.js'
 import { S3Service, s3Missing } from '../support/s3-service.js'
-import { caughtUp } from './nodes.js'
 
 const STEPS: Failpoint[] = ['blob-renamed', 'names-synced', 'committed']
 /** Uploaded in parts. */
@@ -102,7 +101,7 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
 
   it('serves through a node what was published', async () => {
     await load()
-    await caughtUp(fleet)
+    await fleet.settled()
     await book.check(fleet.nodeUrls[0] ?? '')
   })
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { CLIENT, type TestProvider, testProvider } from '../support/openid-provider.js'
 import { CHROMIUM, openBrowser, visit } from './chromium.js'
 import { missing } from './client.js'
@@ -103,6 +103,6 @@ describe('signing on with OpenID in a browser', missing(CHROMIUM), () => {
       await page.waitForURL(`${fleet.primaryUrl}/admin/account`)
     })
     await corp.start()
-    await until(async () => (await fetch(`${corp.url}/jwks`)).status === 200)
+    await untilDespiteErrors(async () => (await fetch(`${corp.url}/jwks`)).status === 200)
   })
 })

@@ -13,7 +13,7 @@ import { PLATFORM, providerPath, providerZip, TerraformUpstream } from '../suppo
 import { type TlsFront, tlsFront } from '../support/tls-front.js'
 import { built, type Client, missing, newHome, program, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
-import { caughtUp, cutOff } from './nodes.js'
+import { cutOff } from './nodes.js'
 
 const [TERRAFORM, TOFU] = [built('terraform'), built('tofu')]
 const [OWN, PROVIDER, MODULE, LOCK] = ['your-team', 'your-team/widget', 'your-team/network/aws', '.terraform.lock.hcl']
@@ -115,7 +115,7 @@ describe('Terraform and OpenTofu', { skip: missing(TERRAFORM).skip || missing(TO
     const told = await (await fetch(`${base}/providers/any.example/${PROVIDER}/1.0.0.json`, { headers })).text()
     const hashes = lock.match(/(?:h1|zh):[^"]+/g) ?? []
     assert.ok(hashes.length >= 3 && hashes.every((hash) => told.includes(hash)), lock)
-    await caughtUp(fleet)
+    await fleet.settled()
   })
 
   for (const client of [TERRAFORM, TOFU]) {
@@ -151,7 +151,7 @@ describe('Terraform and OpenTofu', { skip: missing(TERRAFORM).skip || missing(TO
       repo_type: 'remote',
       ...source,
     })
-    await caughtUp(fleet)
+    await fleet.settled()
     const base = `${front.url}/repository/copy`
     const { home, output } = await init(TERRAFORM, { '.terraformrc': settings(base), 'main.tf': usage(base, PROVIDER) })
     assert.ok(output.includes(keyId), output)
@@ -160,7 +160,7 @@ describe('Terraform and OpenTofu', { skip: missing(TERRAFORM).skip || missing(TO
 
   it('both clients install what they have locked at a node that is cut off, also from a snapshot', async () => {
     await fleet.api('POST', '/api/v1/repositories/all/snapshots', { name: 'frozen' })
-    await caughtUp(fleet)
+    await fleet.settled()
     const again = (client: Client, key: string) =>
       init(client, { ...project(key), [LOCK]: locks.get(client) ?? '' }, '-lockfile=readonly')
     await again(TOFU, 'frozen')

@@ -9,7 +9,6 @@ import { wheel } from '../support/python-package.js'
 import { type TlsFront, tlsFront } from '../support/tls-front.js'
 import { fails, missing, newHome, ofPython, succeeds } from './client.js'
 import { NPM } from './installers.js'
-import { caughtUp } from './nodes.js'
 
 const UV = ofPython('uv')
 const JOB = { sub: 'repo:acme/tool:ref:refs/heads/main', repository: 'acme/tool', repository_owner_id: '4711' }
@@ -37,7 +36,7 @@ describe('trusted publishing', () => {
       account: 'ci',
       scopes: ['read', 'write'],
     })
-    await caughtUp(fleet)
+    await fleet.settled()
   })
   after(async () => {
     await fleet.close()

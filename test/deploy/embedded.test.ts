@@ -16,7 +16,7 @@ import { readPostmaster } from '../../primary/database/postgres/postmaster.js'
 import { isAlive, isRunning } from '../../primary/database/postgres/process.js'
 import { stopEmbedded } from '../../primary/database/postgres/stop.js'
 import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 
 const run = promisify(execFile)
 let dir: string
@@ -163,7 +163,7 @@ it('data of another major version is refused and left unchanged', async () => {
 
 it('an aborted start leaves no server behind', async () => {
   await assert.rejects(openEmbedded(home, { signal: AbortSignal.abort() }), refused('unavailable', /not ready in time/))
-  await until(async () => (await readPostmaster(join(home, 'data'))) === undefined)
+  await untilDespiteErrors(async () => (await readPostmaster(join(home, 'data'))) === undefined)
 })
 
 it('a process that has ended does not count as running, also if it is removed while it is looked at', async () => {

@@ -16,7 +16,7 @@ import { isRunning } from '../../primary/database/postgres/process.js'
 import { missing, newHome, program as onPath, succeeds } from '../clients/client.js'
 import { buildR, installR, R } from '../clients/r.js'
 import { MACHINE_AUTHORITIES } from '../support/authorities.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import { manualBlock } from '../support/manual-blocks.js'
 import { publishDocument } from '../support/npm-package.js'
 import { freePortOfUp } from '../support/ports.js'
@@ -185,7 +185,9 @@ describe('the installed program', () => {
     // An error of another class than the program's would be answered with 500.
     assert.equal((await put('pebble.zip')).status, 400)
     assert.equal((await put(file)).status, 201)
-    await until(async () => (await (await fetch(`${repository}/src/contrib/PACKAGES`)).text()).includes('pebble'))
+    await untilDespiteErrors(async () =>
+      (await (await fetch(`${repository}/src/contrib/PACKAGES`)).text()).includes('pebble'),
+    )
     assert.match((await installR(dir, repository, 'pebble')).output, /this is pebble 1\.0/)
   })
 })
@@ -249,7 +251,7 @@ async function publishAndInstall(cairn: string): Promise<void> {
     await npm(['publish', './hello', '--registry', registry], author)
 
     const atNode = `${node.url}/repository/npm-local/`
-    await until(async () => (await (await fetch(`${atNode}hello`)).text()).includes('hello-1.0.0.tgz'))
+    await untilDespiteErrors(async () => (await (await fetch(`${atNode}hello`)).text()).includes('hello-1.0.0.tgz'))
     await (await fetch(`${atNode}hello/-/hello-1.0.0.tgz`)).arrayBuffer()
     process.kill(primary.pid, 'SIGKILL')
     await until(async () => !(await isRunning(primary.pid)))

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { formats } from '../../formats/index.js'
 import { readPostmaster } from '../../primary/database/postgres/postmaster.js'
 import { isAlive, isRunning } from '../../primary/database/postgres/process.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import { freePortOfUp } from '../support/ports.js'
 
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
@@ -141,7 +141,7 @@ it('a killed `up` leaves its parts running, and the next one adopts them without
   const again = spawn(file, args, { stdio: 'ignore' })
   running.add(again)
   const ended = once(again, 'exit')
-  await until(async () => (await fetch(`${node?.url}/ready`)).status === 200, START_MS)
+  await untilDespiteErrors(async () => (await fetch(`${node?.url}/ready`)).status === 200, START_MS)
   second.child.kill('SIGTERM')
   assert.equal(await second.ended, 0)
   await ended
@@ -161,7 +161,7 @@ it('`up` keeps running for parts that were restarted by hand after the last proc
     const again = spawn(file, args, { stdio: 'ignore' })
     running.add(again)
     restarted.push(once(again, 'exit').then(() => running.delete(again)))
-    await until(async () => (await fetch(`${url}/ready`)).status === 200, START_MS)
+    await untilDespiteErrors(async () => (await fetch(`${url}/ready`)).status === 200, START_MS)
   }
   assert.equal(started.child.exitCode, null, started.said())
   started.child.kill('SIGTERM')

@@ -1,7 +1,7 @@
 /** A node that was away while things were published comes back when the primary is gone: a peer tells it the log. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import type { ProcessFleet } from '../support/processes.js'
 import { mixedFleet } from './mixed-fleet.js'
 
@@ -20,7 +20,7 @@ describe('a node that was away', () => {
   it('catches up from a peer while the primary is gone', async () => {
     const [there, away] = fleet.nodes
     assert.ok(there && away)
-    await until(async () => (await fetch(`${away.url}/ready`)).status === 200)
+    await untilDespiteErrors(async () => (await fetch(`${away.url}/ready`)).status === 200)
     await until(async () => ((await (await fetch(`${away.url}/health`)).json()) as { peers: number }).peers > 0)
     await away.kill()
     for (let i = 0; i < 30; i++) {

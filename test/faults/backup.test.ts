@@ -13,7 +13,7 @@ import { stopEmbedded } from '../../primary/database/postgres/stop.js'
 import type { Failpoint } from '../../protocol/runtime/failpoint.js'
 import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
-import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, until, untilDespiteErrors } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
 import { freePort } from '../support/ports.js'
 import { damageBlob } from '../support/stored-blobs.js'
@@ -58,7 +58,7 @@ describe('a backup in a folder', () => {
     running.add(child)
     const ended = once(child, 'exit').then(() => running.delete(child))
     const url = `http://127.0.0.1:${port}`
-    await until(async () => (await fetch(`${url}/ready`)).status === 200, START_MS)
+    await untilDespiteErrors(async () => (await fetch(`${url}/ready`)).status === 200, START_MS)
     const stop = async () => {
       child.kill('SIGTERM')
       await ended
@@ -93,7 +93,7 @@ describe('a backup in a folder', () => {
     const restoring = spawn(process.execPath, [PROGRAM, 'backup', 'restore', at('backup'), '--data', at('copy')])
     running.add(restoring)
     const killed = once(restoring, 'exit').then(() => running.delete(restoring))
-    await until(async () => (await readdir(at('copy'))).includes('postgres'))
+    await untilDespiteErrors(async () => (await readdir(at('copy'))).includes('postgres'))
     restoring.kill('SIGKILL')
     await killed
     const started = await cairn(['primary', '--data', at('copy'), '--port', '0'], { folder: dir })

@@ -18,7 +18,7 @@ import {
 } from '../../protocol/runtime/failpoint.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { Book, sha256 } from '../support/book.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import type { Part, ProcessFleet } from '../support/processes.js'
 import { storedBytes } from '../support/stored-blobs.js'
 import { mixedFleet } from './mixed-fleet.js'
@@ -88,7 +88,7 @@ describe('every acknowledged publish is readable, byte for byte, after any singl
       assert.equal(node().exit, 'SIGKILL')
       await node().start()
       // It may be writing one.
-      await until(async () => (await temporary(node())).length === 0)
+      await untilDespiteErrors(async () => (await temporary(node())).length === 0)
       await settled(fleet, book)
     })
 
@@ -103,7 +103,7 @@ describe('every acknowledged publish is readable, byte for byte, after any singl
       assert.equal(node().exit, 'SIGKILL')
       await node().start()
       // It may be writing one.
-      await until(async () => (await temporary(node())).length === 0)
+      await untilDespiteErrors(async () => (await temporary(node())).length === 0)
       await settled(fleet, book)
     })
 
@@ -113,7 +113,9 @@ describe('every acknowledged publish is readable, byte for byte, after any singl
     assert.equal(book.acknowledged().length, before + 8)
     await book.check(fleet.primary.url)
     await settled(fleet, book)
-    await until(async () => (await Promise.all([fleet.primary, node()].map(temporary))).flat().length === 0)
+    await untilDespiteErrors(
+      async () => (await Promise.all([fleet.primary, node()].map(temporary))).flat().length === 0,
+    )
     const outcomes = new Set(book.attempts.map(({ outcome }) => outcome))
     assert.ok(outcomes.has('unknown'))
     assert.deepEqual(

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { mountable, smallDisk } from '../support/small-disk.js'
 
 const MIB = 1024 * 1024
@@ -62,7 +62,7 @@ describe('a full disk', { skip }, () => {
   })
 
   it('leaves nothing of what was refused', async () => {
-    await until(async () => (await readdir(join(store, 'incoming'))).length === 0)
+    await untilDespiteErrors(async () => (await readdir(join(store, 'incoming'))).length === 0)
     assert.equal((await fetch(`${fleet.primaryUrl}/repository/${BOOK_REPOSITORIES.generic}/refused`)).status, 404)
   })
 
@@ -86,7 +86,7 @@ describe('a full disk', { skip }, () => {
   it('the node still keeps what its own disk has room for', async () => {
     const bytes = randomBytes(1000)
     await book.put(fleet.nodeUrls[0] ?? '', 'small-one', bytes)
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       const reply = await fetch(`${fleet.nodeUrls[0]}/repository/${BOOK_REPOSITORIES.generic}/small-one`)
       assert.equal(sha256(Buffer.from(await reply.arrayBuffer())), sha256(bytes))
       return reply.headers.get('x-cairn-source') === 'cache'

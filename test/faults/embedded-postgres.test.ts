@@ -12,7 +12,7 @@ import pg from 'pg'
 import { openEmbedded } from '../../primary/database/postgres/embedded.js'
 import { readPostmaster } from '../../primary/database/postgres/postmaster.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 import { mountable, smallDisk } from '../support/small-disk.js'
 
@@ -62,7 +62,7 @@ describe('the embedded Postgres killed during publishes', () => {
     for (let n = 0; !signal.aborted; n++) {
       const { outcome } = await book.publish(fleet.primary.url, name, `1.${n}.0`)
       if (outcome !== 'acknowledged')
-        await until(async () => signal.aborted || (await readiness(fleet)).status === 200, RECOVERY_MS)
+        await untilDespiteErrors(async () => signal.aborted || (await readiness(fleet)).status === 200, RECOVERY_MS)
     }
   }
 
@@ -100,7 +100,7 @@ describe('the disk of the primary full', {
     await fill(join(data, 'filler'))
     await exhaustLog()
 
-    await until(async () => /disk .* full/i.test((await readiness(fleet)).detail))
+    await untilDespiteErrors(async () => /disk .* full/i.test((await readiness(fleet)).detail))
     const refused = await fetch(`${fleet.primary.url}/repository/${BOOK_REPOSITORIES.generic}/refused`, {
       method: 'PUT',
       body: 'x',
@@ -113,7 +113,7 @@ describe('the disk of the primary full', {
     assert.equal(await held.text(), packument)
 
     await rm(join(data, 'filler'))
-    await until(async () => (await readiness(fleet)).status === 200, RECOVERY_MS)
+    await untilDespiteErrors(async () => (await readiness(fleet)).status === 200, RECOVERY_MS)
     assert.equal((await book.publish(fleet.primary.url, 'after', '1.0.0')).outcome, 'acknowledged')
     assert.equal(fleet.primary.exit, undefined)
     await book.check(fleet.primary.url)

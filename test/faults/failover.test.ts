@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import type { ProcessFleet } from '../support/processes.js'
 import { Relay } from '../support/relay.js'
 import { runRescue } from '../support/rescuing.js'
@@ -61,7 +61,9 @@ describe('a failover that loses commits', () => {
     relay.target = database.ports[1]
     relay.up = false
     relay.up = true
-    await until(async () => /takes no writes/.test(await (await fetch(`${fleet.primary.url}/ready`)).text()))
+    await untilDespiteErrors(async () =>
+      /takes no writes/.test(await (await fetch(`${fleet.primary.url}/ready`)).text()),
+    )
     await database.failOver()
     await acknowledged(PUBLISHED)
     stop.abort()
@@ -79,7 +81,9 @@ describe('a failover that loses commits', () => {
           ? await book.publish(fleet.primary.url, 'left', `1.${n}.0`)
           : await book.put(fleet.primary.url, `file-${n}`, randomBytes(500))
       if (outcome !== 'acknowledged')
-        await until(async () => signal.aborted || (await fetch(`${fleet.primary.url}/ready`)).status === 200)
+        await untilDespiteErrors(
+          async () => signal.aborted || (await fetch(`${fleet.primary.url}/ready`)).status === 200,
+        )
     }
   }
 })
@@ -139,7 +143,7 @@ describe('a database that lacks more than the primary keeps of its log', () => {
     const { code, err } = await runRescue(fleet.primary, keyFile, fleet.nodes, '--restored')
     assert.equal(code, 0, err)
     await fleet.primary.start()
-    await until(async () => (await fetch(`${fleet.primary.url}/ready`)).status === 200)
+    await untilDespiteErrors(async () => (await fetch(`${fleet.primary.url}/ready`)).status === 200)
     assert.equal((await book.put(fleet.primary.url, 'after', randomBytes(100))).outcome, 'acknowledged')
     await followed(fleet)
     await book.check(fleet.primary.url)

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, afterEach, before, describe, it } from 'node:test'
 import { BlobLayout } from '../../protocol/blobs/layout.js'
 import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { damageBlob, isStored, storedBytes } from '../support/stored-blobs.js'
 
 const SIZES = { small: 10_000, middling: 300_000, large: 3_000_000 }
@@ -49,7 +49,7 @@ describe('no response body is completed whose digest was not verified against a 
     (await storedBytes(storeOf(part), sha256(bytesOf(path)))).equals(bytesOf(path))
   /** Resolves when the first node serves the file and has also written the right bytes to its disk. */
   const repaired = (path: string) =>
-    until(async () => (await read(fleet.nodeUrls[0], path)) === 'right' && isIntact('node-1', path))
+    untilDespiteErrors(async () => (await read(fleet.nodeUrls[0], path)) === 'right' && isIntact('node-1', path))
   const flip = (part: string, path: string, place: (typeof PLACES)[number]) => {
     const { length } = bytesOf(path)
     return damageBlob(storeOf(part), sha256(bytesOf(path)), { first: 0, middle: length >> 1, last: length - 1 }[place])
@@ -60,10 +60,12 @@ describe('no response body is completed whose digest was not verified against a 
   for (const place of PLACES)
     it(`a node repairs a cached file whose ${place} byte was damaged`, async () => {
       for (const path of files.keys()) {
-        await until(async () => (await read(fleet.nodeUrls[0], path)) === 'right' && (await isAt('node-1', path)))
+        await untilDespiteErrors(
+          async () => (await read(fleet.nodeUrls[0], path)) === 'right' && (await isAt('node-1', path)),
+        )
         await flip('node-1', path, place)
         assert.equal(await read(fleet.nodeUrls[0], path), 'right', path)
-        await until(() => isIntact('node-1', path))
+        await untilDespiteErrors(() => isIntact('node-1', path))
       }
     })
 
@@ -78,11 +80,12 @@ describe('no response body is completed whose digest was not verified against a 
 
   it('cached files that were swapped are not served under the name of the other', async () => {
     const [one, other] = [cached('node-1', 'large'), cached('node-1', 'middling')]
-    for (const path of ['large', 'middling']) await until(() => isAt('node-1', path))
+    for (const path of ['large', 'middling']) await untilDespiteErrors(() => isAt('node-1', path))
     await rename(one, `${one}.aside`)
     await rename(other, one)
     await rename(`${one}.aside`, other)
-    for (const path of ['large', 'middling']) await until(async () => (await read(fleet.nodeUrls[0], path)) === 'right')
+    for (const path of ['large', 'middling'])
+      await untilDespiteErrors(async () => (await read(fleet.nodeUrls[0], path)) === 'right')
   })
 
   it('the primary repairs a damaged file with the bytes of a node', async () => {
@@ -91,8 +94,8 @@ describe('no response body is completed whose digest was not verified against a 
       for (const place of PLACES) {
         await flip('primary', path, place)
         // The primary refuses the read if no node answers within two seconds.
-        await until(async () => (await read(fleet.primaryUrl, path)) === 'right')
-        await until(() => isIntact('primary', path))
+        await untilDespiteErrors(async () => (await read(fleet.primaryUrl, path)) === 'right')
+        await untilDespiteErrors(() => isIntact('primary', path))
       }
     await book.check(fleet.primaryUrl)
   })
@@ -117,8 +120,8 @@ describe('no response body is completed whose digest was not verified against a 
 
   it('a node repairs a damaged file with the bytes of a peer while the primary is away', async () => {
     for (const path of files.keys())
-      for (const url of fleet.nodeUrls) await until(async () => (await read(url, path)) === 'right')
-    for (const path of files.keys()) await until(() => isAt('node-2', path))
+      for (const url of fleet.nodeUrls) await untilDespiteErrors(async () => (await read(url, path)) === 'right')
+    for (const path of files.keys()) await untilDespiteErrors(() => isAt('node-2', path))
     await fleet.stopPrimary()
     for (const path of files.keys()) {
       await flip('node-1', path, 'middle')
@@ -134,7 +137,8 @@ describe('no response body is completed whose digest was not verified against a 
     }
     await fleet.startPrimary()
     await fleet.startNode(1)
-    for (const path of files.keys()) await until(async () => (await read(fleet.nodeUrls[0], path)) === 'right')
+    for (const path of files.keys())
+      await untilDespiteErrors(async () => (await read(fleet.nodeUrls[0], path)) === 'right')
   })
 
   describe('damaged records of a node', () => {
@@ -166,7 +170,7 @@ describe('no response body is completed whose digest was not verified against a 
         await fleet.stopNode(0)
         await damage()
         await fleet.startNode(0)
-        await until(() => whole(book, fleet.nodeUrls[0] ?? ''))
+        await untilDespiteErrors(() => whole(book, fleet.nodeUrls[0] ?? ''))
         await book.check(fleet.nodeUrls[0] ?? '')
       })
   })

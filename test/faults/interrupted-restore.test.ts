@@ -28,7 +28,7 @@ import { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { contentsOf } from '../support/database-contents.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { isStored } from '../support/stored-blobs.js'
 
@@ -115,7 +115,7 @@ describe('a restore in place', () => {
       })
       await publish(opened, 'c')
       // What has a signature is in the log for good.
-      await until(async () => {
+      await untilDespiteErrors(async () => {
         const { rows } = await pool.query('select from checkpoint where number = (select number from head)')
         return rows.length > 0
       })

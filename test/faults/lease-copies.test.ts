@@ -7,7 +7,7 @@ import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { missing } from '../clients/client.js'
-import { until } from '../support/fleet.js'
+import { caughtUp, until, untilDespiteErrors } from '../support/fleet.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { install, NPM, publish, tryToPublish } from '../support/npm-project.js'
 import type { Part, ProcessFleet } from '../support/processes.js'
@@ -25,10 +25,11 @@ describe('a lease that demands copies on two peers', () => {
   const node = (index: number): Part => fleet.nodes[index] ?? assert.fail(`there is no node ${index}`)
   const npm = ({ url }: Part) => `${url}/repository/npm-ship/`
   const health = async ({ url }: Part) => (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
-  const settled = async () => {
-    const { number } = await health(fleet.primary)
-    for (const part of fleet.nodes) await until(async () => Number((await health(part)).number) >= Number(number))
-  }
+  const settled = () =>
+    caughtUp(
+      fleet.primary.url,
+      fleet.nodes.map(({ url }) => url),
+    )
   const packument = async (part: Part, name = 'log') => {
     const reply = await fetch(`${npm(part)}@ship%2f${name}`)
     const known = reply.status === 200
@@ -54,7 +55,7 @@ describe('a lease that demands copies on two peers', () => {
     for (const part of fleet.nodes) await until(async () => (await health(part)).peers === 2)
     // Killed before it wrote down what time it is, a node would take nothing until there are news.
     for (const { settings } of fleet.nodes)
-      await until(async () => (await stat(join(settings.data, 'replica', 'knowledge'))).size > 0)
+      await untilDespiteErrors(async () => (await stat(join(settings.data, 'replica', 'knowledge'))).size > 0)
     await fleet.primary.kill()
     await until(async () => (await health(node(0))).primary === 'unreachable')
   })
@@ -109,7 +110,8 @@ describe('a lease that demands copies on two peers', () => {
       await until(async () => (await health(node(0))).peers === 2)
       assert.equal((await packument(node(0))).names.includes(version), isTaken)
       assert.equal((await put(node(0), version, { description: 'again' }))?.status, isTaken ? 409 : 201)
-      for (const peer of [node(1), node(2)]) await until(async () => (await packument(peer)).names.includes(version))
+      for (const peer of [node(1), node(2)])
+        await untilDespiteErrors(async () => (await packument(peer)).names.includes(version))
     })
 
   it('its node is lost: peers bring back all that was acknowledged, once, in order, with time and author', async () => {
@@ -134,7 +136,7 @@ describe('a lease that demands copies on two peers', () => {
     await until(async () => (await health(node(0))).pending === 0 && (await health(node(0))).peers === 2)
     assert.deepEqual((await health(node(0))).refused, [])
     assert.equal((await put(node(0), '3.0.0'))?.status, 201)
-    await until(async () => (await packument(fleet.primary)).names.includes('3.0.0'))
+    await untilDespiteErrors(async () => (await packument(fleet.primary)).names.includes('3.0.0'))
     assert.deepEqual((await packument(fleet.primary)).names, [...before.names, '3.0.0'])
   })
 
@@ -151,7 +153,7 @@ describe('a lease that demands copies on two peers', () => {
     await until(async () => /The node was removed: .*cairn lease recover/.test(String((await health(node(1))).refused)))
     assert.ok(!(await packument(fleet.primary)).names.includes('4.0.0'))
     await fleet.api('POST', `/api/v1/leases/${id}/recover`)
-    await until(async () => (await packument(fleet.primary)).names.includes('4.0.0'))
+    await untilDespiteErrors(async () => (await packument(fleet.primary)).names.includes('4.0.0'))
     await fleet.api('POST', `/api/v1/leases/${id}/void`, { names: '*', reason: 'the node is lost' })
     assert.equal((await put(fleet.primary, '5.0.0'))?.status, 201)
   })

@@ -20,17 +20,13 @@ describe('a node with a lease, and the fleet', () => {
     await fleet.api('POST', '/api/v1/repositories', { key: 'npm-ship', format: 'npm', is_public: true })
     const draft = { repository: 'npm-ship', node: 'node-1', names: ['@ship/*'] }
     id = ((await fleet.api('POST', '/api/v1/leases', draft)) as { id: string }).id
-    await settled()
+    await fleet.settled()
     for (const index of [0, 1]) await until(async () => (await health(index)).peers === 1)
   })
   after(() => fleet.close())
 
   async function health(index: number) {
     return (await (await fetch(`${fleet.nodeUrls[index]}/health`)).json()) as Record<string, unknown>
-  }
-  async function settled() {
-    const { number } = (await (await fetch(`${fleet.primaryUrl}/health`)).json()) as { number: number }
-    for (const index of [0, 1]) await until(async () => Number((await health(index)).number) >= number)
   }
   const publish = (name: string, version: string, registry: string) =>
     publishAs({ dir: fleet.dir, authorization: fleet.admin }, name, version, registry)
@@ -83,7 +79,7 @@ describe('a node with a lease, and the fleet', () => {
   it('when it is back everybody installs them, with their time and author', missing(NPM), async () => {
     await fleet.startPrimary()
     await until(async () => (await health(0)).pending === 0)
-    await settled()
+    await fleet.settled()
     assert.equal(await install('@ship/chart@1.0.0', at(1)), '1.0.0')
     assert.equal(await install('@ship/log@1.1.0', at('primary')), '1.1.0')
     const packument = (await (await fetch(`${at('primary')}@ship%2fchart`)).json()) as {
@@ -100,7 +96,7 @@ describe('a node with a lease, and the fleet', () => {
       async () => ((await fleet.api('GET', `/api/v1/leases/${id}`)) as { status: string }).status === 'closed',
     )
     await publish('@ship/log', '2.0.0', at('primary'))
-    await settled()
+    await fleet.settled()
     assert.equal(await install('@ship/log@2.0.0', at(0)), '2.0.0')
   })
 })

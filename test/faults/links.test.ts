@@ -5,7 +5,7 @@ import { readdir } from 'node:fs/promises'
 import { after, before, describe, it } from 'node:test'
 import { joinTokenText, parseJoinToken } from '../../protocol/access/join-token.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
-import { nodeAt, until } from '../support/fleet.js'
+import { nodeAt, until, untilDespiteErrors } from '../support/fleet.js'
 import { Part, type ProcessFleet } from '../support/processes.js'
 import { Relay } from '../support/relay.js'
 import { mixedFleet } from './mixed-fleet.js'
@@ -32,7 +32,7 @@ describe('a node behind a bad link', () => {
     await far.start()
     near = fleet.nodes[0] ?? assert.fail()
     await put('open/first', 'first')
-    for (const { url } of fleet.nodes) await until(async () => (await read(url, 'open/first')) === 'first')
+    for (const { url } of fleet.nodes) await untilDespiteErrors(async () => (await read(url, 'open/first')) === 'first')
     await until(async () => (await health(far.url)).peers === 1)
   })
   after(async () => {
@@ -58,8 +58,8 @@ describe('a node behind a bad link', () => {
   it('to which the primary’s words do not come has them from a peer, and the bytes, too', async () => {
     relay.deaf = true
     assert.equal(await put('open/told-by-peers', 'news'), 201)
-    await until(async () => (await read(near.url, 'open/told-by-peers')) === 'news')
-    await until(async () => (await read(far.url, 'open/told-by-peers')) === 'news')
+    await untilDespiteErrors(async () => (await read(near.url, 'open/told-by-peers')) === 'news')
+    await untilDespiteErrors(async () => (await read(far.url, 'open/told-by-peers')) === 'news')
     assert.equal(await read(far.url, 'open/first'), 'first')
     relay.deaf = false
     relay.up = false
@@ -77,7 +77,7 @@ describe('a node behind a bad link', () => {
       relay.up = false
     }
     relay.up = true
-    await until(async () => (await read(far.url, 'open/round-14')) === '14')
+    await untilDespiteErrors(async () => (await read(far.url, 'open/round-14')) === '14')
     await until(async () => (await health(far.url)).primary === 'reachable')
     await until(async () => relay.connections <= connections + 2 && (await descriptors()) <= files + 8)
     assert.equal(await put('open/through', 'it', far.url), 201)
@@ -92,7 +92,7 @@ describe('a node behind a bad link', () => {
       process.kill(fleet.primary.pid, 'SIGCONT')
     }
     assert.equal(await put('open/after', 'it'), 201)
-    for (const { url } of fleet.nodes) await until(async () => (await read(url, 'open/after')) === 'it')
+    for (const { url } of fleet.nodes) await untilDespiteErrors(async () => (await read(url, 'open/after')) === 'it')
   })
 
   it('what is removed while others read it is gone for good, and where other names have its bytes it stays', async () => {
@@ -110,7 +110,7 @@ describe('a node behind a bad link', () => {
       for (const seen of await Promise.all(readers)) assert.ok(seen === body || typeof seen === 'number', String(seen))
       assert.equal(await read(far.url, `other/race-${race}`), body)
     }
-    await until(async () => (await read(near.url, `open/race-${RACES - 1}`)) === 404)
+    await untilDespiteErrors(async () => (await read(near.url, `open/race-${RACES - 1}`)) === 404)
     for (let race = 0; race < RACES; race++) assert.equal(await read(near.url, `open/race-${race}`), 404)
   })
 })

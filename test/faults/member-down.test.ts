@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { cairn } from '../deploy/scripted.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
 
 describe('a virtual Maven repository with two upstreams', () => {
@@ -67,7 +67,7 @@ describe('a virtual Maven repository with two upstreams', () => {
     try {
       assert.equal(await read(fleet.primaryUrl, 'files'), 'tool')
       await fleet.api('POST', '/api/v1/repositories/files/snapshots', { name: 'frozen' })
-      await until(async () => (await read(fleet.nodeUrls[0], 'frozen')) === 'tool')
+      await untilDespiteErrors(async () => (await read(fleet.nodeUrls[0], 'frozen')) === 'tool')
     } finally {
       await first.close()
     }

@@ -9,7 +9,7 @@ import { after, before, describe, it, type TestContext } from 'node:test'
 import type { Database } from '../../node/disk/disk.js'
 import { machineDisk } from '../../node/disk/machine-disk.js'
 import { startNode } from '../../node/main.js'
-import { nodeAt, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { nodeAt, type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { mountable, smallDisk } from '../support/small-disk.js'
 
 const MIB = 1024 * 1024
@@ -68,7 +68,7 @@ describe('a node whose whole disk is small', { skip }, () => {
   const metric = async () =>
     (await (await fetch(`${fleet.nodeUrls[0]}/metrics`)).text()).match(/^cairn_disk_refuses.*$/m)
   const fill = async () => {
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       // The cache gives way to whatever else is written, so one filling is not enough.
       await fillUp(disk)
       await put(`files/small-${files.size}`, randomBytes(10))
@@ -79,10 +79,10 @@ describe('a node whose whole disk is small', { skip }, () => {
   it('keeps as many blobs as leave room for its records', async () => {
     for (let at = 0; at < 12; at++) {
       await put(`files/large-${at}`, randomBytes(FILE))
-      await until(() => isServed(`files/large-${at}`))
+      await untilDespiteErrors(() => isServed(`files/large-${at}`))
     }
     for (let at = 0; at < 60; at++) await put(`files/many-${at}`, randomBytes(10))
-    await until(() => isServed('files/many-59'))
+    await untilDespiteErrors(() => isServed('files/many-59'))
     assert.deepEqual(await about('/ready'), { status: 'ready' })
   })
 
@@ -91,7 +91,7 @@ describe('a node whose whole disk is small', { skip }, () => {
     const policy = { repository: 'pinned', mode: 'eager', include: [], exclude: [], pin: true }
     await fleet.api('PATCH', `/api/v1/edge-nodes/${list.items[0]?.id}`, { sync_policies: [policy] })
     await put('pinned/one', randomBytes(MIB))
-    await until(
+    await untilDespiteErrors(
       async () =>
         (await isServed('pinned/one')) && (await read('pinned/one')).headers.get('x-cairn-source') === 'cache',
     )
@@ -106,12 +106,12 @@ describe('a node whose whole disk is small', { skip }, () => {
 
   it('a full node serves what it holds when the primary is gone', async () => {
     await fleet.stopPrimary()
-    await until(() => isServed('pinned/one'))
+    await untilDespiteErrors(() => isServed('pinned/one'))
     await fleet.startPrimary()
   })
 
   it('the doctor of the primary names a full node', async () => {
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       await fill()
       return /cannot write to its disk/.test(JSON.stringify(await fleet.api('GET', '/api/v1/doctor')))
     })
@@ -120,7 +120,7 @@ describe('a node whose whole disk is small', { skip }, () => {
   it('a full node lets the primary answer, so that new files and withdrawn rights count', async () => {
     await fill()
     await put('files/unknown-to-the-node', randomBytes(10))
-    await until(() => isServed('files/unknown-to-the-node'))
+    await untilDespiteErrors(() => isServed('files/unknown-to-the-node'))
     await fleet.api('PATCH', '/api/v1/repositories/pinned', { is_public: false })
     await until(async () => (await read('pinned/one')).status === 401)
     await until(async () => (await fetch(`${fleet.nodeUrls[0]}/api/v1/repositories/pinned`)).status === 404)
@@ -130,7 +130,7 @@ describe('a node whose whole disk is small', { skip }, () => {
   it('catches up by itself once there is room', async () => {
     await rm(join(disk, 'filler'))
     await put('files/later', randomBytes(10))
-    await until(async () => (await about('/health')).disk === null && isServed('files/later'))
+    await untilDespiteErrors(async () => (await about('/health')).disk === null && isServed('files/later'))
     for (const path of files.keys()) assert.equal(await isServed(path), true, path)
     assert.deepEqual(await about('/ready'), { status: 'ready' })
     assert.match(String(await metric()), / 0$/)
@@ -150,8 +150,10 @@ describe('a node whose whole disk is small', { skip }, () => {
       execFileSync('umount', [data])
     })
     const health = async () => (await (await fetch(`${node.url}/health`)).json()) as Record<string, unknown>
-    await until(async () => (await fetch(`${node.url}/ready`)).ok && (await health()).records === 'complete')
-    await until(async () => {
+    await untilDespiteErrors(
+      async () => (await fetch(`${node.url}/ready`)).ok && (await health()).records === 'complete',
+    )
+    await untilDespiteErrors(async () => {
       await fillUp(data)
       await put(`files/small-${files.size}`, randomBytes(10))
       const { disk: refusal, number, log_number } = await health()

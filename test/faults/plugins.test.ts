@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { cairn } from '../deploy/scripted.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import { installing, openPluginServer, type PluginServer, pluginSource } from '../support/plugin.js'
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 
@@ -94,12 +94,12 @@ describe('plugins of a primary that fails', () => {
     const client = async () => {
       for (let i = next++; i < CHANGES; i = next++) {
         // 409: the publish was committed, and the kill took its acknowledgement.
-        await until(async () => [200, 201, 409].includes((await put(`file-${i}`)).status), HANG_MS)
+        await untilDespiteErrors(async () => [200, 201, 409].includes((await put(`file-${i}`)).status), HANG_MS)
         if (atPublish.has(i)) kill()
       }
     }
     await Promise.all(Array.from({ length: CLIENTS }, client))
-    await until(async () => [201, 409].includes((await put('last')).status), HANG_MS)
+    await untilDespiteErrors(async () => [201, 409].includes((await put('last')).status), HANG_MS)
     await until(async () => handled.has('last'), HANG_MS)
     await restarted
     assert.deepEqual(

@@ -9,7 +9,7 @@ import { openEmbedded } from '../../primary/database/postgres/embedded.js'
 import { stopEmbedded } from '../../primary/database/postgres/stop.js'
 import { Book } from '../support/book.js'
 import { contentsOf } from '../support/database-contents.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { Part, type ProcessFleet } from '../support/processes.js'
 import { mixedFleet } from './mixed-fleet.js'
 
@@ -49,7 +49,9 @@ describe('data of an older Postgres', { skip: older ? false : 'no older Postgres
 
   it('stays as it is when the copy is interrupted', async () => {
     const start = primary.start().catch((error: Error) => error)
-    await until(async () => (await readdir(join(home, 'upgrade'))).includes('data')).finally(() => primary.kill())
+    await untilDespiteErrors(async () => (await readdir(join(home, 'upgrade'))).includes('data')).finally(() =>
+      primary.kill(),
+    )
     assert.match(String(await start), /ended before it was ready/)
     assert.equal(await majorOf(), older?.major)
     const server = await openEmbedded(home, older)

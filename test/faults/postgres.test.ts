@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test'
 import { type EmbeddedPostgres, openEmbedded } from '../../primary/database/postgres/embedded.js'
 import { isAlive } from '../../primary/database/postgres/process.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import type { ProcessFleet } from '../support/processes.js'
 import { mixedFleet } from './mixed-fleet.js'
 
@@ -41,12 +41,12 @@ describe('Postgres ended in every way under load', () => {
     for (const signal of ENDS) {
       await acknowledged(book.acknowledged().length + 20)
       // A publish is acknowledged before the node has heard of it.
-      await until(async () => (await firstPackageAtNode()) === 200)
+      await untilDespiteErrors(async () => (await firstPackageAtNode()) === 200)
       process.kill(database.pid, signal)
-      await until(async () => !(await ready()) && !isAlive(database.pid))
+      await untilDespiteErrors(async () => !(await ready()) && !isAlive(database.pid))
       await awayIsTold()
       database = await openEmbedded(dir)
-      await until(ready)
+      await untilDespiteErrors(ready)
       await acknowledged(book.acknowledged().length + 20)
     }
     stop.abort()
@@ -74,7 +74,7 @@ describe('Postgres ended in every way under load', () => {
         n % 2 === 0
           ? await book.publish(fleet.primary.url, name, `1.${n}.0`)
           : await book.put(fleet.primary.url, `${name}/${n}`, randomBytes(500))
-      if (outcome !== 'acknowledged') await until(async () => signal.aborted || (await ready()))
+      if (outcome !== 'acknowledged') await untilDespiteErrors(async () => signal.aborted || (await ready()))
     }
   }
 

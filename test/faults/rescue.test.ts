@@ -13,7 +13,7 @@ import { missing, newHome, program, run } from '../clients/client.js'
 import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
 import { debOf } from '../support/debian-package.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
 import type { Part, ProcessFleet } from '../support/processes.js'
 import { runRescue } from '../support/rescuing.js'
@@ -56,7 +56,8 @@ describe('a primary that burned down', () => {
       body: JSON.stringify({ username: 'alice', password: PASSWORD }),
     })
   /** A node answers its client before the blob is on its disk. */
-  const cached = ({ settings }: Part, digest: string) => until(() => isStored(join(settings.data, 'cache'), digest))
+  const cached = ({ settings }: Part, digest: string) =>
+    untilDespiteErrors(() => isStored(join(settings.data, 'cache'), digest))
   const rescue = (keyFile: string, nodes: Part[]) => runRescue(fleet.primary, keyFile, nodes)
 
   before(async () => {
@@ -181,7 +182,7 @@ describe('a primary that burned down', () => {
     await until(async () => (await file(fleet.primary.url, 'dists/stable/InRelease', 'signed')).status === 200)
     await put('signed', 'pool/stable/main/upload', debOf({ package: 'late' }))
     const release = async () => await file(fleet.primary.url, 'dists/stable/main/binary-amd64/Packages.gz', 'signed')
-    await until(async () => gunzipSync(await (await release()).arrayBuffer()).includes('Package: late'))
+    await untilDespiteErrors(async () => gunzipSync(await (await release()).arrayBuffer()).includes('Package: late'))
     assert.equal(await (await file(fleet.primary.url, 'key.asc', 'signed')).text(), signingKey)
   })
 

@@ -20,7 +20,7 @@ import type { PrimarySettings } from '../../protocol/settings.js'
 import { affected, downloadNpm, imported, osv, publishNpm } from '../advisories/osv.js'
 import { cairn } from '../deploy/scripted.js'
 import { StagedFleet } from '../releases/staged-fleet.js'
-import { primaryAt, type TestFleet, until } from '../support/fleet.js'
+import { primaryAt, type TestFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
 import { newDatabase } from '../support/shared-postgres.js'
 import { isStored, loseBlob } from '../support/stored-blobs.js'
@@ -93,7 +93,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     await imported(fleet, 'files', malware('evil'))
     upstream.answer('/osv.json', bytes(Buffer.from(JSON.stringify(malware('wicked')))))
     await api('PUT', 'advisory-sources/feed', { url: `${upstream.url}osv.json` })
-    for (const name of ['evil', 'wicked']) await until(() => isBlocked(name, fleet.nodeUrls[0]))
+    for (const name of ['evil', 'wicked']) await untilDespiteErrors(() => isBlocked(name, fleet.nodeUrls[0]))
   })
   after(() => Promise.allSettled([database?.end(), fleet?.close(), upstream?.close()]))
 
@@ -175,7 +175,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     )
     assert.match(await staged.admin.refused('who-uses MAL-2026-9999'), /A list of advisories cannot be read/)
     await fleet.startNode(0)
-    await until(() => isBlocked('evil'))
+    await untilDespiteErrors(() => isBlocked('evil'))
     assert.doesNotMatch(await ready(), /advisories/)
   })
 
@@ -185,7 +185,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     await loseList('feed')
     await database.query(`delete from job_schedule where kind = 'advisories'`)
     await fleet.startPrimary()
-    await until(() => isBlocked('wicked'))
+    await untilDespiteErrors(() => isBlocked('wicked'))
     assert.match(await run('job schedule'), /^advisories /m)
     await fleet.startNode(0)
   })
@@ -216,7 +216,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
       packages = await staged.debianList('debs-then')
       const indexes = await digestsOf(`kind = 'file' and name like 'dists/%'`)
       await staged.deb('debs', 'leaf', '2.0')
-      await until(async () => (await staged.debianList('debs')).includes('2.0'))
+      await untilDespiteErrors(async () => (await staged.debianList('debs')).includes('2.0'))
 
       const [{ id }] = (await api('GET', 'edge-nodes')).items
       const policies = ['own', 'aging', 'first', 'second', 'far-then', 'debs*'].map((repository) => ({
@@ -225,13 +225,13 @@ describe('a registry with advisories, held versions, snapshots and retention rul
       }))
       await api('PATCH', `edge-nodes/${id}`, { sync_policies: policies })
       const wanted = [...indexes, ...(await digestsOf(`kind = 'listing' and name = 'far'`))]
-      for (const digest of wanted) await until(() => isStored(join(fleet.dir, 'node-1', 'cache'), digest))
+      for (const digest of wanted) await untilDespiteErrors(() => isStored(join(fleet.dir, 'node-1', 'cache'), digest))
       // Parcels are sealed every few seconds. When this new one is, the earlier changes are, too.
       await api('PATCH', 'job-schedules/storage-move', { is_paused: true, input: { to: 'disk' } })
       await until(
         async () => (await database.query(`select from escrow where id = 'schedule/storage-move'`)).rowCount === 1,
       )
-      await staged.caughtUp()
+      await staged.fleet.settled()
       await fleet.stopPrimary()
 
       const rescued = { ...settings, data: join(fleet.dir, 'rescued'), databaseUrl: await newDatabase() }

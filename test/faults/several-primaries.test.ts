@@ -16,7 +16,7 @@ import { readLog } from '../../primary/database/log/entries.js'
 import { decodeChange } from '../../protocol/log/entry.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { missing, program } from '../clients/client.js'
-import { nodeAt, primaryAt, signIn, until } from '../support/fleet.js'
+import { nodeAt, primaryAt, signIn, until, untilDespiteErrors } from '../support/fleet.js'
 import { heard } from '../support/heard.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { installing, pluginSource } from '../support/plugin.js'
@@ -72,7 +72,7 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
     // Both are new, and have to agree on keys and a bucket.
     await Promise.all(primaries.map((primary) => primary.start()))
     balancer = await startBalancer({ port, fleetPort })
-    await until(async () => (await fetch(`${url}/ready`)).status === 200)
+    await untilDespiteErrors(async () => (await fetch(`${url}/ready`)).status === 200)
     admin = await signIn(url)
     await api('POST', '/api/v1/repositories', { key: 'load', name: 'load', format: 'npm', is_public: true })
     const { join_token } = (await api('POST', '/api/v1/edge-nodes', { name: 'node-1' })) as { join_token: string }
@@ -96,7 +96,8 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
   it('one of two primaries is active, and both serve the same registry', async () => {
     const [active, standby] = await roles()
     assert.equal((await health(active)).fleet, (await health(standby)).fleet)
-    for (const primary of primaries) await until(async () => (await fetch(`${primary.url}/ready`)).status === 200)
+    for (const primary of primaries)
+      await untilDespiteErrors(async () => (await fetch(`${primary.url}/ready`)).status === 200)
   })
 
   it('a token that is revoked through one primary is refused by the other at once', async () => {
@@ -190,7 +191,7 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
   it('a node follows whichever primary is active', async () => {
     const [active] = await roles()
     const { number } = await health(active)
-    await until(async () => Number((await health(node)).number) >= Number(number))
+    await untilDespiteErrors(async () => Number((await health(node)).number) >= Number(number))
     const last = published.at(-1)
     assert.ok(last)
     assert.equal(await integrityAt(node.url, last), last.integrity)
@@ -220,7 +221,7 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
   const roles = async (): Promise<[active: Part, standby: Part]> => {
     const [one, two] = primaries
     let active: Part | undefined
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       const found = await Promise.all([one, two].map(async (part) => (await health(part)).role))
       active = found[0] === 'active' ? one : two
       return found.includes('active') && found.includes('standby')
@@ -229,7 +230,7 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
   }
 
   const becomes = (part: Part, role: 'active' | 'standby'): Promise<void> =>
-    until(async () => (await health(part)).role === role)
+    untilDespiteErrors(async () => (await health(part)).role === role)
 
   /** Publishes without a pause. Calls `fault` in the middle, and returns when there is enough after it. */
   const publishAcross = async (t: TestContext, fault: () => unknown): Promise<void> => {
@@ -270,7 +271,7 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
     const statuses: number[] = []
     const one = { name, version, integrity, statuses }
     published.push(one)
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       const reply = await fetch(`${to}/repository/load/${name}`, {
         method: 'PUT',
         headers: { authorization: admin, 'content-type': 'application/json' },

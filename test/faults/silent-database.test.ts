@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { type EmbeddedPostgres, openEmbedded } from '../../primary/database/postgres/embedded.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 import { Relay } from '../support/relay.js'
@@ -47,16 +47,16 @@ describe('a database that falls silent', () => {
     assert.equal(await ready(), 503)
     relay.target = port
     assert.ok([201, 503].includes((await waiting).status))
-    await until(async () => (await put('afterwards')).ok)
+    await untilDespiteErrors(async () => (await put('afterwards')).ok)
     // The check behind /ready may still be waiting on a silent connection of its own.
-    await until(async () => (await ready()) === 200)
+    await untilDespiteErrors(async () => (await ready()) === 200)
   })
 
   it('does not keep the primary from ending', async () => {
     relay.target = await freePort()
     relay.fallSilent()
     const waiting = put('last').catch(() => undefined)
-    await until(async () => (await ready()) === 503)
+    await untilDespiteErrors(async () => (await ready()) === 503)
     await fleet.primary.kill('SIGTERM')
     assert.equal(fleet.primary.exit, '0', fleet.primary.output)
     await waiting

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { Cable } from '../support/cable.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
 import type { Part, ProcessFleet } from '../support/processes.js'
 import { mixedFleet } from './mixed-fleet.js'
@@ -77,7 +77,7 @@ describe('two sides that publish the same version', () => {
     cable.mend()
     for (const path of PATHS)
       for (const part of sides())
-        await until(async () => {
+        await untilDespiteErrors(async () => {
           await look()
           return (await fetch(at(part, path))).status === 200
         })

@@ -28,7 +28,7 @@ import type { PrimarySettings } from '../../protocol/settings.js'
 import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
 import { contentsOf } from '../support/database-contents.js'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import type { Part, ProcessFleet } from '../support/processes.js'
 import { isStored, loseBlob } from '../support/stored-blobs.js'
 import { mixedFleet } from './mixed-fleet.js'
@@ -314,20 +314,20 @@ describe('backups at a place', () => {
       assert.equal(await has(fleet.primary, 'early-1'), true, state)
       assert.equal(await has(fleet.primary, 'late-1'), state === 'old', state)
       if (state === 'new') {
-        await until(() => isStored(join(data, 'store'), digest))
+        await untilDespiteErrors(() => isStored(join(data, 'store'), digest))
         continue
       }
       // The primary removes what the restore had prepared.
-      await until(async () => (await schemas()).length === 0)
+      await untilDespiteErrors(async () => (await schemas()).length === 0)
       await fleet.primary.kill('SIGTERM')
     }
   })
 
   it('a node follows the restored primary, and takes back what that lacks', async () => {
-    await until(async () => !(await has(node(), 'late-1')))
+    await untilDespiteErrors(async () => !(await has(node(), 'late-1')))
     const added = await book.put(fleet.primary.url, 'after', randomBytes(5000))
     assert.equal(added.outcome, 'acknowledged')
-    await until(() => has(node(), 'after'))
+    await untilDespiteErrors(() => has(node(), 'after'))
     assert.equal((await health(node())).alarm, null)
   })
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { apkChecksum, apkOf, listedApks } from '../support/apk-package.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { type Place, read, type Script } from './script.js'
 
 const MAIN = '/v3.22/main'
@@ -51,7 +51,7 @@ export const alpineScript: Script = {
       run: async (place) => {
         // The indexes of a remote repository are read only when those of its upstream are complete.
         for (const from of ['writeTo', 'readFrom'] as const)
-          await until(async () => isDeepStrictEqual(await listed(place, from), LISTED))
+          await untilDespiteErrors(async () => isDeepStrictEqual(await listed(place, from), LISTED))
       },
     },
     {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { gunzipSync } from 'node:zlib'
 import { controlOf, debOf, debWith, uploadOf } from '../support/debian-package.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { type Place, read, type Script, type SendOptions } from './script.js'
 
 const one = debOf({ package: 'matrix-one', version: '1:1.0~rc1+b1' })
@@ -142,7 +142,7 @@ export const debianScript: Script = {
       run: async (place) => {
         // The indexes of a remote repository are read only when those of its upstream are complete.
         for (const from of ['writeTo', 'readFrom'] as const)
-          await until(async () => {
+          await untilDespiteErrors(async () => {
             const amd64 = await listOf(place, 'main/binary-amd64', from)
             const arm64 = await listOf(place, 'main/binary-arm64', from)
             const all = await listOf(place, 'extra/binary-all', from, 'matrix-next')
@@ -224,7 +224,7 @@ export const debianScript: Script = {
       isIndexed: true,
       hosted: true,
       run: async (place) => {
-        await until(async () =>
+        await untilDespiteErrors(async () =>
           (await unpacked(place, '/Packages.gz', 'readFrom')).startsWith('Package: matrix-flat\n'),
         )
         assert.match(await textOf(place, '/InRelease'), /^-----BEGIN PGP SIGNED MESSAGE-----\n/)

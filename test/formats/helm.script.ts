@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { type ChartDraft, chart, chartForm, FORM, provenance } from '../support/chart.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { type Place, read, type Script, type SendOptions } from './script.js'
 
 const MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
@@ -162,7 +162,7 @@ export const helmScript: Script = {
       name: 'lists all charts in index.yaml, the newest version first',
       isIndexed: true,
       run: async (place) => {
-        await until(async () => Object.values(await entries(place)).flat().length === LISTED.length)
+        await untilDespiteErrors(async () => Object.values(await entries(place)).flat().length === LISTED.length)
         const found = await entries(place)
         assert.deepEqual(
           Object.values(found)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { gunzipSync } from 'node:zlib'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { rpmPackage } from '../support/rpm-package.js'
 import { type Place, read, type Script, type SendOptions } from './script.js'
 
@@ -102,8 +102,10 @@ export const rpmScript: Script = {
       run: async (place) => {
         // The indexes of a remote repository are read only when those of its upstream are complete.
         for (const from of ['writeTo', 'readFrom'] as const) {
-          await until(async () => (await listed(place, from)).length === 2)
-          await until(async () => (await indexText(place, 'repomd.xml', from)).includes('<data type="group">'))
+          await untilDespiteErrors(async () => (await listed(place, from)).length === 2)
+          await untilDespiteErrors(async () =>
+            (await indexText(place, 'repomd.xml', from)).includes('<data type="group">'),
+          )
         }
       },
     },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { gunzipSync, inflateSync } from 'node:zlib'
-import { until } from '../support/fleet.js'
+import { until, untilDespiteErrors } from '../support/fleet.js'
 import { type GemDraft, gemOf } from '../support/gem.js'
 import { type Place, read, type Script, type SendOptions } from './script.js'
 
@@ -42,7 +42,7 @@ export const rubygemsScript: Script = {
       run: async (place) => {
         const page = await (await read(place, `/info/${user.name}`, 'writeTo')).text()
         const line = `\n${user.name} 0.1.0 ${md5(page)}\n`
-        await until(async () => (await (await read(place, '/versions', 'writeTo')).text()).includes(line))
+        await untilDespiteErrors(async () => (await (await read(place, '/versions', 'writeTo')).text()).includes(line))
       },
     },
     {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { type ImportStatus, importShape } from '../../protocol/api/shapes/imports.js'
 import { cairn as run } from '../deploy/scripted.js'
-import { type TestFleet, until } from '../support/fleet.js'
+import { type TestFleet, untilDespiteErrors } from '../support/fleet.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 
 export interface CommandOptions {
@@ -47,7 +47,7 @@ export async function download(fleet: TestFleet, path: string): Promise<string> 
 
 /** An index over a whole repository follows its packages by about a second. */
 export function untilListed(fleet: TestFleet, index: string, entry: RegExp): Promise<void> {
-  return until(async () => entry.test(await download(fleet, index)))
+  return untilDespiteErrors(async () => entry.test(await download(fleet, index)))
 }
 
 export async function writeFiles(root: string, files: Readonly<Record<string, string | Uint8Array>>): Promise<void> {

@@ -13,7 +13,7 @@ import { missing, newHome, program, succeeds } from '../clients/client.js'
 import { pom } from '../formats/maven/jar.js'
 import type { Place } from '../formats/script.js'
 import { scripts } from '../formats/scripts.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { packed } from '../support/npm-package.js'
 import { writeLayout } from '../support/oci-layout.js'
 import { tgz } from '../support/tar-writer.js'
@@ -111,7 +111,7 @@ describe('cairn export', () => {
     for (const { format, reads } of scripts)
       it(`answers the clients of ${format} as before after an import`, async () => {
         // Indexes over a whole repository follow its packages by about a second.
-        for (const step of reads) await until(() => step.run(placeAt(to, format)).then(() => true))
+        for (const step of reads) await untilDespiteErrors(() => step.run(placeAt(to, format)).then(() => true))
       })
   })
 

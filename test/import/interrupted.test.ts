@@ -5,7 +5,7 @@ import pg from 'pg'
 import { type OldRegistry, oldRegistry } from '../../bench/rig/old-registry.js'
 import type { Change } from '../../protocol/records/changes.js'
 import type { Failpoint } from '../../protocol/runtime/failpoint.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { TestImport } from '../support/importing.js'
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 import { newDatabase } from '../support/shared-postgres.js'
@@ -65,14 +65,14 @@ it('an import that is killed at twelve points has the same result, and publishes
     }
     if (i > 0) await restart(STEPS.find((step) => step === point)).catch(() => undefined)
     if (point === 'served') {
-      await until(async () => Boolean((await goOn()) && (await packument('verdaccio', newest))))
+      await untilDespiteErrors(async () => Boolean((await goOn()) && (await packument('verdaccio', newest))))
       await primary.kill()
     }
-    await until(async () => primary.exit === 'SIGKILL' || (await goOn().then(() => false)))
+    await untilDespiteErrors(async () => primary.exit === 'SIGKILL' || (await goOn().then(() => false)))
   }
   old.onRequest = () => undefined
   await restart()
-  await until(async () => (await goOn()) === 'copied')
+  await untilDespiteErrors(async () => (await goOn()) === 'copied')
   assert.deepEqual(await moving.report(), [])
 
   const { rows } = await database.query<{ body: Buffer }>('select body from log')

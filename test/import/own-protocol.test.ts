@@ -11,7 +11,7 @@ import { about, CONFIG, digestOf, imageOf, indexOf } from '../formats/oci/images
 import { scripts } from '../formats/scripts.js'
 import { chart, provenance } from '../support/chart.js'
 import { debOf, uploadOf } from '../support/debian-package.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { gemOf } from '../support/gem.js'
 import { freePort } from '../support/ports.js'
 import { wheel } from '../support/python-package.js'
@@ -124,7 +124,7 @@ describe("the import by a format's own protocol", () => {
     await writeFiles(at(), { 'registry.yml': JSON.stringify(config) })
     const registry = spawn(DISTRIBUTION.command?.[0] ?? '', ['serve', at('registry.yml')], { stdio: 'ignore' })
     t.after(() => registry.kill('SIGKILL'))
-    await until(async () => (await fetch(`http://${host}/v2/`)).ok)
+    await untilDespiteErrors(async () => (await fetch(`http://${host}/v2/`)).ok)
     const [a, b, signature] = ['a', 'b', 'signature'].map((note) => imageOf(['layer'], note)) as [
       string,
       string,

@@ -4,7 +4,7 @@ import { pbkdf2Sync } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { select } from '../../primary/import/sources/nexus/selector.js'
 import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
-import { type TestFleet, until } from '../support/fleet.js'
+import { type TestFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { importingFleet, TestImport } from '../support/importing.js'
 import { IMAGE, type OciRegistry, ociRegistry } from '../support/oci-registry.js'
 import type { ScriptedUpstream } from '../support/upstream.js'
@@ -387,7 +387,7 @@ describe('importing from Harbor', () => {
         ? granted.status
         : here.status(`${node}/v2/shop/team/app/manifests/v1`, `Bearer ${token}`)
     }
-    await until(async () => (await pull('robot$shop+ci')) === 200)
+    await untilDespiteErrors(async () => (await pull('robot$shop+ci')) === 200)
     assert.equal(await pull('robot$scanner'), 401)
     const gus = await here.as('gus')
     assert.equal(await here.status('/v2/shop/team/app/blobs/uploads/', gus, { method: 'POST' }), 403)

@@ -13,7 +13,7 @@ import { after, before, describe, it } from 'node:test'
 import { SECRET_QUERIES } from '../../deploy/commands/import-secrets.js'
 import { type Client, installed, missing, program } from '../clients/client.js'
 import { type SigstoreServices, sigstoreServices } from '../releases/signature-services.js'
-import { type TestFleet, until } from '../support/fleet.js'
+import { type TestFleet, untilDespiteErrors } from '../support/fleet.js'
 import { importFolder, importingFleet, TestImport, type TestSource } from '../support/importing.js'
 import { freePort } from '../support/ports.js'
 import { artifactsOf, writeFiles } from './command.js'
@@ -260,7 +260,7 @@ describe('switching from real registries with real clients', { skip: skip ?? fal
     const ended = once(child, 'close')
     const server = { url: `http://127.0.0.1:${port}`, close: async () => child.kill('SIGKILL') && ended }
     closing.push(server.close)
-    await until(async () => (await fetch(server.url, { method: 'HEAD' })).status > 0)
+    await untilDespiteErrors(async () => (await fetch(server.url, { method: 'HEAD' })).status > 0)
     return server
   }
 

@@ -14,7 +14,7 @@ import { it, type TestContext } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { installed, missing, newHome, program, succeeds } from '../clients/client.js'
 import { cairn } from '../deploy/scripted.js'
-import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, untilDespiteErrors } from '../support/fleet.js'
 import { importFolder, importingFleet } from '../support/importing.js'
 import { writeLayout } from '../support/oci-layout.js'
 import { freePort } from '../support/ports.js'
@@ -42,7 +42,7 @@ async function serve(
   const ended = once(child, 'close')
   const stop = async () => child.kill('SIGKILL') && ended
   t.after(stop)
-  await until(async () => (await fetch(ready)).ok)
+  await untilDespiteErrors(async () => (await fetch(ready)).ok)
   return stop
 }
 

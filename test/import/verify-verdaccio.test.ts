@@ -4,7 +4,7 @@ import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { installed } from '../clients/client.js'
-import { type TestFleet, until } from '../support/fleet.js'
+import { type TestFleet, untilDespiteErrors } from '../support/fleet.js'
 import { importFolder, importingFleet, TestImport } from '../support/importing.js'
 import { packed, publishDocument } from '../support/npm-package.js'
 import { freePort } from '../support/ports.js'
@@ -60,7 +60,7 @@ describe('verifying an import from Verdaccio', { skip }, () => {
     await publish('@acme/ui', '1.0.0')
     for (const version of ['1.0.0', '2.0.0']) await publish('tool', version)
     for (const path of ['cached', 'cached/-/cached-1.0.0.tgz', 'absent']) await (await fetch(url + path)).arrayBuffer()
-    await until(async () => (await readFile(join(fleet.dir, 'live.log'))).includes("'GET /absent'"))
+    await untilDespiteErrors(async () => (await readFile(join(fleet.dir, 'live.log'))).includes("'GET /absent'"))
     await cp(join(fleet.dir, 'live.log'), join(fleet.dir, 'access.log'))
     await cp(live, join(importFolder(fleet), 'copy'), { recursive: true })
     await new TestImport(fleet, 'old').run({ address: 'copy' })

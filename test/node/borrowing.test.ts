@@ -5,7 +5,7 @@ import { after, afterEach, before, describe, it } from 'node:test'
 import type { NodeProgram } from '../../node/main.js'
 import { BuildStepWatch } from '../../node/serving/build-step.js'
 import type { NodeSettings, RunningPart } from '../../protocol/settings.js'
-import { nodeAt, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { nodeAt, type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { type Manifest, packed, publishDocument } from '../support/npm-package.js'
 import { startNode } from '../support/parts.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
@@ -95,7 +95,7 @@ describe('a new node of a large fleet', () => {
     assert.equal((await node.get('/repository/js/absent')).status, 404)
     assert.equal(await (await node.get('/repository/mirror/new.txt')).text(), 'from the upstream')
     const counted = () => fleet.api('GET', `/api/v1/repositories/js/artifacts/${path}`)
-    await until(async () => ((await counted()) as { download_count: number }).download_count === 1)
+    await untilDespiteErrors(async () => ((await counted()) as { download_count: number }).download_count === 1)
   })
 
   it('says everywhere that it cannot serve without the primary', async () => {
@@ -105,7 +105,7 @@ describe('a new node of a large fleet', () => {
     assert.match(await (await node.get('/api/v1/doctor', fleet.admin)).text(), says)
     assert.match(await (await node.get('/')).text(), says)
     const shown = () => fleet.api('GET', `/api/v1/edge-nodes/${node.id}`)
-    await until(async () => ((await shown()) as { is_loading: boolean }).is_loading)
+    await untilDespiteErrors(async () => ((await shown()) as { is_loading: boolean }).is_loading)
   })
 
   it('applies its own limits and its own setting for anonymous readers', async () => {

@@ -22,10 +22,6 @@ describe('a node that is cut off after a listing has changed', () => {
   const atNode = (key: string, path: string) => fetch(`${fleet.nodeUrls[0]}/repository/${key}/${path}`)
   const tarball = async (key: string, version: string) => (await atNode(key, `${key}/-/${key}-${version}.tgz`)).status
   const health = async (url = '') => (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
-  const caughtUp = async () => {
-    const { number } = await health(fleet.primaryUrl)
-    await until(async () => Number((await health(fleet.nodeUrls[0])).number) >= Number(number))
-  }
   const cacheBytes = async () =>
     /^cairn_cache_used_bytes.* (\d+)$/m.exec(await (await fetch(`${fleet.nodeUrls[0]}/metrics`)).text())?.[1]
 
@@ -56,18 +52,18 @@ describe('a node that is cut off after a listing has changed', () => {
     for (const [key, rules] of Object.entries(RULES)) {
       offer(key, CACHED)
       await fleet.api('POST', '/api/v1/repositories', { key, is_public: true, ...remote })
-      await caughtUp()
+      await fleet.settled()
       for (const version of CACHED) assert.equal(await tarball(key, version), 200)
       await fleet.api('PATCH', `/api/v1/repositories/${key}`, rules)
     }
     // The node forgets which listings it has used.
     await fleet.stopNode(0)
     await fleet.startNode(0)
-    await caughtUp()
+    await fleet.settled()
     assert.equal((await atNode('followed', 'followed')).status, 200)
     await listNewVersion('guarded')
     await listNewVersion('licensed')
-    await caughtUp()
+    await fleet.settled()
     const used = await cacheBytes()
     await listNewVersion('followed')
     await until(async () => (await cacheBytes()) !== used)

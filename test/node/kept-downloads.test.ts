@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { it } from 'node:test'
 import { KeptDownloads } from '../../node/membership/kept-downloads.js'
 import { DownloadTally } from '../../protocol/observe/tally.js'
-import { testFleet, until } from '../support/fleet.js'
+import { testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 
 it('a node that restarts while it is cut off still reports what it has served', async () => {
   const files = new Map<string, string>()
@@ -62,11 +62,11 @@ it('the primary takes a backlog of downloads with long paths', async (t) => {
   const path = '/repository/files/first'
   await fetch(fleet.primaryUrl + path, { method: 'PUT', body: 'x', headers: { authorization: fleet.admin } })
   const download = async () => (await (await fetch(fleet.nodeUrls[0] + path)).text()) === 'x'
-  await until(download)
+  await untilDespiteErrors(download)
   await fleet.stopPrimary()
   assert.ok(await download())
   const file = join(fleet.dir, 'node-1', 'downloads.json')
-  await until(async () => (await readFile(file, 'utf8')).includes('first'))
+  await untilDespiteErrors(async () => (await readFile(file, 'utf8')).includes('first'))
   await fleet.stopNode(0)
 
   const [[scope]] = JSON.parse(await readFile(file, 'utf8')) as [[string]]

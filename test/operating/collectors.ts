@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { built } from '../clients/client.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
 import { hang, scriptedUpstream } from '../support/upstream.js'
 
@@ -78,7 +78,7 @@ export async function realCollector(dir: string): Promise<TestCollector> {
   const child = spawn(OTELCOL.command?.[0] ?? '', ['--config', config], { stdio: 'ignore' })
   const ended = once(child, 'exit')
   const url = `http://127.0.0.1:${port}`
-  await until(async () => child.exitCode !== null || (await fetch(url)).status > 0)
+  await untilDespiteErrors(async () => child.exitCode !== null || (await fetch(url)).status > 0)
   const close = async () => {
     child.kill('SIGKILL')
     await ended

@@ -11,7 +11,7 @@ import { censor } from '../../deploy/doctor/censor.js'
 import { built } from '../../deploy/root.js'
 import { cairn } from '../deploy/scripted.js'
 import { selfSigned } from '../support/certificate.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { S3Service, s3Missing } from '../support/s3-service.js'
@@ -154,8 +154,8 @@ describe('the doctor of a part that runs on this machine', () => {
     }
     start('primary', variables)
     // The doctor of a part that does not run yet tries its ports, which could keep the part from starting.
-    await until(async () => (await stat(join(folder, 'primary', 'local-admin-token'))).isFile())
-    await until(async () => (await examine(variables)).code === 0)
+    await untilDespiteErrors(async () => (await stat(join(folder, 'primary', 'local-admin-token'))).isFile())
+    await untilDespiteErrors(async () => (await examine(variables)).code === 0)
     finds(await examine(variables), 'certificates', 'ok', /valid until/)
   })
 
@@ -191,8 +191,8 @@ describe('the doctor of a part that runs on this machine', () => {
     finds(await examine(node), 'primary', 'ok', /The primary answers at/)
     start('node', node, '--import', 'data:text/javascript,const now = Date.now; Date.now = () => now() - 600000')
     const isSkewed = ({ text }: { text: string }) => /this node and the primary differ by \d+ minutes/.test(text)
-    await until(async () => (await fetch(`http://127.0.0.1:${node.CAIRN_PORT}/ready`)).ok)
-    await until(async () => (await examine(node)).findings.some(isSkewed))
+    await untilDespiteErrors(async () => (await fetch(`http://127.0.0.1:${node.CAIRN_PORT}/ready`)).ok)
+    await untilDespiteErrors(async () => (await examine(node)).findings.some(isSkewed))
     await stopAll()
     finds(await examine(node), 'primary', 'warning', /does not answer/)
   })

@@ -11,7 +11,7 @@ import { promisify } from 'node:util'
 import { parse } from 'yaml'
 import { packageRoot } from '../../deploy/root.js'
 import { missing, program } from '../clients/client.js'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 
@@ -95,7 +95,7 @@ describe('a fleet that Prometheus scrapes', missing(program('prometheus')), () =
     const ended = once(child, 'exit')
     stop = async () => child.kill('SIGKILL') && ended
     url = `http://${address}`
-    await until(async () => (await evaluate('count_over_time(cairn_info[1h]) > 1')).length === 2)
+    await untilDespiteErrors(async () => (await evaluate('count_over_time(cairn_info[1h]) > 1')).length === 2)
   }
 
   /** Fills in Grafana's variables. Returns the labels of the resulting series. */
@@ -134,7 +134,7 @@ describe('a fleet that Prometheus scrapes', missing(program('prometheus')), () =
     for (const { expr, legendFormat = '' } of targets) {
       // A scrape may fail on a busy machine.
       let series: Record<string, string>[] = []
-      await until(async () => {
+      await untilDespiteErrors(async () => {
         series = await evaluate(expr)
         return series.length > 0
       }).catch(() => assert.fail(expr))

@@ -10,7 +10,7 @@ import { nodeProof } from '../../protocol/access/join-secret.js'
 import { parseJoinToken } from '../../protocol/access/join-token.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
 import type { RunningPart } from '../../protocol/settings.js'
-import { nodeAt, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { nodeAt, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { startNode } from '../support/parts.js'
@@ -51,7 +51,7 @@ describe('a node with the shared secret', () => {
   it('waits for a primary that starts later, joins, and stays the same member after a restart', async () => {
     await fleet.stopPrimary()
     const [node] = await Promise.all([start(0), fleet.startPrimary()])
-    await until(async () => (await fetch(`${node.url}/ready`)).ok)
+    await untilDespiteErrors(async () => (await fetch(`${node.url}/ready`)).ok)
     const [member] = await listed('pod-0')
     await node.close()
     await start(0)
@@ -109,9 +109,9 @@ describe('a node with the shared secret', () => {
       await successor.close()
       await fleet.api('PATCH', `/api/v1/edge-nodes/${(await listed('pod-30'))[0]?.id}`, { name: 'pod-3' })
       const isListed = async () => (await listed('pod-3')).some(({ id }) => id === member?.id)
-      await until(async () => !(await isListed()))
+      await untilDespiteErrors(async () => !(await isListed()))
       const node = await start(3)
-      await until(async () => (await isListed()) && (await fetch(`${node.url}/ready`)).ok)
+      await untilDespiteErrors(async () => (await isListed()) && (await fetch(`${node.url}/ready`)).ok)
       await node.close()
     } finally {
       await fleet.close()

@@ -8,7 +8,7 @@ import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { newHome, program, run, succeeds } from '../clients/client.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { manualBlock } from '../support/manual-blocks.js'
 import { packed } from '../support/npm-package.js'
 import { tgz } from '../support/tar-writer.js'
@@ -107,7 +107,7 @@ describe('Compose', engineMissing, () => {
       await docker('login', 'localhost:8080', '-u', 'admin', '-p', PASSWORD)
       await docker('push', pushed)
       await docker('rmi', pushed)
-      await until(async () => (await docker('pull', pulled)) !== '')
+      await untilDespiteErrors(async () => (await docker('pull', pulled)) !== '')
       assert.equal(await inspect(pulled, '.Id'), id)
     })
 
@@ -120,7 +120,7 @@ describe('Compose', engineMissing, () => {
         // `docker kill` would count as a stop by the operator, after which nothing restarts.
         process.kill(pid, 'SIGKILL')
         await install('first', URLS['node-2'])
-        await until(async () => (await inspect(container, '.RestartCount')) !== restarts)
+        await untilDespiteErrors(async () => (await inspect(container, '.RestartCount')) !== restarts)
         await awaitWrites(URLS['node-1'])
         await publish(`after-${service}`, URLS['node-1'])
         await install(`after-${service}`, URLS['node-2'])
@@ -184,7 +184,7 @@ describe('Compose', engineMissing, () => {
     before(async () => {
       await buildServices()
       await up(compose)
-      await until(
+      await untilDespiteErrors(
         async () => (await compose('cp', 'proxy:/data/caddy/pki/authorities/local/root.crt', AUTHORITY)) !== undefined,
       )
     })
@@ -192,7 +192,7 @@ describe('Compose', engineMissing, () => {
 
     it('serves npm over TLS, and keeps the files in the bucket', async () => {
       const curl = () => run(program('curl'), ['-f', '--cacert', AUTHORITY, 'https://localhost/ready'], withEngine())
-      await until(async () => (await curl()).code === 0)
+      await untilDespiteErrors(async () => (await curl()).code === 0)
       await publish('secure', 'https://localhost')
       assert.match(await install('secure', 'https://localhost'), /^https:\/\/localhost\/repository\//)
       const size = `${packed({ name: 'secure', version: '1.0.0' }).length}c`
@@ -205,7 +205,7 @@ describe('Compose', engineMissing, () => {
     it('lets Prometheus scrape all parts and evaluate the alert rules', async () => {
       const ask = async (path: string) =>
         JSON.parse(await (await request(`http://127.0.0.1:9090/api/v1/${path}`)).text()).data
-      await until(async () => (await ask('query?query=up==1')).result.length === 3)
+      await untilDespiteErrors(async () => (await ask('query?query=up==1')).result.length === 3)
       assert.match(JSON.stringify(await ask('rules')), /"name":"CairnDown"/)
     })
   })
@@ -256,7 +256,7 @@ async function up(compose: Compose): Promise<void> {
 
 /** Creates the repositories, and waits until every part accepts packages. */
 async function prepare(): Promise<void> {
-  await until(async () => (await request(`${URLS.primary}/ready`)).ok)
+  await untilDespiteErrors(async () => (await request(`${URLS.primary}/ready`)).ok)
   await createRepositories(URLS.primary, PASSWORD, ['generic', 'npm', 'oci'])
   for (const url of Object.values(URLS)) await awaitWrites(url)
 }
@@ -268,7 +268,9 @@ function down(compose: Compose): Promise<unknown> {
 /** A node is ready before it has reached the primary. */
 function awaitWrites(url: string): Promise<void> {
   const put = { method: 'PUT', body: 'probe', headers: asAdmin(PASSWORD) }
-  return until(async () => (await request(`${url}/repository/generic-local/${crypto.randomUUID()}`, put)).ok)
+  return untilDespiteErrors(
+    async () => (await request(`${url}/repository/generic-local/${crypto.randomUUID()}`, put)).ok,
+  )
 }
 
 async function nodeNames(compose: Compose): Promise<string[]> {
@@ -297,7 +299,8 @@ async function publish(name: string, url: string): Promise<void> {
 
 /** Waits until the part knows the package. Returns the URL from which npm has fetched it. */
 async function install(name: string, url: string): Promise<string> {
-  if (url.startsWith('http:')) await until(async () => (await request(`${url}/repository/npm-local/${name}`)).ok)
+  if (url.startsWith('http:'))
+    await untilDespiteErrors(async () => (await request(`${url}/repository/npm-local/${name}`)).ok)
   const project = await npm(url, ['install', name])
   assert.equal(await readFile(join(project, 'node_modules', name, 'README.md'), 'utf8'), `# ${name}\n`)
   return JSON.parse(await readFile(join(project, 'package-lock.json'), 'utf8')).packages[`node_modules/${name}`]

@@ -6,7 +6,7 @@ import { before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
 import { programCommit } from '../../deploy/version.js'
 import { program, succeeds } from '../clients/client.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { manualBlock } from '../support/manual-blocks.js'
 import {
   ARCHITECTURE,
@@ -76,7 +76,9 @@ describe('the Debian package', engineMissing, () => {
     await docker('cp', 'cairn.asc', 'machine:/etc/apt/keyrings/')
     const source = `deb [signed-by=/etc/apt/keyrings/cairn.asc] http://registry:8080/${REPOSITORY} stable main`
     await machine(`echo '${source}' >/etc/apt/sources.list`)
-    await until(async () => (await machine('apt-get update; apt-cache show cairn')).includes('Package: cairn'))
+    await untilDespiteErrors(async () =>
+      (await machine('apt-get update; apt-cache show cairn')).includes('Package: cairn'),
+    )
     await machine('apt-get install -y cairn')
     assert.equal(JSON.parse(await machine('cairn version --json')).commit, programCommit() ?? null)
     assert.equal(await machine('systemctl is-active cairn-primary cairn-node || true'), 'inactive\ninactive')
@@ -183,7 +185,7 @@ async function packageFile(extension: string): Promise<string> {
 /** Throws with the journal if the condition does not come true. */
 async function awaitMachine(condition: () => Promise<boolean>): Promise<void> {
   try {
-    await until(condition)
+    await untilDespiteErrors(condition)
   } catch (cause) {
     throw new Error((await tryDocker('exec', 'machine', 'journalctl', '-n', '40')).output, { cause })
   }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { packageRoot } from '../../deploy/root.js'
 import { type Client, program, type Ran, type RunOptions, run, succeeds } from '../clients/client.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 
 const HOST = process.env.CAIRN_TEST_DOCKER
 const DOCKER = program('docker')
@@ -43,7 +43,7 @@ export function inspect(container: string, field: string): Promise<string> {
 /** Throws with the container's log if the condition does not come true. */
 export async function awaitContainer(container: string, condition: () => Promise<boolean>): Promise<void> {
   try {
-    await until(condition)
+    await untilDespiteErrors(condition)
   } catch (cause) {
     throw new Error((await tryDocker('logs', '--tail', '40', container)).output, { cause })
   }

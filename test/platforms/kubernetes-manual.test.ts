@@ -9,7 +9,7 @@ import { before, describe } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
 import { newHome, type RunOptions } from '../clients/client.js'
 import { selfSigned } from '../support/certificate.js'
-import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, untilDespiteErrors } from '../support/fleet.js'
 import { manualBlock } from '../support/manual-blocks.js'
 import { query, withDatabase } from '../support/shared-postgres.js'
 import { configurationOf } from './configuration.js'
@@ -28,7 +28,7 @@ describe("the manual's commands for Kubernetes", { skip: CLUSTER === '' && '.ci/
   const save = (name: string, text: string) => writeFile(join(shell.cwd, name), text)
   const upgrade = (...args: string[]) => cairn.helm('upgrade', 'cairn', 'deploy/kubernetes', '--reuse-values', ...args)
   const serves = (host: string, path: string) =>
-    until(async () => (await request(`http://${host}${path}`, { headers })).ok, PATIENCE_MS)
+    untilDespiteErrors(async () => (await request(`http://${host}${path}`, { headers })).ok, PATIENCE_MS)
   const podsOf = async (part: string) => (await cairn.pods(part)).map(({ metadata }) => metadata.uid)
 
   before(async () => {
@@ -110,7 +110,7 @@ describe("the manual's commands for Kubernetes", { skip: CLUSTER === '' && '.ci/
     await save('recovery.key', key)
     await cairn.kubectl('delete', 'pvc/data-cairn-primary-0', 'pod/cairn-primary-0', TIMEOUT)
     // The new pod gets an empty volume, and fails.
-    await until(async () => /backup/.test(await cairn.kubectl('logs', 'cairn-primary-0')), PATIENCE_MS)
+    await untilDespiteErrors(async () => /backup/.test(await cairn.kubectl('logs', 'cairn-primary-0')), PATIENCE_MS)
     await paste(manualBlock('kubernetes-volumes: Restore 1'), shell)
     const stringData = { 'database-url': await newDatabase('second') }
     await cairn.kubectl('patch', 'secret/cairn', '--patch', JSON.stringify({ stringData }))

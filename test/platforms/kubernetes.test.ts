@@ -10,7 +10,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, type TestContext } from 'node:test'
 import { newHome, program, succeeds } from '../clients/client.js'
-import { ADMIN_PASSWORD, signIn, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, eventually, signIn, until, untilDespiteErrors } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { writeLayout } from '../support/oci-layout.js'
 import { type OciRegistry, ociRegistry } from '../support/oci-registry.js'
@@ -51,7 +51,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
     await cairn.deploy(values(FIRST_IMAGE), OLD && join(OLD, 'deploy', 'kubernetes'))
     await cairn.rolledOut(PRIMARIES, NODES)
     await cairn.helm('test', 'cairn', TIMEOUT)
-    admin = await eventually(() => signIn(`http://${cairn.primary}`))
+    admin = await patiently(() => signIn(`http://${cairn.primary}`))
     await nodesAreOnline(['cairn-node-0', 'cairn-node-1'])
   })
 
@@ -101,7 +101,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
           JSON.stringify({ metadata: { finalizers: list } }),
         )
       await finalizers(['cairn.example/test'])
-      await eventually(() => cairn.evict('cairn-node-0'))
+      await patiently(() => cairn.evict('cairn-node-0'))
       await assert.rejects(cairn.evict('cairn-node-1'), /disruption budget/)
       await finalizers([])
       await isReplaced('node', (pod) => pod.metadata.uid !== evicted?.metadata.uid)
@@ -113,7 +113,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
   step('takes uploads again after the active primary was killed, and has lost none', async (t) => {
     await loaded(t, async (uploaded) => {
       await until(async () => uploaded.length > 2, PATIENCE_MS)
-      const active = await eventually(activePrimary)
+      const active = await patiently(activePrimary)
       const [{ containerID = '', restartCount = 0 } = {}] = active.status.containerStatuses ?? []
       await cairn.ctr(active.spec.nodeName, 'tasks', 'kill', '--all', '-s', 'KILL', containerID.replace(/^.*\//, ''))
       const isKilled = ({ metadata, status }: Pod) =>
@@ -126,13 +126,13 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
   })
 
   step('restores a backup into an empty namespace, database and bucket', async () => {
-    const { name } = (await eventually(activePrimary)).metadata
+    const { name } = (await patiently(activePrimary)).metadata
     const inPod = (...args: string[]) =>
       cairn.kubectl('exec', name, '--', 'env', `CAIRN_TOKEN=${admin.replace('Bearer ', '')}`, 'cairn', ...args)
     const { key } = JSON.parse(await inPod('recovery', 'create', '--json')) as { key: string }
     await writeFile(join(home, 'recovery.key'), key)
     // The first daily backup may be running.
-    await eventually(() => inPod('backup', 'create'))
+    await patiently(() => inPod('backup', 'create'))
     await cairn.helm('uninstall', 'cairn')
 
     cairn = new Namespace('second', home)
@@ -144,11 +144,11 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
     const variables = { KUBECONFIG: process.env.KUBECONFIG ?? '' }
     const command = `kubectl -n second exec -i deployment/cairn-maintenance -- ${restore} < recovery.key`
     // On a very busy machine, a connection to the database may time out. An interrupted restore can be repeated.
-    await eventually(() => succeeds(program('sh'), ['-c', command], { cwd: home, home, variables }))
+    await patiently(() => succeeds(program('sh'), ['-c', command], { cwd: home, home, variables }))
     await cairn.deploy({ ...values(NEXT_IMAGE), mirror })
     await cairn.rolledOut(PRIMARIES, 'daemonset/cairn-node', 'daemonset/cairn-mirror')
     await hasEveryUpload(cairn.nodes)
-    admin = await eventually(() => signIn(`http://${cairn.primary}`))
+    admin = await patiently(() => signIn(`http://${cairn.primary}`))
   })
 
   step('mirrors a registry for the containerd of each machine, so that an image enters the cluster once', async () => {
@@ -248,7 +248,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
 
   async function hasEveryUpload(host: string): Promise<void> {
     for (const path of acknowledged)
-      await eventually(async () => assert.equal(await (await fetch(`http://${host}${path}`)).text(), path))
+      await patiently(async () => assert.equal(await (await fetch(`http://${host}${path}`)).text(), path))
   }
 
   async function activePrimary(): Promise<Pod> {
@@ -258,7 +258,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
 
   /** Waits until both pods of a part are new and ready. */
   function isReplaced(part: string, isNew: (pod: Pod) => boolean): Promise<void> {
-    return eventually(async () => {
+    return patiently(async () => {
       const pods = await cairn.pods(part)
       assert.equal(pods.filter((pod) => isNew(pod) && pod.status.containerStatuses?.[0]?.ready).length, 2)
     })
@@ -266,7 +266,7 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
 
   /** Waits until each of these nodes is listed once, online, and connected to the other. */
   function nodesAreOnline(names: string[]): Promise<void> {
-    return eventually(async () => {
+    return patiently(async () => {
       const { items } = await call<{ items: Record<string, unknown>[] }>('GET', '/api/v1/edge-nodes')
       for (const wanted of names)
         assert.deepEqual(
@@ -277,9 +277,9 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
   }
 
   async function nodesHaveCaughtUp(): Promise<void> {
-    const { number } = await eventually(async () => healthOf(await activePrimary()))
+    const { number } = await patiently(async () => healthOf(await activePrimary()))
     for (const pod of await cairn.pods('node'))
-      await until(async () => (await healthOf(pod)).number >= number, PATIENCE_MS)
+      await untilDespiteErrors(async () => (await healthOf(pod)).number >= number, PATIENCE_MS)
   }
 
   async function runPod(machine: string, image: string, name = machine): Promise<void> {
@@ -316,11 +316,6 @@ async function runnableLayer(): Promise<Buffer> {
   ])
 }
 
-/** Repeats an attempt until it succeeds. After the deadline, it throws what the last one threw. */
-async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
-  const results: T[] = []
-  await until(async () => results.push(await attempt()) > 0, PATIENCE_MS).catch(async () =>
-    results.push(await attempt()),
-  )
-  return results[0] as T
+function patiently<Result>(attempt: () => Promise<Result>): Promise<Result> {
+  return eventually(attempt, PATIENCE_MS)
 }

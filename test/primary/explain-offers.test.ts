@@ -5,7 +5,7 @@ import { it } from 'node:test'
 import { StagedFleet } from '../releases/staged-fleet.js'
 import { consoleSession } from '../support/console-session.js'
 import { debOf } from '../support/debian-package.js'
-import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, untilDespiteErrors } from '../support/fleet.js'
 import { bytes, scriptedUpstream } from '../support/upstream.js'
 
 const LIST = 'main/binary-amd64/Packages'
@@ -37,7 +37,7 @@ it('explains which packages of a Debian upstream are served, too young or blocke
     assert.equal(await statusOf(path), 200)
   assert.equal(await statusOf('pool/moss_2.0_amd64.deb'), 403)
 
-  await until(async () => /^Yes: 2 of its versions/.test(await admin.run('explain all moss')))
+  await untilDespiteErrors(async () => /^Yes: 2 of its versions/.test(await admin.run('explain all moss')))
   const asked = upstream.asked.length
   assert.match(await admin.run('explain all moss@1.0'), /^Yes: moss@1\.0 is given out by far\.$/m)
   assert.match(await admin.run('explain all moss@2.0'), /^No: .*far has a minimum age of 7 days/)

@@ -6,7 +6,7 @@ import pg from 'pg'
 import { diskShape } from '../../protocol/api/shapes/disk.js'
 import { foundPackageList } from '../../protocol/api/shapes/search.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { packageOf } from '../support/nuget-package.js'
 import { newDatabase } from '../support/shared-postgres.js'
@@ -107,7 +107,7 @@ describe('the home pages and the search', () => {
     const url = `${fleet.primaryUrl}/api/v1/repositories/net/upload/a.nupkg`
     assert.ok((await fetch(url, { method: 'PUT', body, headers: { authorization: fleet.admin } })).ok)
     assert.match(await visit('/'), />Acme\.SqlServer<\/a> 1\.0\.0/)
-    await until(async () => (await visit('/search?q=sqlserver')).includes('Acme.<mark>SqlServer</mark>'))
+    await untilDespiteErrors(async () => (await visit('/search?q=sqlserver')).includes('Acme.<mark>SqlServer</mark>'))
   })
 
   it('the audit trail finds a block by the name of its package', async () => {
@@ -125,7 +125,7 @@ describe('the home pages and the search', () => {
   })
 
   it('the home page of a node shows what is new', async () => {
-    await until(async () => (await visit('/', fleet.nodeUrls[0])).includes('>data-grid</a> 1.0.0'))
+    await untilDespiteErrors(async () => (await visit('/', fleet.nodeUrls[0])).includes('>data-grid</a> 1.0.0'))
     assert.doesNotMatch(await visit('/', fleet.nodeUrls[0]), /grid-keys/)
   })
 

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
 import { CONFIG, digestOf, IMAGE, imageOf, indexOf } from '../formats/oci/images.js'
 import { consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, untilDespiteErrors } from '../support/fleet.js'
 import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 import { type Commands, StagedFleet } from './staged-fleet.js'
@@ -147,7 +147,7 @@ describe('advisories about a release', () => {
       assert.match(await admin.refused(`release promote oci-f1/files:v${at} --dry-run`), refusal)
     }
     assert.match(await admin.run('sbom get oci-f1 files v0'), /pkg:npm\/leaky@1\.0\.0/)
-    await until(async () => /files:v0/.test(await admin.run('who-uses leaky@1.0.0')))
+    await untilDespiteErrors(async () => /files:v0/.test(await admin.run('who-uses leaky@1.0.0')))
     await pushFile('oci-f1', ['notes'], NOTES)
     assert.match(await admin.run('release promote oci-f1/files:notes'), /has nothing that advisories name/)
   })

@@ -91,7 +91,7 @@ async function publish(version: string): Promise<string> {
 
 /** What the clients get when they ask for the newest of each. apt verifies the signature of the suite. */
 async function installedFromProduction(): Promise<(string | undefined)[]> {
-  await staged.caughtUp()
+  await staged.fleet.settled()
   const [url = ''] = staged.fleet.nodeUrls
   const { home, host, credentials, run } = await machine(url)
   await run(NPM, ['pack', 'web', '--registry', `${url}/repository/npm-production/`])

@@ -21,7 +21,7 @@ import { ProvedRange } from '../../protocol/log/range.js'
 import { shownTo } from '../../protocol/log/ranges.js'
 import { changedPackage } from '../../protocol/metadata/reduce.js'
 import { over } from '../access/over.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { newDatabase } from '../support/shared-postgres.js'
 import { heldLog, SignedLog } from '../support/signed-log.js'
@@ -52,7 +52,7 @@ describe('a node that is cut off', () => {
       await staged.deb(`debian-${key}`, 'agent', version)
     }
     for (const key of ['debian-s1', 'debian-s2', 'everything'])
-      await until(async () => (await staged.debianList(key)).includes('agent'))
+      await untilDespiteErrors(async () => (await staged.debianList(key)).includes('agent'))
     await staged.admin.run('release create two npm-s1/web@2.0.0 oci-s1/shop:latest debian-s1/agent@2.0.0')
     for (const command of ['promote two', 'rollback s2']) await staged.admin.run(`release ${command}`)
     items = (await readWholeGroups(pool, 0, 10_000)).map(({ item }) => item)
@@ -204,12 +204,12 @@ describe('a node that is cut off', () => {
 
   it('serves the new indexes with the new packages, and 503 for bytes that it lacks, never the old ones', async () => {
     const [node = ''] = staged.fleet.nodeUrls
-    await staged.caughtUp()
+    await staged.fleet.settled()
     for (const key of ['debian-s2', 'everything'])
       assert.deepEqual((await staged.debianList(key, 'amd64', node)).match(/^Version: .*/gm), ['Version: 1.0.0'])
     await staged.deb('debian-s1', 'tool', '3.0.0')
     await staged.admin.run('release promote npm-s1/web@2.0.0 debian-s1/agent@2.0.0 debian-s1/tool@3.0.0')
-    await staged.caughtUp()
+    await staged.fleet.settled()
     await staged.fleet.stopPrimary()
     assert.equal(await staged.npmState('npm-s2', 'web', node), '1.0.0 2.0.0 latest=2.0.0')
     for (const key of ['debian-s2', 'everything']) {

@@ -109,7 +109,7 @@ describe('repositories that were deleted and restored', () => {
 
   it('the advisory settings and exceptions of a source hold in its snapshots, at the primary and at a node', async () => {
     const statuses = async () => {
-      await staged.caughtUp()
+      await staged.fleet.settled()
       const path = /^Filename: (.*)$/m.exec(list)?.[1]
       const urls = [staged.fleet.primaryUrl, ...staged.fleet.nodeUrls]
       return (await Promise.all(urls.map(async (url) => (await staged.get(`debs-then/${path}`, url)).status))).join()

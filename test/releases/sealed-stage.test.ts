@@ -58,7 +58,7 @@ describe('a sealed stage', () => {
       await staged.npm('npm-s1', 'web', version)
       await admin.run(`release promote npm-s1/web@${version}`)
     }
-    await staged.caughtUp()
+    await staged.fleet.settled()
     for (const url of [fleet.primaryUrl, ...fleet.nodeUrls])
       assertSealed(await send('PUT', '/repository/npm-s2/-/package/web/dist-tags/latest', '"1.0.0"', url))
     await admin.run('release rollback s2')

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { built, missing, newHome, succeeds } from '../clients/client.js'
-import { until } from '../support/fleet.js'
+import { untilDespiteErrors } from '../support/fleet.js'
 import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
 import { openReceiver } from '../support/receiver.js'
 import { type SignedFleet, signedFleet } from './signature-fleet.js'
@@ -130,7 +130,7 @@ describe('signatures of images as policy', () => {
       await sign('sign', 'keyed/app:latest', KEYED.replace('cosign.key', 'other.key'))
       assert.match(await pull('keyed/app', digest), /^403 .*not made with a trusted key/)
       assert.equal((await signed.verdict('keyed', 'app', digest)).state, 'failed')
-      await signed.staged.caughtUp()
+      await signed.staged.fleet.settled()
       assert.match(await pull('keyed/app', digest, node), /^403/)
       const probe = await fetch(`${node}/v2/keyed/app/manifests/latest`, {
         method: 'HEAD',
@@ -382,7 +382,7 @@ describe('signatures of images as policy', () => {
       await admin.run('repo update scanned --hold')
       await admin.run(`webhook create scanner --to ${scanner.url} --event version.published --plugin`)
       const image = await push('scanned/app', 'scanned')
-      await until(async () => /in scanned: signatures: /.test(await pull('scanned/app', image.digest)))
+      await untilDespiteErrors(async () => /in scanned: signatures: /.test(await pull('scanned/app', image.digest)))
       await admin.run('webhook delete scanner')
       await notate('scanned/app', image, await jwsEnvelope(acme, image.digest))
       assert.equal(await pull('scanned/app', image.digest), '200')

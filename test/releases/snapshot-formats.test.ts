@@ -9,7 +9,6 @@ import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { Place, Script, SendOptions } from '../formats/script.js'
 import { scripts } from '../formats/scripts.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
-import { caughtUp } from './snapshot-fleet.js'
 
 interface NotedRequest {
   path: string
@@ -77,7 +76,7 @@ describe('a snapshot answers as its source did', () => {
 
   for (const script of scripts)
     it(`${script.format}: at a node`, async () => {
-      await caughtUp(fleet)
+      await fleet.settled()
       await compare(script, fleet.nodeUrls[0] ?? '')
     })
 

@@ -18,11 +18,10 @@ import { affected, archiveOf, downloadNpm, imported, osv, publishNpm } from '../
 import { cairn } from '../deploy/scripted.js'
 import { chart } from '../support/chart.js'
 import { debOf } from '../support/debian-package.js'
-import { primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { primaryAt, type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { newDatabase } from '../support/shared-postgres.js'
 import { damageBlob, isStored, storedBytes } from '../support/stored-blobs.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
-import { caughtUp } from './snapshot-fleet.js'
 
 const DAY_MS = 86_400_000
 const PASSWORD = 'a password for readers, 2026'
@@ -52,7 +51,7 @@ describe('snapshots in a fleet', () => {
     create(key, format, { repo_type: 'remote', upstream_url: `${upstream.url}${key}/`, ...more })
   const take = (key: string, name: string) => api('POST', `repositories/${key}/snapshots`, { name })
   const ask = async (path: string, init: RequestInit = {}, site = node) => {
-    await caughtUp(fleet)
+    await fleet.settled()
     const reply = await fetch(`${site}/repository/${path}`, init)
     return `${reply.status} ${await reply.text()}`
   }
@@ -227,7 +226,7 @@ describe('snapshots in a fleet', () => {
     assert.equal((await run('held', 'release', 'ruled', 'ivy@6.0.0')).code, 0)
     await api('PATCH', 'repositories/ruled', { blocked: [{ name: 'ivy', versions: '3.0.0', reason: 'late' }] })
     await malware('4.0.0')
-    await until(async () => (await indexOf('ruled/ivy'))[0] === '2.0.0 5.0.0 1.0.0 6.0.0')
+    await untilDespiteErrors(async () => (await indexOf('ruled/ivy'))[0] === '2.0.0 5.0.0 1.0.0 6.0.0')
     assert.deepEqual(await indexOf('ruled-then/ivy'), ['5.0.0', '5.0.0'])
     await api('DELETE', 'repositories/ruled')
     assert.match(await ask('ruled-then/ivy/-/ivy-3.0.0.tgz'), /^403 .*blocked in ruled-then: late/)
@@ -274,7 +273,7 @@ describe('snapshots in a fleet', () => {
     await ask('far/reed')
     assert.match((await run('repo', 'snapshot', 'far', 'far-then')).out, /never requested are unknown/)
     offer('far', 'reed', { '2.0.0': 9 })
-    await until(async () => (await indexOf('far/reed'))[1] === '2.0.0')
+    await untilDespiteErrors(async () => (await indexOf('far/reed'))[1] === '2.0.0')
     await api('DELETE', 'repositories/far')
     const listings = upstream.count('/far/reed')
     assert.deepEqual(await indexOf('far-then/reed'), ['1.0.0 1.1.0 1.2.0', '1.2.0'])
@@ -378,7 +377,7 @@ describe('snapshots in a fleet', () => {
     const [{ id }] = (await api('GET', 'edge-nodes')).items
     await api('PATCH', `edge-nodes/${id}`, { sync_policies: [{ repository: 'ahead', mode: 'eager' }] })
     const [store, digest] = [join(fleet.dir, 'primary', 'store'), sha256('only in a snapshot')]
-    await until(() => isStored(join(fleet.dir, 'node-1', 'cache'), digest))
+    await untilDespiteErrors(() => isStored(join(fleet.dir, 'node-1', 'cache'), digest))
     await damageBlob(store, digest)
     const job = await api('POST', 'jobs', { kind: 'scrub' })
     await until(async () => !['waiting', 'running'].includes((await api('GET', `jobs/${job.id}`)).state))

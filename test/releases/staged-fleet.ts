@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib'
 import { cairn } from '../deploy/scripted.js'
 import { CONFIG, digestOf, imageOf } from '../formats/oci/images.js'
 import { debOf } from '../support/debian-package.js'
-import { ADMIN_PASSWORD, type FleetDraft, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type FleetDraft, type TestFleet, testFleet } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
 import { publishDocument } from '../support/npm-package.js'
 
@@ -141,10 +141,5 @@ export class StagedFleet {
 
   async head(url = this.fleet.primaryUrl): Promise<number> {
     return ((await (await fetch(`${url}/health`)).json()) as { number: number }).number
-  }
-
-  async caughtUp(): Promise<void> {
-    const head = await this.head()
-    for (const url of this.fleet.nodeUrls) await until(async () => (await this.head(url)) >= head)
   }
 }

@@ -12,6 +12,9 @@ import { newDatabase } from './shared-postgres.js'
 
 export const ADMIN_PASSWORD = 'a password of the tests, 2026'
 const VERSION = '0.0.0-test'
+const DEADLINE_MS = 180_000
+const FIRST_PAUSE_MS = 10
+const LONGEST_PAUSE_MS = 200
 const LOGS = heard === undefined ? {} : { logTo: heard }
 /** A password is hashed in 3 ms instead of 80. Primaries in processes of their own (processes.ts) pay the real price. */
 const PROGRAM = { root: packageRoot(), version: VERSION, passwordCost: 1024, ...LOGS }
@@ -31,7 +34,7 @@ export interface TestFleet {
   api(method: string, path: string, body?: unknown): Promise<unknown>
   /**
    * Resolves when the changes so far have arrived everywhere: in the primary's indexes, catalogue and followers of the log, and in the
-   * records and catalogues of all running nodes.
+   * records and catalogues of all running nodes. The primary must be running.
    */
   settled(): Promise<void>
   close(): Promise<void>
@@ -91,11 +94,8 @@ export async function testFleet(draft: FleetDraft = {}): Promise<TestFleet> {
     settled: async () => {
       await primary?.idle()
       const running = nodes.filter((node) => node !== undefined)
-      if (primary)
-        await caughtUp(
-          primaryUrl,
-          running.map(({ url }) => url),
-        )
+      const urls = running.map(({ url }) => url)
+      await caughtUp(primaryUrl, urls)
       for (const node of running) await node.idle()
     },
     close: async () => {
@@ -116,29 +116,37 @@ export async function caughtUp(primaryUrl: string, nodeUrls: readonly string[]):
 }
 
 /**
- * Asks until it is so, less and less often, since asking takes processor time from what it waits for. Throws after the deadline with what was
- * asked: that only tells a hang, on the slowest machine too.
+ * Asks until it is so, less and less often, since asking takes processor time from what it waits for. An error of the condition ends the
+ * wait at once. The deadline only tells a hang, on the slowest machine too.
  */
-export async function until(condition: () => Promise<boolean>, deadlineMs = 180_000): Promise<void> {
+export async function until(condition: () => Promise<boolean>, deadlineMs = DEADLINE_MS): Promise<void> {
   const end = Date.now() + deadlineMs
-  for (let pauseMs = 10; ; pauseMs = Math.min(1.3 * pauseMs, 200)) {
-    if (await condition().catch(() => false)) return
-    if (Date.now() > end) throw new Error(`not so after ${deadlineMs} ms: ${condition.toString()}`)
-    await new Promise((resolve) => setTimeout(resolve, pauseMs))
-  }
+  for (let pauseMs = FIRST_PAUSE_MS; !(await condition()); pauseMs = await pause(pauseMs))
+    if (Date.now() > end) throw new Error(`not so after ${deadlineMs} ms: ${condition}`)
+}
+
+/** Like `until`, for a condition that is expected to throw at first, as when its server is still starting. Reports the last error. */
+export async function untilDespiteErrors(condition: () => Promise<boolean>, deadlineMs = DEADLINE_MS): Promise<void> {
+  await eventually(async () => {
+    if (!(await condition())) throw new Error(`not so after ${deadlineMs} ms: ${condition}`)
+  }, deadlineMs)
 }
 
 /** Repeats an attempt that is expected to fail at first, and returns its result. After the deadline, it throws the attempt's last error. */
-export async function eventually<Result>(attempt: () => Promise<Result>, deadlineMs = 180_000): Promise<Result> {
+export async function eventually<Result>(attempt: () => Promise<Result>, deadlineMs = DEADLINE_MS): Promise<Result> {
   const end = Date.now() + deadlineMs
-  for (let pauseMs = 10; ; pauseMs = Math.min(1.3 * pauseMs, 200)) {
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = await pause(pauseMs))
     try {
       return await attempt()
     } catch (error) {
       if (Date.now() > end) throw error
     }
-    await new Promise((resolve) => setTimeout(resolve, pauseMs))
-  }
+}
+
+/** Returns the length of the next pause. */
+async function pause(ms: number): Promise<number> {
+  await new Promise((resolve) => setTimeout(resolve, ms))
+  return Math.min(1.3 * ms, LONGEST_PAUSE_MS)
 }
 
 /** With a database on the run's shared server; `databaseUrl: undefined` asks for the embedded one. */

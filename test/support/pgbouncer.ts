@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { chmod, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import pg from 'pg'
-import { until } from './fleet.js'
+import { untilDespiteErrors } from './fleet.js'
 import { freePort } from './ports.js'
 
 export interface Pooler {
@@ -36,7 +36,7 @@ export async function transactionPooler(command: readonly string[], server: stri
   const user = process.getuid?.() === 0 ? ['-u', 'nobody'] : []
   const child: ChildProcess = spawn(program, [...args, ...user, config], { stdio: 'ignore' })
   const url = `postgres://${username}@127.0.0.1:${port}/${database}`
-  await until(async () => {
+  await untilDespiteErrors(async () => {
     const client = new pg.Client({ connectionString: url })
     await client.connect()
     await client.end()

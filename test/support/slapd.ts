@@ -9,7 +9,7 @@ import { Client as Ldap } from 'ldapts'
 import { dnValue } from '../../primary/people/identity/ldap/names.js'
 import { type Client, program, succeeds } from '../clients/client.js'
 import { selfSigned } from './certificate.js'
-import { until } from './fleet.js'
+import { untilDespiteErrors } from './fleet.js'
 import { freePort } from './ports.js'
 
 export const SLAPD: Client = found('slapd')
@@ -83,7 +83,7 @@ export async function testSlapd(draft: SlapdDraft = {}): Promise<TestSlapd> {
   const start = async () => {
     const listening = draft.isWithoutTls ? ldap : `${ldap} ${ldaps}`
     child = spawn(SLAPD.command?.[0] ?? '', ['-d', '0', '-f', conf, '-h', listening], { stdio: 'ignore' })
-    await until(() => answers(port))
+    await untilDespiteErrors(() => answers(port))
   }
   await start()
   return {

@@ -13,7 +13,7 @@ import { findLauncher } from '../../primary/database/postgres/launcher.js'
 import { neutralEnvironment, userOptions } from '../../primary/database/postgres/run.js'
 import { serverSettings } from '../../primary/database/postgres/server-settings.js'
 import { stopEmbedded } from '../../primary/database/postgres/stop.js'
-import { until } from './fleet.js'
+import { untilDespiteErrors } from './fleet.js'
 import { freePort } from './ports.js'
 
 export class ReplicatedDatabase {
@@ -39,7 +39,7 @@ export class ReplicatedDatabase {
     await writeFile(join(homes[1], 'data', 'standby.signal'), '')
     const both = new ReplicatedDatabase(homes, first, ports)
     await both.#startStandby()
-    await until(async () => (await both.#followers()) === 1)
+    await untilDespiteErrors(async () => (await both.#followers()) === 1)
     return both
   }
 
@@ -51,7 +51,7 @@ export class ReplicatedDatabase {
   /** Resolves when the standby has everything that is committed. */
   async caughtUp(): Promise<void> {
     const [end] = await this.#ask(0, 'select pg_current_wal_lsn() as lsn')
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       const [row] = await this.#ask(1, `select pg_last_wal_replay_lsn() >= '${end?.lsn}' as done`)
       return row?.done === true
     })
@@ -61,7 +61,7 @@ export class ReplicatedDatabase {
   async cutOff(): Promise<void> {
     await this.#ask(1, `alter system set primary_conninfo = ''`)
     await this.#ask(1, 'select pg_reload_conf()')
-    await until(async () => (await this.#followers()) === 0)
+    await untilDespiteErrors(async () => (await this.#followers()) === 0)
   }
 
   /** The first server dies, and the standby takes writes. */
@@ -104,6 +104,6 @@ export class ReplicatedDatabase {
     })
     await once(child, 'spawn')
     child.unref()
-    await until(async () => (await this.#ask(1, 'select 1')).length === 1)
+    await untilDespiteErrors(async () => (await this.#ask(1, 'select 1')).length === 1)
   }
 }

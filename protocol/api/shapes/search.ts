@@ -53,12 +53,10 @@ export const searchCountsShape = z
   .meta({ id: 'SearchCounts' })
 
 export const foundPackageList = pageOf(foundPackageShape).extend({
-  is_complete: z
-    .boolean()
-    .meta({
-      description:
-        'False while packages may be missing, because the catalogue is catching up, and if there is a `notice`',
-    }),
+  is_complete: z.boolean().meta({
+    description:
+      'False while packages may be missing, because the catalogue is catching up, and if there is a `notice`',
+  }),
   notice: z
     .string()
     .optional()

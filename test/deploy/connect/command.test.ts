@@ -9,9 +9,8 @@ import { probe } from '../../../deploy/connect/probe.js'
 import { machineList } from '../../../protocol/api/shapes/addresses.js'
 import { clientUrls, origins } from '../../../protocol/http/origin.js'
 import { newHome } from '../../clients/client.js'
-import { caughtUp } from '../../clients/nodes.js'
 import { consoleSession } from '../../support/console-session.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../../support/fleet.js'
+import { ADMIN_PASSWORD, caughtUp, type TestFleet, testFleet, until } from '../../support/fleet.js'
 import { scripted } from '../scripted.js'
 import { connectAt, type LaptopOptions, writeFiles } from './laptop.js'
 
@@ -48,7 +47,7 @@ describe('cairn connect', () => {
     token = (
       (await fleet.api('POST', '/api/v1/auth/tokens', { name: 'laptop', scopes: ['read'] })) as { value: string }
     ).value
-    await caughtUp(fleet)
+    await fleet.settled()
   })
   after(() => fleet.close())
 
@@ -206,7 +205,7 @@ describe('cairn connect', () => {
       typed: ADMIN_PASSWORD,
     })
     assert.equal(login.code, 0, login.output)
-    await caughtUp({ ...fleet, nodeUrls: [first, second] })
+    await caughtUp(fleet.primaryUrl, [first, second])
     await Promise.all([first, second].map(listedAt))
     await fleet.stopPrimary()
     await fleet.stopNode(1)

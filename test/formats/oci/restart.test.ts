@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
-import { type TestFleet, testFleet, until } from '../../support/fleet.js'
+import { type TestFleet, testFleet, untilDespiteErrors } from '../../support/fleet.js'
 
 const layer = Buffer.alloc(700_000, 'layer of moss ')
 const digest = `sha256:${createHash('sha256').update(layer).digest('hex')}`
@@ -25,7 +25,7 @@ describe('image uploads and a restart of the primary', () => {
     const node = fleet.nodeUrls[0] ?? ''
     const headers = { authorization: fleet.admin }
     let begun = new Response()
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       begun = await fetch(`${node}/v2/images/app/blobs/uploads/`, { method: 'POST', headers })
       return begun.status === 202
     })
@@ -34,7 +34,7 @@ describe('image uploads and a restart of the primary', () => {
     assert.equal(first.status, 202)
     await fleet.stopPrimary()
     await fleet.startPrimary()
-    await until(async () => (await fetch(url, { headers })).status === 204)
+    await untilDespiteErrors(async () => (await fetch(url, { headers })).status === 204)
     assert.equal((await fetch(url, { headers })).headers.get('range'), `0-${half - 1}`)
     const range = { 'content-range': `${half}-${layer.length - 1}` }
     const put = await fetch(`${url}?digest=${digest}`, {

@@ -10,7 +10,7 @@ import { nodeList } from '../../../protocol/api/shapes/nodes.js'
 import type { NodeSettings, RunningPart } from '../../../protocol/settings.js'
 import { edited, sourceText } from '../../support/builds.js'
 import { consoleSession } from '../../support/console-session.js'
-import { ADMIN_PASSWORD, nodeAt, type TestFleet, testFleet, until } from '../../support/fleet.js'
+import { ADMIN_PASSWORD, nodeAt, type TestFleet, testFleet, until, untilDespiteErrors } from '../../support/fleet.js'
 import { startNode } from '../../support/parts.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../../support/upstream.js'
 
@@ -56,7 +56,7 @@ async function download(name: string, path: string, expected: Buffer): Promise<v
     (await fetch(`${urlOf(name)}/repository/${path}`, { headers: { range: 'bytes=0-0' } })).headers.get(
       'x-cairn-source',
     )
-  await until(async () => (await source()) === 'cache')
+  await untilDespiteErrors(async () => (await source()) === 'cache')
 }
 
 before(async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { it, type TestContext } from 'node:test'
 import { packageRoot } from '../../../deploy/root.js'
 import { built, type Client, program, type RunOptions, run, succeeds } from '../../clients/client.js'
-import { until } from '../../support/fleet.js'
+import { untilDespiteErrors } from '../../support/fleet.js'
 
 export const CLUSTER = process.env.CAIRN_TEST_CLUSTER ?? ''
 const CHART = join(packageRoot(), 'deploy', 'kubernetes')
@@ -52,7 +52,7 @@ export class Namespace {
     await this.kubectl('create', 'namespace', this.name)
     await this.kubectl('label', 'namespace', this.name, `pod-security.kubernetes.io/enforce=${level}`)
     await this.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'cairn' }, stringData: secret })
-    await until(async () => Boolean(await this.kubectl('get', 'serviceaccount', 'default')), PATIENCE_MS)
+    await untilDespiteErrors(async () => Boolean(await this.kubectl('get', 'serviceaccount', 'default')), PATIENCE_MS)
   }
 
   kubectl(...args: string[]): Promise<string> {

@@ -9,7 +9,7 @@ import { after, before, describe } from 'node:test'
 import type { TLSSocket } from 'node:tls'
 import type { TlsFiles } from '../../../protocol/http/tls-files.js'
 import { selfSigned } from '../../support/certificate.js'
-import { until } from '../../support/fleet.js'
+import { until, untilDespiteErrors } from '../../support/fleet.js'
 import { freePort } from '../../support/ports.js'
 import { withEachEngine } from './engines.js'
 import { gate, serving } from './serving.js'
@@ -47,7 +47,7 @@ describe('https', () => {
     const slow = read(listening.port, '/slow')
     assert.equal((await read(listening.port, '/')).name, 'one')
     await use('two')
-    await until(async () => (await read(listening.port, '/')).name === 'two')
+    await untilDespiteErrors(async () => (await read(listening.port, '/')).name === 'two')
     held.open(undefined)
     assert.deepEqual(await slow, { name: 'one', body: `https://127.0.0.1:${listening.port}` })
     assert.deepEqual(failures, [])

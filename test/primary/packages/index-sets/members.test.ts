@@ -8,7 +8,7 @@ import { plant } from '../../../access/flowers.js'
 import { apkIndex, apkOf, apkStanza } from '../../../support/apk-package.js'
 import { chart } from '../../../support/chart.js'
 import { debOf } from '../../../support/debian-package.js'
-import { until } from '../../../support/fleet.js'
+import { until, untilDespiteErrors } from '../../../support/fleet.js'
 import { type FleetLimits, MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
 import { rpmPackage } from '../../../support/rpm-package.js'
@@ -234,7 +234,7 @@ for (const [name, format] of Object.entries(FORMATS))
       }
       if (name !== 'helm') assert.match(String(fleet.failures[0]), /leave out open until/)
       down = undefined
-      await until(async () => (await listed())[1] === null)
+      await untilDespiteErrors(async () => (await listed())[1] === null)
       assert.deepEqual(await listed(), ['fern leaf moss', null])
     })
 
@@ -249,7 +249,7 @@ for (const [name, format] of Object.entries(FORMATS))
           assert.match(`${warning}`, /lacks the packages of vendor, open,/)
         }
         failing = undefined
-        await until(async () => (await listed())[1] === null)
+        await untilDespiteErrors(async () => (await listed())[1] === null)
         assert.deepEqual(await listed(), ['fern leaf moss', null])
       })
 
@@ -260,10 +260,10 @@ for (const [name, format] of Object.entries(FORMATS))
         offer('vendor', 'moss')
         failing = { paths: /^\/vendor\/.*\.gz$/, answer: status(404) }
         await later()
-        await until(async () => (await listed())[1] !== null)
+        await untilDespiteErrors(async () => (await listed())[1] !== null)
         assert.match(`${(await listed())[1]}`, /lacks the packages of vendor, open,/)
         failing = undefined
-        await until(async () => (await listed())[1] === null)
+        await untilDespiteErrors(async () => (await listed())[1] === null)
         assert.deepEqual(await listed(), ['fern leaf moss', null])
       })
 
@@ -429,7 +429,7 @@ for (const [name, format] of Object.entries(FORMATS))
         assert.match(`${warning}`, /lacks the packages of vendor, open,/)
       }
       wake()
-      await until(async () => (await listed())[0] === 'fern leaf moss')
+      await untilDespiteErrors(async () => (await listed())[0] === 'fern leaf moss')
     })
 
     it('leaves out the upstream behind one that has never answered, until that one says that it has no index', async () => {
@@ -442,7 +442,7 @@ for (const [name, format] of Object.entries(FORMATS))
         assert.equal((await ask(format.pathOf('fern'), side)).status, 503)
       }
       down = undefined
-      await until(async () => (await listed())[1] === null)
+      await untilDespiteErrors(async () => (await listed())[1] === null)
       assert.deepEqual(await listed(), ['fern leaf', null])
       await later()
       down = 'vendor'

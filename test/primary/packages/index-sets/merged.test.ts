@@ -7,7 +7,7 @@ import type { RepositoryRecord } from '../../../../protocol/records/repositories
 import { DAY_MS } from '../../../../protocol/rules/minimum-age.js'
 import { NO_SAFEGUARDS } from '../../../../protocol/rules/safeguards.js'
 import { debOf } from '../../../support/debian-package.js'
-import { until } from '../../../support/fleet.js'
+import { untilDespiteErrors } from '../../../support/fleet.js'
 import { MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
 import { rpmPackage } from '../../../support/rpm-package.js'
@@ -104,12 +104,12 @@ describe('a virtual Debian repository over an upstream', () => {
     await w.get('pool/main/fern_1.0_amd64.deb')
     assert.equal(planning.mock.callCount(), 0)
     assert.equal((await w.ask('pool/main/moss_1.0_amd64.deb')).status, 403)
-    await until(async () => (await w.packages('node')).join() === 'fern 1.0')
+    await untilDespiteErrors(async () => (await w.packages('node')).join() === 'fern 1.0')
     const [record, delayMs] = planning.mock.calls.at(-1)?.arguments ?? assert.fail()
     assert.equal(delayMs, DAY_MS)
     w.fleet.nowMs += 7 * DAY_MS
     w.fleet.indexer.rebuildAfter(record, 0)
-    await until(async () => (await w.packages()).length === 2)
+    await untilDespiteErrors(async () => (await w.packages()).length === 2)
   })
 
   it('a merged suite has packages for every architecture in the list of each one, so that debootstrap finds them', async () => {
@@ -158,7 +158,7 @@ describe('a virtual Debian repository over an upstream', () => {
     await w.later()
     assert.deepEqual(await w.packages(), ['leaf 1.0', 'moss 1.0'])
     w.replace({ moss: '3.0' })
-    await until(async () => {
+    await untilDespiteErrors(async () => {
       await w.later()
       return (await w.packages()).includes('moss 3.0')
     })
@@ -237,9 +237,9 @@ describe('a virtual RPM repository over an upstream', () => {
     }
     assert.equal(await listed(), '1.0,2.0')
     await w.fleet.configure([WAIT_A_WEEK])
-    await until(async () => (await listed()) === '1.0')
+    await untilDespiteErrors(async () => (await listed()) === '1.0')
     await w.fleet.configure([{ ...WAIT_A_WEEK, record: NO_SAFEGUARDS }])
-    await until(async () => (await listed()) === '1.0,2.0')
+    await untilDespiteErrors(async () => (await listed()) === '1.0,2.0')
   })
 
   async function listsAll(sum: string, digest: (content: Buffer) => string): Promise<void> {
