@@ -114,9 +114,12 @@ describe('access to image layers', () => {
           for (const method of ['GET', 'HEAD'])
             for (const what of [`blobs/${layer}`, `manifests/${layer}`]) {
               const { status } = await ask(fleet[side], visitor, method, `/v2/${at}/${what}`)
-              if (status < 300) got.push(`${side}, ${visitor.name}: ${at} ${what}`)
+              if (![401, 403, 404].includes(status)) got.push(`${side}, ${visitor.name}: ${at} ${what}: ${status}`)
             }
     assert.deepEqual(got, [])
+    const own = `/v2/mine/${MINE.flower}/blobs/${layer}`
+    const replies = await Promise.all(garden.everybody.map((visitor) => ask(fleet.primary, visitor, 'HEAD', own)))
+    assert.ok(replies.some(({ status }) => status === 200))
   })
 
   it('the catalogue lists only images that the visitor may read', async () => {

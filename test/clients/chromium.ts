@@ -16,7 +16,7 @@ export const CHROMIUM = HEADLESS_SHELL.command ? HEADLESS_SHELL : program('chrom
 const DEADLINE_MS = 600_000
 
 export async function openBrowser(): Promise<Browser> {
-  const [executablePath] = CHROMIUM.command ?? assert.fail('chromium is not installed; .ci/run installs it')
+  const [executablePath] = CHROMIUM.command ?? assert.fail('chromium is not installed; .ci/install installs it')
   const args = ['--no-sandbox', '--disable-gpu']
   return chromium.launch({ executablePath, args, timeout: DEADLINE_MS })
 }

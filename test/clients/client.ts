@@ -13,7 +13,7 @@ export interface Client {
   name: string
   /** The command line of the program; undefined when it is not installed. */
   command: [string, ...string[]] | undefined
-  /** `.ci/run` does not install it, so its tests are skipped with CI=true, too. */
+  /** `.ci/install` does not install it, so its tests are skipped with CI=true, too. */
   isOptional?: true
 }
 
@@ -55,20 +55,20 @@ export function program(name: string): Client {
   return { name, command: path === undefined ? undefined : [path] }
 }
 
-/** A program that `.ci/run` installs, by its file below `.build/clients/node_modules`. Scripts run with this version of Node. */
+/** A program that `.ci/install` installs, by its file below `.build/clients/node_modules`. Scripts run with this version of Node. */
 export function installed(name: string, file: string): Client {
   const path = join(INSTALLED, file)
   if (!readable(path)) return { name, command: undefined }
   return { name, command: /\.[cm]?js$/.test(file) ? [process.execPath, path] : [path] }
 }
 
-/** A program that `.ci/run` installs into its own Python environment. */
+/** A program that `.ci/install` installs into its own Python environment. */
 export function ofPython(name: string): Client {
   const path = join(packageRoot(), '.build', 'clients-python', 'bin', name)
   return { name, command: runs(path) ? [path] : undefined }
 }
 
-/** A program that `.ci/run` builds into `.build/clients/bin`, or one on PATH. */
+/** A program that `.ci/install` builds into `.build/clients/bin`, or one on PATH. */
 export function built(name: string): Client {
   const path = join(BUILT, name)
   return runs(path) ? { name, command: [path] } : program(name)
@@ -78,7 +78,8 @@ export function built(name: string): Client {
 export function missing({ name, command, isOptional }: Client): { skip: string | false } {
   if (isOptional) return { skip: command === undefined && `${name} is not on the PATH` }
   return {
-    skip: command === undefined && process.env.CI !== 'true' ? `${name} is not installed; .ci/run installs it` : false,
+    skip:
+      command === undefined && process.env.CI !== 'true' ? `${name} is not installed; .ci/install installs it` : false,
   }
 }
 
@@ -104,7 +105,7 @@ export async function fails(client: Client, args: string[], options: RunOptions)
 }
 
 export async function run({ name, command }: Client, args: string[], options: RunOptions): Promise<Ran> {
-  if (!command) throw new Error(`${name} is not installed; .ci/run installs it`)
+  if (!command) throw new Error(`${name} is not installed; .ci/install installs it`)
   const [file, ...first] = command
   const { cwd, home, variables, answers = [], deadlineMs = DEADLINE_MS } = options
   // The program gets its own process group, so that the deadline also ends its children.

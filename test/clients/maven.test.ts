@@ -1,6 +1,6 @@
 /**
  * The real Maven, old and new: each version deploys releases and snapshots to the primary, and resolves them from a node into an empty
- * local repository. One version does everything else, too. Maven's own plugins come from a folder that `.ci/run` fills.
+ * local repository. One version does everything else, too. Maven's own plugins come from a folder that `.ci/install` fills.
  */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'

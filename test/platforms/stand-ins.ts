@@ -47,7 +47,7 @@ export async function buildServices(): Promise<void> {
 }
 
 async function buildOf(tag: string, { name, command }: Client, lines: string[]): Promise<void> {
-  if (!command) throw new Error(`${name} is not installed; .ci/run installs it`)
+  if (!command) throw new Error(`${name} is not installed; .ci/install installs it`)
   const folder = await folderWith(name, await realpath(command[0]))
   await build(tag, folder, [`COPY program /usr/bin/${name}`, `ENTRYPOINT ["${name}"]`, ...lines])
 }

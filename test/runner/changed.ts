@@ -36,6 +36,18 @@ export function changesSince(revision: string | undefined): Change | undefined {
   return { files, since }
 }
 
+/**
+ * The paths that changed after the last commit of the file `marker`, the newest first, and the last commit that changed more than docs.
+ * Both are empty outside of a clone.
+ */
+export function lastChanges(marker: string): { paths: string[]; commit: string } {
+  const since = tryGit('log', '-1', '--format=%H', '--', marker)
+  if (since === '') return { paths: [], commit: '' }
+  const uncommitted = changesSince('HEAD')?.files ?? []
+  const paths = new Set([...uncommitted, ...git('log', '--name-only', '--no-renames', '--format=', `${since}..HEAD`)])
+  return { paths: [...paths], commit: tryGit('log', '-1', '--format=%H', '--', '.', ':!*.md') }
+}
+
 /** Paths of test files, or undefined when a changed file may be read by any test. */
 export function testsOf(changed: readonly string[]): Set<string> | undefined {
   const modules = changed.filter((file) => file.endsWith('.ts'))

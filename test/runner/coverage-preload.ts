@@ -1,5 +1,5 @@
 /**
- * Preloaded in a whole run: when a process of tests ends, it writes which of the product's own code ran in it, in V8's format.
+ * Preloaded in a run of all tests, or of a part of them: when a process of tests ends, it writes which of the product's own code ran in it, in V8's format.
  * NODE_V8_COVERAGE would do the same for all dependencies and their source maps, which takes longer than many tests.
  */
 import { readFileSync, writeFileSync } from 'node:fs'

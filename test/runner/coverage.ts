@@ -1,5 +1,5 @@
 /** Counts which lines of the product the test processes of a run have executed. */
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { packageRoot } from '../../deploy/root.js'
@@ -9,12 +9,20 @@ const PRODUCT = ['protocol', 'formats', 'primary', 'node', 'admin', 'deploy']
 
 const root = packageRoot()
 const counted = join(root, 'coverage', 'tmp')
+const parts = join(root, 'coverage', 'parts')
 const program = join(root, 'dist', 'program')
 
-/** Prepares the folder into which coverage-preload.ts writes. `isContinued`: keeps what an earlier run has counted. */
+/** Prepares the folder into which coverage-preload.ts writes. With `isContinued`, it keeps what other parts have counted in this build. */
 export function prepareCoverage({ isContinued }: { isContinued: boolean }): void {
-  if (!isContinued) rmSync(counted, { recursive: true, force: true })
-  mkdirSync(counted, { recursive: true })
+  const build = readFileSync(join(root, 'dist', '.cairn-sources'), 'utf8')
+  if (!isContinued || !existsSync(join(parts, build))) rmSync(join(root, 'coverage'), { recursive: true, force: true })
+  for (const folder of [counted, join(parts, build)]) mkdirSync(folder, { recursive: true })
+}
+
+/** Notes that a part has run. Returns how many different parts have. */
+export function countPart(part: number): number {
+  writeFileSync(join(parts, `${part}.done`), '')
+  return readdirSync(parts).filter((name) => name.endsWith('.done')).length
 }
 
 /** The command that reports the coverage. It ends with 1 when too few lines are covered. */

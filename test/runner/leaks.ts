@@ -8,9 +8,9 @@ const MOST_SHOWN = 20
 const MOST_CHARACTERS = 400
 const folder = join(packageRoot(), 'coverage', 'heard')
 
-/** What tests need in their environment to keep logs and secrets. `isContinued`: beside those of an earlier run. */
-export function keepLogs({ isContinued }: { isContinued: boolean }): NodeJS.ProcessEnv {
-  if (!isContinued) rmSync(folder, { recursive: true, force: true })
+/** What tests need in their environment to keep logs and secrets. */
+export function keepLogs(): NodeJS.ProcessEnv {
+  rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
   return { CAIRN_TEST_HEARD: folder }
 }

@@ -1,6 +1,6 @@
 /**
- * Folders and files that take more than 10 s of processor time. `npm test` leaves them to `npm test -- --all`, where they start first. Only the
- * quickstart is missing here.
+ * Folders and files that take more than 10 s of processor time. `npm test` leaves them to `npm test -- --all`, where they start first, and to
+ * the share of CI (share.ts). Only the quickstart is missing here.
  */
 const LONG = [
   'access/',

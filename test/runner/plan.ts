@@ -26,8 +26,12 @@ export interface RunPlan {
   atOnce: number
 }
 
+export function longAtOnce(processors: number): number {
+  return processors * PER_PROCESSOR.long
+}
+
 export function planOf(files: string[], processors = availableParallelism()): RunPlan {
-  const atOnce = processors * (files.every(isLong) ? PER_PROCESSOR.long : PER_PROCESSOR.quick)
+  const atOnce = files.every(isLong) ? longAtOnce(processors) : processors * PER_PROCESSOR.quick
   const alone = files.filter((file) => ALONE.some((start) => file.startsWith(start)))
   const sharing = files.filter((file) => !alone.includes(file))
   const long = inRounds(sharing.filter(isLong), atOnce, FEW.long)

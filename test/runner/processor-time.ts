@@ -14,16 +14,26 @@ export function processorSeconds(): number {
   return ((user ?? 0) + (system ?? 0) + (childrenUser ?? 0) + (childrenSystem ?? 0)) / TICKS_PER_SECOND
 }
 
-const charged = new Map<string, number>()
-let before = 0
+export interface SpentTime {
+  /** On the clock. */
+  seconds: number
+  processorSeconds: number
+}
+
+const NOTHING: SpentTime = { seconds: 0, processorSeconds: 0 }
+const charged = new Map<string, SpentTime>()
+let before = NOTHING
 
 /** Charges a test file with what was spent since the last call. */
 export function chargeTo(file: string): void {
-  const now = processorSeconds()
-  charged.set(file, now - before)
+  const now = { seconds: process.uptime(), processorSeconds: processorSeconds() }
+  charged.set(file, {
+    seconds: now.seconds - before.seconds,
+    processorSeconds: now.processorSeconds - before.processorSeconds,
+  })
   before = now
 }
 
-export function chargedTo(file: string): number {
-  return charged.get(file) ?? 0
+export function chargedTo(file: string): SpentTime {
+  return charged.get(file) ?? NOTHING
 }

@@ -7,9 +7,10 @@ import { SourceMap } from 'node:module'
 import { dirname, join, relative } from 'node:path'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect } from 'node:util'
-import { chargedTo } from './processor-time.js'
+import { chargedTo, type SpentTime } from './processor-time.js'
 
-export interface FileReport {
+/** Its times are without the time in which the program was loaded. */
+export interface FileReport extends SpentTime {
   file: string
   tests: number
   /** Why tests were skipped, once for each. */
@@ -17,8 +18,6 @@ export interface FileReport {
   failures: TestFailure[]
   /** What tests say about themselves, such as the seed of a random one. */
   notes: string[]
-  /** Without the time in which the program was loaded. */
-  processorSeconds: number
 }
 
 interface TestFailure {
@@ -32,7 +31,7 @@ interface TestFailure {
 export default async function* reporter(events: AsyncIterable<TestEvent>): AsyncGenerator<string> {
   /** Titles of the suites around the current test, the file first. */
   const titles: string[] = []
-  let report: Omit<FileReport, 'file' | 'processorSeconds'> = { tests: 0, skipped: [], failures: [], notes: [] }
+  let report: Omit<FileReport, 'file' | keyof SpentTime> = { tests: 0, skipped: [], failures: [], notes: [] }
   for await (const { type, data } of events) {
     if (type === 'test:start') titles.splice(data.nesting, titles.length, data.name)
     // Totals of the whole process are left out, since the runner counts tests itself.
@@ -51,7 +50,7 @@ export default async function* reporter(events: AsyncIterable<TestEvent>): Async
         report.failures.push({ title, error, isCancelled: failureType === 'cancelledByParent' })
     }
     if (data.nesting > 0) continue
-    yield `${JSON.stringify({ file: data.name, ...report, processorSeconds: chargedTo(data.name) } satisfies FileReport)}\n`
+    yield `${JSON.stringify({ file: data.name, ...report, ...chargedTo(data.name) } satisfies FileReport)}\n`
     report = { tests: 0, skipped: [], failures: [], notes: [] }
   }
 }

@@ -61,7 +61,7 @@ describe('compareVersions of Maven', () => {
 
 const CLASSES = join(packageRoot(), '.build', 'clients', 'apache-maven-3', 'lib', 'maven-artifact-3.9.16.jar')
 const skip =
-  existsSync(CLASSES) || process.env.CI === 'true' ? false : 'Maven 3.9 is not installed; .ci/run installs it'
+  existsSync(CLASSES) || process.env.CI === 'true' ? false : 'Maven 3.9 is not installed; .ci/install installs it'
 
 it("Maven's own class orders hundreds of versions in the same way", { skip }, () => {
   const versions = [...new Set([...ASCENDING.flat(), ...EQUAL.flat(), ...combinations()])]
