@@ -61,6 +61,7 @@ import { Mesh } from './mesh/mesh.js'
 import type { EntitlementCheck } from './mesh/serving/blob-server.js'
 import { cachedEntitlement } from './mesh/serving/entitlements.js'
 import { news } from './news.js'
+import { openOutdated } from './outdated/open.js'
 import { openPatches } from './patches/open.js'
 import { BorrowedRows } from './replica/borrowed-rows.js'
 import type { SystemClock } from './replica/knowledge.js'
@@ -189,7 +190,7 @@ async function compose(
     },
     () => state.head.epoch * 2 ** 40 + state.head.number,
   )
-  const entitled: EntitlementCheck = (...asked) => (isStale(asked[1]) ? undefined : recordedFor(...asked))
+  const entitled: EntitlementCheck = (...asked) => (isStale(asked[1]) ? undefined : guard.forPeer(recordedFor, asked))
   const { uploadRate: upload, downloadRate: download, linkRate } = settings
   const limits = new BandwidthLimits({ upload, download, link: linkRate }, Date.now)
   const patches = openPatches(settings, {
@@ -240,6 +241,8 @@ async function compose(
     blobs,
     holds,
     onNotice: (notice) => lockReporter.receive(notice),
+    onGap: () => gaps.end.requireHighest(),
+    onRefused: () => gaps.end.ask(),
     onAdopted: () => {
       mesh.review()
       prefetch
@@ -273,15 +276,14 @@ async function compose(
   life.onClose(() => keptDownloads.keep())
   life.regularly(() => keptDownloads.keepIfDue(performance.now()), KEEP_DOWNLOADS_MS, 'download counts were not kept')
   const metrics = new Metrics('node')
-  // Only this node applies its limit to some repositories, and only it can record the downloads of a build step.
-  const mayPassReadsOn = () => own.current.repositories.includes('*') && !buildStep
-  const isStalled = () => replica.refusal !== undefined && !replica.current && link.reachable && mayPassReadsOn()
   // Bytes that reach the node past the mesh, which counts all others.
   const relayed = { fromPrimary: 0, fromUpstreams: 0 }
-  const forwarding = (request: HttpRequest) =>
+  const forwarding = (request: HttpRequest, changesNothing = false) =>
     forward(buildStep?.mark(request) ?? request, {
       link,
-      reached: async (position, timeoutMs) => isStalled() || replica.reached(position, timeoutMs),
+      // A node that cannot store the change does not answer the next read from its own records.
+      reached: async (position, timeoutMs) =>
+        changesNothing || (replica.refusal !== undefined && gaps.isInLog) || replica.reached(position, timeoutMs),
       onDownload: (bytes) => {
         relayed.fromPrimary += bytes
       },
@@ -300,11 +302,25 @@ async function compose(
     log,
     alarm,
     life,
+    refuseOutdated: (record) => guard.refuse({ repositories: [record], writes: true }),
     handle: (request) => registry.handle(request),
   })
   const indexed = new Set(formats.filter((one) => one.indexSets || one.upstream?.indexSets).map(({ name }) => name))
   const advisories = await openAdvisories(settings.data, { state, blobs, cache, nowMs: () => replica.nowMs, log, life })
   observeAdvisories(metrics, state, advisories.lists)
+  const { gaps, guard } = openOutdated({
+    replica,
+    link,
+    lists: advisories.lists,
+    removal,
+    ask: (signal) => logSources.follow.askPrimary(signal),
+    forward: forwarding,
+    holds,
+    holdsAll: () => own.current.repositories.includes('*'),
+    anonymous: settings.anonymous,
+    recordsDownloads: buildStep !== undefined,
+    life,
+  })
   const absences = openAbsences(join(settings.data, 'absences'), log, life)
   const caches = await openCaches(settings, life, settings.cacheBytes / 5)
   const listings = new ListingCache(caches.memory.listings)
@@ -351,10 +367,10 @@ async function compose(
       get reachable() {
         return link.reachable
       },
-      isStalled,
       forward: async (request, about) => (about && (await publishes.pass(request, about))) ?? forwarding(request),
       ...publishes.own,
     },
+    outdated: guard,
     refusals,
     count: (record, path, times, by) => {
       const { scope, format } = record
@@ -424,7 +440,8 @@ async function compose(
     pending,
     publishes,
     engine,
-    lists: advisories.lists,
+    gaps,
+    guard,
   })
   const addresses = new KeptAddresses(settings.data, link)
   await addresses.load()
@@ -451,10 +468,10 @@ async function compose(
     advisories,
     version,
     anonymous: settings.anonymous,
-    isStalled,
+    outdated: guard,
     forwarding,
   })
-  const pages = await nodePages({ name: self.name, state, gate, api: rest.api, replica })
+  const pages = await nodePages({ name: self.name, state, gate, api: rest.api, replica, outdated: guard })
   const answer = createApp({
     handlers: [rescue, () => removal.refuse(), rest.handler, (request) => pages(request)],
     unknown: (request) => pages(request, true),
@@ -510,6 +527,7 @@ async function compose(
     primary,
     prefetch,
     follow: logSources.follow,
+    logEnd: gaps.end,
     downloads,
     refusals,
     served,
@@ -523,6 +541,7 @@ async function compose(
   state.onChange((change) => change.kind === 'access' && change.subject === 'node' && mesh.review())
   replica.start()
   logSources.start()
+  gaps.start()
   void advisories.lists.start()
   await heartbeats.start()
   life.onClose(() => heartbeats.close())

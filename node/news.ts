@@ -21,7 +21,7 @@ import { Notices } from './link/notices.js'
 import { Rebroadcast } from './mesh/connections/rebroadcast.js'
 import type { ConnectedPeer, Mesh } from './mesh/mesh.js'
 import { NodeBaselines } from './replica/baselines.js'
-import { LogFollower } from './replica/follow.js'
+import { LogFollower, type LogFollowerOptions } from './replica/follow.js'
 import { RecordLoading, type RecordLoadingParts } from './replica/loading.js'
 import { LogRepairer } from './replica/log-repair.js'
 import { serveLog } from './replica/log-server.js'
@@ -29,7 +29,7 @@ import { RangeFetch } from './replica/range-fetch.js'
 import type { Replica } from './replica/replica.js'
 import { logPeers, logSources } from './replica/sources.js'
 
-export interface NewsParts {
+export interface NewsParts extends Required<Pick<LogFollowerOptions, 'onGap' | 'onRefused'>> {
   replica: Replica
   mesh: Mesh
   link: PrimaryLink
@@ -143,6 +143,8 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
   })
   const follow = new LogFollower({
     onNotice: (notice) => notices.hear(notice),
+    onGap: parts.onGap,
+    onRefused: parts.onRefused,
     replica,
     link,
     gossip: { publish: async (bytes) => rebroadcast.schedule(bytes) },

@@ -38,6 +38,7 @@ export const REFUSAL_PAGES: Readonly<Record<string, readonly string[]>> = {
   'nodes/add-a-node': ['node_removed', 'members_not_held'],
   'nodes/leases': ['leased', 'no_leases', 'repository_leased', 'too_few_copies'],
   'nodes/without-the-primary': ['cut_off', 'stale'],
+  'nodes/catching-up': ['outdated'],
 }
 
 /** The URL of the page that explains an error, at the server with the URL `site`. */

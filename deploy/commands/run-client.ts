@@ -36,6 +36,7 @@ interface RunFlags {
 }
 
 const READY_MS = 60_000
+const CATCH_UP_MS = 600_000
 const POLL_MS = 50
 /** Exit code of shells for a command that was not found. */
 const NOT_FOUND = 127
@@ -97,14 +98,24 @@ async function runBeside(
   }
 }
 
-/** Waits until the node is at the end of the log, with changes from the primary or, if that is unreachable, from its peers. */
+/**
+ * Waits until the node has the log and the lists of advisories, from the primary or, if that is unreachable, from its peers. A node that is
+ * still catching up with a primary that answers gets more time.
+ */
 async function untilSynced(url: string): Promise<void> {
-  for (let waited = 0; waited < READY_MS; waited += POLL_MS) {
-    const { number, log_number, records } = (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
-    if (records !== 'arriving' && number === log_number) return
+  for (let waited = 0; ; waited += POLL_MS) {
+    const health = (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
+    const { number, log_number, records, outdated } = health
+    if (records !== 'arriving' && number === log_number && !outdated) return
+    if (outdated && waited >= CATCH_UP_MS)
+      throw new RegistryError('unavailable', `The node did not catch up in time: ${outdated}`)
+    if (!outdated && waited >= READY_MS)
+      throw new RegistryError(
+        'unavailable',
+        'The node heard nothing of its fleet; can the primary or a peer be reached?',
+      )
     await delay(POLL_MS)
   }
-  throw new RegistryError('unavailable', 'The node heard nothing of its fleet; can the primary or a peer be reached?')
 }
 
 async function visibleRepositories(client: Client): Promise<Found[]> {

@@ -91,6 +91,12 @@ export class Leasing implements Ledger {
     return this.#active(record.scope).some((lease) => name === undefined || covers(lease, name))
   }
 
+  /** Like `takes`, but also true while the node accepts nothing because its records are incomplete. */
+  hasLease({ scope }: RepositoryRecord, name: string | undefined): boolean {
+    const isRunning = (lease: LeaseRecord) => lease.scope === scope && !this.#hasEnded(lease)
+    return this.#own().some((lease) => isRunning(lease) && (name === undefined || covers(lease, name)))
+  }
+
   /** How many peers have what was just published under a name. If the name stood in the body, this is the minimum. */
   copies(record: RepositoryRecord, name: string | undefined): number {
     const leases = this.#active(record.scope).filter((lease) => name === undefined || covers(lease, name))

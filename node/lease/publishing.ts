@@ -45,6 +45,8 @@ export interface PublishingParts {
   log: Logger
   alarm: (sentence: string) => void
   life: Lifetime
+  /** Throws `unavailable` if the rights or rules of the repository may be outdated here. */
+  refuseOutdated: (record: RepositoryRecord) => void
   /** Answers a request to a repository. */
   handle: (request: HttpRequest) => Promise<Reply> | Reply | undefined
 }
@@ -120,7 +122,11 @@ export async function publishing(settings: NodeSettings, parts: PublishingParts)
     blobs,
     hosted: { blobs, ledger: leasing, now, maxUploadBytes, restoreMs: RESTORE_MS },
     own: {
-      takes: (record, name) => leasing.takes(record, name),
+      takes: (record, name) => {
+        // The primary would send the client back to this node.
+        if (leasing.hasLease(record, name)) parts.refuseOutdated(record)
+        return leasing.takes(record, name)
+      },
       copies: (record, name) => leasing.copies(record, name),
       keep: (body) => bodies.keep(body),
     },

@@ -4,7 +4,8 @@
  */
 
 import type { KeyObject } from 'node:crypto'
-import { Agent, type Dispatcher, errors } from 'undici'
+import type { Socket } from 'node:net'
+import { Agent, type buildConnector, type Dispatcher, errors } from 'undici'
 import { RegistryError } from '../../protocol/errors.js'
 import { decodeHeaderValue, encodeHeaderValue, refuseUnsendable } from '../../protocol/http/outgoing.js'
 import { isRead } from '../../protocol/http/request.js'
@@ -82,13 +83,17 @@ export class PrimaryLink {
   #since: number
   #answeredMs = Number.NEGATIVE_INFINITY
   #answers = 0
+  /** The open connections on which the primary has proved its key. */
+  readonly #sockets = new Set<Socket>()
+  #bytesOfClosed = 0
+  readonly #listeners = new Set<() => void>()
 
   constructor(options: LinkOptions) {
     this.#options = options
     this.#since = options.now()
     const agent = (connections: number) =>
       new Agent({
-        connect: pacedConnector(pinned(options.pin), () => this.#answers),
+        connect: pacedConnector(this.#watched(pinned(options.pin)), () => this.#answers),
         connections,
         pipelining: 1,
         headersTimeout: options.firstByteMs ?? FIRST_BYTE_MS,
@@ -102,6 +107,16 @@ export class PrimaryLink {
   /** True if the last exchange reached the primary. */
   get reachable(): boolean {
     return this.#reachable
+  }
+
+  /** True while a connection is open on which the primary has proved its key, whether or not it answers. */
+  get isConnected(): boolean {
+    return this.#sockets.size > 0
+  }
+
+  /** Bytes of all replies so far. */
+  get receivedBytes(): number {
+    return [...this.#sockets].reduce((sum, { bytesRead }) => sum + bytesRead, this.#bytesOfClosed)
   }
 
   /** The primary's clock minus this one. Less than ten seconds count as 0. */
@@ -123,6 +138,12 @@ export class PrimaryLink {
     if (reachable === this.#reachable) return
     this.#reachable = reachable
     this.#since = this.#options.now()
+    for (const listener of this.#listeners) listener()
+  }
+
+  /** Calls the listener whenever `reachable` has changed. */
+  onChange(listener: () => void): void {
+    this.#listeners.add(listener)
   }
 
   /**
@@ -175,6 +196,19 @@ export class PrimaryLink {
 
   async close(): Promise<void> {
     await Promise.all([this.#own.destroy(), this.#writes.destroy()])
+  }
+
+  #watched(connect: buildConnector.connector): buildConnector.connector {
+    return (options, callback) =>
+      connect(options, (...result) => {
+        const [, socket] = result
+        if (socket) this.#sockets.add(socket)
+        socket?.once('close', () => {
+          this.#sockets.delete(socket)
+          this.#bytesOfClosed += socket.bytesRead
+        })
+        callback(...result)
+      })
   }
 
   async #sendWrite(method: string, path: string, options: LinkRequest): Promise<LinkReply> {

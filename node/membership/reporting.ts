@@ -16,6 +16,7 @@ import type { Prefetch } from '../cache/prefetch.js'
 import type { LinkBytes } from '../link/bytes.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { Mesh } from '../mesh/mesh.js'
+import type { LogEnd } from '../outdated/log-end.js'
 import type { LogFollower } from '../replica/follow.js'
 import type { Replica } from '../replica/replica.js'
 import { type HeartbeatReply, HeartbeatSender } from './heartbeat.js'
@@ -40,6 +41,7 @@ export interface ReportingParts {
   primary: Pick<LinkBytes, 'received'>
   prefetch: Prefetch
   follow: LogFollower
+  logEnd: Pick<LogEnd, 'expect'>
   downloads: DownloadTally
   refusals: RefusalTally
   served: TrafficTally
@@ -63,6 +65,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       .consider(reply.cosign)
       .catch((error: unknown) => log.warn(errorFields(error), 'a checkpoint was not cosigned'))
     follow.primaryIsAt(reply.logNumber ?? 0)
+    parts.logEnd.expect(reply.logNumber ?? 0)
     // The list is complete: it contains every peer that the primary heard from lately.
     mesh.introduce(reply.peers, true)
     // In a large registry a run takes so long that the primary would take the node for offline.

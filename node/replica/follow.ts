@@ -10,7 +10,7 @@ import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { pause, type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { deadlineBy } from '../../protocol/runtime/deadline.js'
 import { decodeFrames, encodeFrame } from '../../protocol/wire/feed.js'
-import type { PrimaryLink } from '../link/link.js'
+import { limited, type PrimaryLink, refusal } from '../link/link.js'
 import { catchUp } from './catch-up.js'
 import { repairLog } from './log-repair.js'
 import type { RangeFetch } from './range-fetch.js'
@@ -46,12 +46,18 @@ export interface LogFollowerOptions {
   isPublic: (scope: string) => boolean
   /** Receives notices, which the feed carries besides the log. */
   onNotice?: (notice: Record<string, unknown>) => void
+  /** Called when the feed names a checkpoint whose entries it has not brought. */
+  onGap?: () => void
+  /** Called when the primary refuses the feed. */
+  onRefused?: () => void
   log: (sentence: string, error?: unknown) => void
   clock?: TimerClock
   random?: () => number
 }
 
 const PAGE = 2000
+/** The page after this number has no entries, only the newest checkpoint. */
+const BEYOND_ANY_LOG = 10 ** 15
 const RETRY_MIN_MS = 250
 const RETRY_MAX_MS = 5_000
 /** The feed sends something every 5 s. */
@@ -83,6 +89,7 @@ export class LogFollower {
   #catching: Promise<void> | undefined
   /** True once the primary itself was heard since the start. A node that does not know the time cannot learn it from peers. */
   #heard = false
+  #isListening = false
   /** The end of the primary's log at the last heartbeat. */
   #primaryNumber = 0
 
@@ -141,6 +148,17 @@ export class LogFollower {
     if (isUntold && hasHub() && !replica.contradiction && !replica.refusal) this.#runAlone(() => this.#fetchTail())
   }
 
+  /** Asks the primary for its newest checkpoint, and begins to fetch what is missing. Throws if the replica does not believe it. */
+  async askPrimary(signal: AbortSignal): Promise<void> {
+    const { link, replica } = this.#options
+    const reply = await link.request('GET', `/fleet/v1/log?after=${BEYOND_ANY_LOG}&limit=1`, { signal })
+    if (reply.status !== 200) throw refusal(reply, await limited(reply.body, MAX_NOTE_BYTES))
+    const { note, beginnings } = await readBatch(reply.body)
+    const verdict = await replica.receive([], note, true, beginnings)
+    // An open feed catches up by itself, and a thin line must not carry the entries twice.
+    if (verdict === 'behind' && !this.#isListening) this.catchUp()
+  }
+
   #runAlone(fetch: () => Promise<void>): void {
     if (this.#stop.signal.aborted) return
     this.#catching ??= fetch().finally(() => {
@@ -177,11 +195,13 @@ export class LogFollower {
     while (!this.#stop.signal.aborted) {
       const begun = this.#clock.now()
       try {
-        if (this.#listens) await this.#listen()
+        this.#isListening = this.#listens
+        if (this.#isListening) await this.#listen()
       } catch (error) {
         if (!this.#stop.signal.aborted && this.#options.link.reachable) this.#options.log('The feed ended', error)
         this.#options.link.mark(false)
       }
+      this.#isListening = false
       if (this.#clock.now() - begun > RETRY_MAX_MS) wait = RETRY_MIN_MS
       if (!this.#stop.signal.aborted) await this.#askPeers()
       if (!this.#options.replica.current && !this.#options.replica.contradiction) this.catchUp()
@@ -208,6 +228,7 @@ export class LogFollower {
       idleMs: SILENCE_MS,
     })
     if (reply.status !== 200) {
+      this.#options.onRefused?.()
       await reply.body.dump()
       throw new RegistryError('unavailable', `The primary refused the feed with ${reply.status}`)
     }
@@ -239,6 +260,7 @@ export class LogFollower {
     const verdict = await replica.receive(items, note, true, beginnings)
     this.#heard = true
     if (verdict === 'behind') {
+      this.#options.onGap?.()
       const begunMs = this.#clock.now()
       await this.#catchUp()
       await replica.receive([], note, this.#clock.now() - begunMs < SILENCE_MS)

@@ -23,6 +23,8 @@ import type { Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import type { Prover } from '../../protocol/log/prover.js'
 import type { Registry } from '../../protocol/serving/registry.js'
+import { RIGHTS_ONLY } from '../outdated/gaps.js'
+import type { OutdatedGuard } from '../outdated/guard.js'
 import type { Replica } from '../replica/replica.js'
 import { incompleteRecordsError } from './incomplete-records.js'
 
@@ -41,14 +43,13 @@ export interface RestParts extends WarningsParts, Pick<AddressParts, 'addressBoo
   version: string
   /** Whether this node serves callers without credentials. */
   anonymous: boolean
-  /** See `PrimaryForwarder`. */
-  isStalled: () => boolean
+  outdated: OutdatedGuard
   forwarding: (request: HttpRequest) => Promise<Reply>
 }
 
 /** `api`: for the pages of this node, which call it in process. */
 export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
-  const { state, gate, registry, blobs, replica, catalogue, prover, version, forwarding } = parts
+  const { state, gate, registry, blobs, replica, catalogue, prover, version, outdated, forwarding } = parts
   const known: ReadOptions = {
     metadata: state,
     gate,
@@ -77,22 +78,29 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
   const api = serveApi([...reads, openApiEndpoint(() => ({ version, endpoints: reads }))], { metadata: state, gate })
   const asked = endpointMatcher(reads.filter(({ asks }) => asks))
   const searches = endpointMatcher(reads.filter(({ name }) => name.startsWith('search.') || name === 'packages.list'))
-  const isForPrimary = (request: HttpRequest) => {
-    if (parts.isStalled()) return !request.path.startsWith(doctor.path)
-    // A node that borrows its rows has no catalogue, and must not read whole repositories at the primary.
-    return replica.isBorrowing && searches.match(request.method, parsePath(request.path).path).kind !== 'none'
-  }
-  const answer = async (request: HttpRequest): Promise<Reply> => {
+  // A node that borrows its rows has no catalogue, and must not read whole repositories at the primary.
+  const isForPrimary = (request: HttpRequest) =>
+    replica.isBorrowing && searches.match(request.method, parsePath(request.path).path).kind !== 'none'
+  const answerHere = async (request: HttpRequest): Promise<Reply> => {
     const credentials = request.headers.get('authorization')
     const principal = credentials === undefined ? gate.anonymous : await gate.authenticate(credentials, request.remote)
     if ((principal !== gate.anonymous || parts.anonymous) && isForPrimary(request)) return forwarding(request)
     return api(request, principal) ?? forwarding(request)
   }
+  const answer = async (request: HttpRequest): Promise<Reply> => {
+    if (!outdated.hasGaps) return answerHere(request)
+    if (!request.path.startsWith(doctor.path))
+      return outdated.answer(request, { credentials: request.headers.get('authorization') }, () => answerHere(request))
+    // The primary's doctor would tell about the primary.
+    await outdated.require(RIGHTS_ONLY, request.signal)
+    return answerHere(request)
+  }
   const foreign = foreignInterfaces({
     ...known,
     api,
+    outdated,
     forwarded: (request, principal, writes) => {
-      const lacksRecords = parts.isStalled() || replica.isBorrowing || !replica.isComplete
+      const lacksRecords = replica.isBorrowing || !replica.isComplete
       return writes || (lacksRecords && (principal !== gate.anonymous || parts.anonymous))
         ? forwarding(request)
         : undefined

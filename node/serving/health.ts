@@ -1,6 +1,5 @@
 /** What a node reports at /health and /ready. */
 
-import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
 import type { AppOptions } from '../../protocol/app/app.js'
 import { BORROWING } from '../../protocol/doctor/node-health.js'
 import type { ChosenEngine } from '../../protocol/http/engine/choice.js'
@@ -10,6 +9,8 @@ import type { PrimaryLink } from '../link/link.js'
 import type { NodeIdentity } from '../membership/identity.js'
 import type { NodeRemoval } from '../membership/removal.js'
 import type { Mesh } from '../mesh/mesh.js'
+import type { RecordGaps } from '../outdated/gaps.js'
+import type { OutdatedGuard } from '../outdated/guard.js'
 import type { Replica } from '../replica/replica.js'
 
 /** A few changes are always on their way; a node that is behind by more than this is not ready. */
@@ -25,19 +26,21 @@ export interface NodeHealthParts {
   pending: Pending
   publishes: Publishing
   engine: ChosenEngine
-  lists: Pick<AdvisoryLists, 'behind'>
+  gaps: RecordGaps
+  guard: Pick<OutdatedGuard, 'passesOn' | 'decided'>
 }
 
 export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 'ready' | 'impaired'> {
-  const { self, version, replica, link, mesh, pending, publishes, engine } = parts
+  const { self, version, replica, link, mesh, pending, publishes, engine, gaps, guard } = parts
   const { state } = replica
-  let hasHadLists = false
   const ready = async () => {
+    await guard.decided()
     const missing = parts.removal.reason ?? unready(replica, link.reachable)
     if (missing !== undefined) return missing
-    // Without its lists, a new node would offer malware in its indexes. A running node serves while later lists arrive.
-    hasHadLists ||= parts.lists.behind === 0
-    return hasHadLists || !link.reachable ? undefined : 'this node is still fetching advisories'
+    // A full disk does not end by waiting.
+    const isStarting = !gaps.hasCaughtUp && replica.refusal === undefined
+    // All nodes of a site get a gap at the same moment, so those that can still serve their clients stay ready.
+    return isStarting || (gaps.isInLog && !guard.passesOn) ? gaps.reason() : undefined
   }
   return {
     health: () => ({
@@ -61,10 +64,15 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       refused: publishes.refused,
       http_engine: engine.engine.name,
       http_engine_reason: engine.reason,
+      outdated: gaps.reason() ?? null,
     }),
     ready,
     impaired: () => {
-      if (replica.refusal) return `${replica.refusal}: this node serves what it holds, and takes in nothing new`
+      const gap = gaps.reason()
+      const outdated = gap && `${gap}, and does not answer from records that may be outdated`
+      if (replica.refusal)
+        return `${replica.refusal}: ${outdated ?? 'this node serves what it holds, and takes in nothing new'}`
+      if (outdated) return outdated
       return replica.isBorrowing ? BORROWING : undefined
     },
   }

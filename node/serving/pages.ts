@@ -6,6 +6,8 @@ import type { Api } from '../../protocol/api/serve.js'
 import type { AppHandler } from '../../protocol/app/app.js'
 import { isConsolePath, withPrefixedLinks } from '../../protocol/http/path.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { isManualPath } from '../../protocol/manual.js'
+import type { OutdatedGuard } from '../outdated/guard.js'
 import type { Replica } from '../replica/replica.js'
 
 export interface NodePagesParts {
@@ -14,6 +16,7 @@ export interface NodePagesParts {
   gate: Gate
   api: Api
   replica: Replica
+  outdated: Pick<OutdatedGuard, 'require' | 'refuse'>
 }
 
 /** `isLost`: nothing else at this node has the address. */
@@ -23,6 +26,7 @@ export async function nodePages({
   gate,
   api,
   replica,
+  outdated,
 }: NodePagesParts): Promise<(request: HttpRequest, isLost?: boolean) => ReturnType<AppHandler>> {
   const site = await openReadingSite({
     rest: api,
@@ -35,7 +39,10 @@ export async function nodePages({
       ageMs: replica.isTimeKnown && replica.isComplete ? replica.ageMs : undefined,
       isBorrowing: replica.isBorrowing,
     }),
-    authenticate: (request) => {
+    authenticate: async (request) => {
+      // The manual is shown at once, also to a visitor who cannot be identified.
+      if (isManualPath(request.path)) outdated.refuse({})
+      else await outdated.require({}, request.signal)
       const credentials = request.headers.get('authorization')
       return credentials === undefined ? gate.anonymous : gate.authenticate(credentials, request.remote)
     },

@@ -3,6 +3,7 @@
  * hashes. A node that reads slowly gets checkpoints without entries, and fetches the missing part of the log itself, so the queue
  * of each stream is bounded.
  */
+import { FLEET } from '../../protocol/records/changes.js'
 import { encodeFrame } from '../../protocol/wire/feed.js'
 import type { SignedBatch, Signer } from '../database/log/signer.js'
 import type { PieceRequests } from '../storage/content/piece-requests.js'
@@ -22,7 +23,10 @@ export interface FeedParts {
   isHub: boolean
 }
 
-/** An endless stream of frames. It starts with the newest checkpoint, and ends when the signal is aborted. */
+/**
+ * A stream of frames that starts with the newest checkpoint. It ends when the signal is aborted, and when the node is removed, which then
+ * learns the reason from the refusal of its next request.
+ */
 export async function* feed(
   { signer, pieceRequests, holdings, lockSurveys, isHub }: FeedParts,
   sees: ScopeFilter,
@@ -45,7 +49,7 @@ export async function* feed(
   signal.addEventListener('abort', wake)
   try {
     queue.push(encodeBatch({ items: [], note: signer.latest.note, beginnings: signer.beginnings }, sees))
-    while (!signal.aborted) {
+    while (!signal.aborted && sees(FLEET)) {
       const chunks = queue.take()
       if (chunks) yield* chunks
       else await queue.filled()

@@ -330,15 +330,18 @@ export class Fleet {
   async #log(query: URLSearchParams, sees: (scope: string) => boolean): Promise<Reply> {
     const after = naturalNumber(query.get('after'))
     const limit = Math.min(Math.max(naturalNumber(query.get('limit')), 1), MAX_LOG_PAGE)
-    const { beginnings } = this.#options.signer
+    const { signer, metadata } = this.#options
+    const { beginnings } = signer
+    const newest = (): Reply => ({
+      status: 200,
+      headers: {},
+      body: encodeBatch({ items: [], note: signer.latest.note, beginnings }, sees),
+    })
+    // Nodes ask this before they serve, so the answer must not depend on the database.
+    if (after > metadata.head.number) return newest()
     const { items: page } = await readLogPage(this.#options.pool, after, limit)
     const end = await this.#checkpoint(after, page.length)
-    if (!end)
-      return {
-        status: 200,
-        headers: {},
-        body: encodeBatch({ items: [], note: this.#options.signer.latest.note, beginnings }, sees),
-      }
+    if (!end) return newest()
     const beyond = end.number - after - page.length
     const items =
       beyond > 0

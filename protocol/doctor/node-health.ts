@@ -9,6 +9,7 @@ const healthShape = z.object({
   records: z.string().optional(),
   alarm: z.string().nullish(),
   disk: z.string().nullish(),
+  outdated: z.string().nullish(),
   stopped: z.array(z.string()).default([]),
   pending: z.number().default(0),
   clock_skew_seconds: z.number().optional(),
@@ -21,7 +22,8 @@ export const CONTRADICTION =
 
 /** `unready`: why the node is not ready, if it is not. */
 export function nodeHealthChecks(health: unknown, unready: string | undefined): DoctorChecks {
-  const { primary, peers, records, alarm, disk, stopped, pending, clock_skew_seconds: skew } = healthShape.parse(health)
+  const { primary, peers, records, alarm, disk, outdated, stopped, pending, ...rest } = healthShape.parse(health)
+  const skew = rest.clock_skew_seconds
   const isCutOff = primary !== 'reachable'
   return {
     primary: () => {
@@ -40,6 +42,7 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
         ...(unready
           ? [failure(`It is not ready: ${unready}`, 'Wait until it has caught up; it needs the primary or a peer')]
           : []),
+        ...(outdated && !unready ? [warning(`It is outdated: ${outdated}`, 'Wait until it has caught up')] : []),
         ...(records === 'borrowed' ? [warning(BORROWING, 'Keep it connected until it has loaded them')] : []),
         ...stopped.map((key) =>
           failure(`The changes of ${key} are not applied`, 'Upgrade this node, and read its log'),

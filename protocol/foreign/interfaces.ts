@@ -9,6 +9,7 @@ import { type HttpRequest, siteUrl } from '../http/request.js'
 import { errorHeaders, statusOf, withReasonPhrase } from '../http/status.js'
 import type { Principal } from '../ports.js'
 import { Slots } from '../runtime/slots.js'
+import type { OutdatedRecords } from '../serving/outdated.js'
 import { withManualLink } from '../serving/refusals.js'
 import { artifactory } from './artifactory/routes.js'
 import { SEARCH_LIMITS, SearchBudget, type SearchLimits } from './budget.js'
@@ -19,6 +20,8 @@ import { FileScan } from './scan.js'
 export interface ForeignOptions extends ForeignParts {
   /** At a node: the primary's reply to a request that the node must not answer itself. */
   forwarded?: (request: HttpRequest, principal: Principal, writes: boolean) => Promise<Reply> | undefined
+  /** As in `RegistryOptions`. */
+  outdated?: OutdatedRecords
   /** As in `RefusalOptions`. */
   doubted?: (error: unknown) => unknown
   limits?: SearchLimits
@@ -35,7 +38,9 @@ export function foreignInterfaces(parts: ForeignOptions): (request: HttpRequest)
     const product = PRODUCTS.find(({ root }) => root.test(request.path))
     if (!product || (product === artifactory && leadsToRepository(parts, request))) return undefined
     const budget = new SearchBudget(parts.limits ?? SEARCH_LIMITS, slots, request.signal)
-    return answer(parts, product, request, budget)
+    const here = () => answer(parts, product, request, budget)
+    const { outdated } = parts
+    return (outdated?.hasGaps ? outdated.answer(request, { credentials: commonCredentials(request) }, here) : here())
       .catch((error: unknown) => refusal(product, parts.doubted?.(error) ?? error, request))
       .then((reply) => ({ ...reply, headers: { 'cache-control': 'no-store', ...reply.headers } }))
       .finally(() => budget.close())

@@ -24,7 +24,7 @@ export class Callers {
 
   /** `format`: the one that the address names, if it names one. Throws `unauthenticated`. */
   authenticate(request: HttpRequest, format: Format | undefined): Principal | Promise<Principal> {
-    const credentials = this.#credentials(request, format)
+    const credentials = this.credentials(request, format)
     if (credentials === undefined) return this.#access.anonymous
     // Known credentials seldom need the client's address, which is slow to get.
     return this.#access.known(credentials, request) ?? this.#access.authenticate(credentials, request.remote)
@@ -58,18 +58,18 @@ export class Callers {
 
   /** At a node: the primary may have heard of a token or a right that has not arrived here yet. */
   mayPrimaryKnowMore(request: HttpRequest, format: Format | undefined): boolean {
-    return this.#isPrimaryReachable() && !isRead(request) && this.#credentials(request, format) !== undefined
+    return this.#isPrimaryReachable() && !isRead(request) && this.credentials(request, format) !== undefined
+  }
+
+  /** Without a format any way of sending credentials is accepted: accepting one does not reveal what the address holds. */
+  credentials(request: HttpRequest, format: Format | undefined): string | undefined {
+    const formats = format ? [format] : this.#formats
+    const own = formats.map((each) => each.credentials?.(request)).find((each) => each !== undefined)
+    return own ?? commonCredentials(request)
   }
 
   /** Passwords are checked by the primary, which has just refused this one. */
   #isPassword(request: HttpRequest, format: Format | undefined): boolean {
-    return parseCredentials(this.#credentials(request, format) ?? '').kind === 'password'
-  }
-
-  /** Without a format any way of sending credentials is accepted: accepting one does not reveal what the address holds. */
-  #credentials(request: HttpRequest, format: Format | undefined): string | undefined {
-    const formats = format ? [format] : this.#formats
-    const own = formats.map((each) => each.credentials?.(request)).find((each) => each !== undefined)
-    return own ?? commonCredentials(request)
+    return parseCredentials(this.credentials(request, format) ?? '').kind === 'password'
   }
 }

@@ -8,7 +8,7 @@ import { RegistryError } from '../errors.js'
 import type { FormatRoute } from '../format/route.js'
 import { credentialsOf } from '../format.js'
 import type { Reply } from '../http/reply.js'
-import { type HttpRequest, isRead, withRequestView } from '../http/request.js'
+import { type HttpRequest, withRequestView } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { ReplayableStream } from '../runtime/replayable.js'
@@ -19,8 +19,6 @@ import type { RequestTarget } from './resolver.js'
 export interface PrimaryForwarder {
   /** The last exchange with the primary succeeded. */
   reachable: boolean
-  /** The node cannot store changes that it knows of, which may be revocations or blocks, so the primary answers reads too. */
-  isStalled?: () => boolean
   /** Sends a request to the primary, or to the node that holds the lease, and waits until its effect can be read here. */
   forward: (request: HttpRequest, subject?: ChangeSubject) => Promise<Reply>
   /**
@@ -80,7 +78,6 @@ export class Forwarding {
     const isKnown = caller !== undefined
     const primary = this.#primary
     const { route, record } = target
-    if (isKnown && primary?.isStalled?.() && isRead(request)) return thereOrHere(request, undefined, primary, here)
     if (!primary || !route) return isKnown ? here(request) : this.send(request)
     const subject = { record, name: packageIn(target, route) }
     if (this.#isForPrimary(primary, route, subject, request)) {
@@ -127,7 +124,7 @@ function asksUpstreams({ asksUpstreams: asks = false }: FormatRoute, request: Ht
 /** The question that finds the primary gone is answered like those after it, from what this node knows. */
 async function thereOrHere(
   request: HttpRequest,
-  subject: ChangeSubject | undefined,
+  subject: ChangeSubject,
   primary: PrimaryForwarder,
   here: Answer,
 ): Promise<Reply> {

@@ -2,6 +2,7 @@
  * Answers requests for repositories, in the same way at the primary and at a node. All requests go through the same steps: the address is
  * resolved to a repository and a route (addresses.ts, resolver.ts), the caller is identified (callers.ts), the gate decides, and the
  * route answers here or the primary does (forwarding.ts). A virtual repository hands changes to one of its members (publish-member.ts).
+ * A node whose records may be outdated first decides whether it may use them (outdated.ts).
  */
 
 import type { Accounts } from '../access/accounts.js'
@@ -46,6 +47,7 @@ import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
 import { HotReplies } from './hot.js'
 import { asOutdated, type IndexProgress, refuseUnbuilt } from './index-progress.js'
+import type { OutdatedRecords, RequestOutline } from './outdated.js'
 import { PublishMembers } from './publish-member.js'
 import {
   asksAsSigner,
@@ -80,6 +82,8 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   holds?: (record: RepositoryRecord) => boolean
   /** At a node: where requests that change something go. */
   primary?: PrimaryForwarder
+  /** At a node: decides about requests while its records may lack a restriction. */
+  outdated?: OutdatedRecords
   count?: CountDownload
   /** Counts what guards refuse. */
   refusals?: RefusalTally
@@ -159,7 +163,7 @@ export class Registry {
 
   /** A reply that was given before and is still right. Much faster than `handle`, which gives the same one. `scratch`: as in `HotHandler`. */
   hot(request: HttpRequest, scratch?: Buffer): Reply | undefined {
-    return this.#options.primary?.isStalled?.() ? undefined : this.#hot.reply(request, scratch)
+    return this.#options.outdated?.hasGaps ? undefined : this.#hot.reply(request, scratch)
   }
 
   /** undefined: the path is that of no repository and of no format's own routes. */
@@ -168,11 +172,40 @@ export class Registry {
     if (hot) return hot
     const request = this.#addresses.normalized(sent)
     if (request !== sent) return this.handle(request)
+    const { outdated } = this.#options
+    return outdated?.hasGaps ? this.#routeOutdated(request, outdated) : this.#route(request)
+  }
+
+  #route(request: HttpRequest): Promise<Reply> | Reply | undefined {
     const address = this.#addresses.of(request)
     if (address && !(address instanceof RegistryError)) return this.#answer(request, address)
     const format = this.#roots.formatAt(request.path)
     if (address) return this.#refuse(address, request, format)
     return format && this.#roots.handle(request).catch((error: unknown) => this.#refuse(error, request, format))
+  }
+
+  #routeOutdated(request: HttpRequest, outdated: OutdatedRecords): Promise<Reply> | undefined {
+    const found = this.#addresses.of(request)
+    const address = found instanceof RegistryError ? undefined : found
+    const named = address ? this.#resolver.formatNamedBy(address) : this.#roots.formatAt(request.path)
+    if (!found && !named) return undefined
+    // The address is resolved again, since the records may have changed while the request waited.
+    const here = async () => this.#route(request) ?? nothingHere()
+    const answer = async () => outdated.answer(request, this.#outline(request, address, named), here)
+    return answer().catch((error: unknown) => this.#refuse(error, request, named))
+  }
+
+  /** `named`: the format that the path names. Throws `invalid` for a malformed path. */
+  #outline(request: HttpRequest, address: RepositoryAddress | undefined, named: Format | undefined): RequestOutline {
+    const credentials = this.#callers.credentials(request, named)
+    if (!address) return { credentials, format: named?.name }
+    const target = this.#resolver.resolve(request, address)
+    const login = this.#roots.login(request, address, target?.format ?? named)
+    if (login) return { credentials, format: login.format.name, writes: !isRead(request) }
+    if (!target) return { credentials, format: named?.name, repositories: [] }
+    const { record, route } = target
+    const repositories = [record, ...this.members(record).map((member) => member.record)]
+    return { credentials, format: record.format, repositories, writes: route?.writes === true }
   }
 
   /**
@@ -437,4 +470,8 @@ export class Registry {
   #refuse(error: unknown, request: HttpRequest, format: Format | undefined): Reply {
     return refusalOf(error, request, format, this.#options)
   }
+}
+
+function nothingHere(): never {
+  throw new RegistryError('missing', 'There is nothing at this address')
 }

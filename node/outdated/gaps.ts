@@ -1,0 +1,153 @@
+/**
+ * What a node may be lacking although its primary is there: changes of the log, any of which may revoke or block something, lists of
+ * advisories, and the changes of repositories that this version cannot apply. The cause, such as a start, a thin line or a full disk, does
+ * not matter here. A node that is cut off has no gaps in this sense: it serves what it knows, which an administrator has accepted and may
+ * limit.
+ */
+import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { Position } from '../../protocol/records/changes.js'
+import type { TimerClock } from '../../protocol/runtime/clock.js'
+import type { RequestOutline } from '../../protocol/serving/outdated.js'
+import { NODE_REVOKED } from '../../protocol/wire/identity.js'
+import type { PrimaryLink } from '../link/link.js'
+import type { NodeRemoval } from '../membership/removal.js'
+import type { Replica } from '../replica/replica.js'
+import { LogEnd, type LogEndParts } from './log-end.js'
+import { PrimaryPresence } from './presence.js'
+
+export interface RecordGapsParts extends Pick<LogEndParts, 'ask'> {
+  replica: Pick<Replica, 'head' | 'highest' | 'current' | 'refusal' | 'contradiction' | 'stopped'> & {
+    state: Pick<Replica['state'], 'accessAll'>
+  }
+  link: Pick<PrimaryLink, 'reachable' | 'isConnected' | 'receivedBytes' | 'onChange'>
+  lists: Pick<AdvisoryLists, 'revision' | 'table'>
+  removal: Pick<NodeRemoval, 'note'>
+  clock: TimerClock
+}
+
+/** What decides whether a gap concerns a request. */
+export type GapConcern = Omit<RequestOutline, 'credentials'>
+
+/** A request whose reply is about no format and no repository. */
+export const RIGHTS_ONLY: GapConcern = { format: '', repositories: [] }
+
+/** The gaps that concern only some requests, at one position of the log and one revision of the lists. */
+interface PartialGaps {
+  head: Position
+  revision: number
+  /** The formats that missing lists of advisories name. */
+  formats: ReadonlySet<string>
+  /** The scopes whose changes are not applied. */
+  scopes: ReadonlySet<string>
+}
+
+export class RecordGaps {
+  readonly end: LogEnd
+  readonly #parts: RecordGapsParts
+  readonly #presence: PrimaryPresence
+  readonly #stop = new AbortController()
+  #known: PartialGaps | undefined
+  #hasCaughtUp = false
+
+  constructor(parts: RecordGapsParts) {
+    this.#parts = parts
+    this.#presence = new PrimaryPresence(parts.link, parts.clock)
+    this.end = new LogEnd({ ...parts, onFailure: (error) => this.#noteFailure(error), ending: this.#stop.signal })
+  }
+
+  start(): void {
+    const { link } = this.#parts
+    link.onChange(() => this.#followLink())
+    if (link.reachable) this.#presence.stopExpecting()
+    else this.#presence.expect()
+    this.end.ask()
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort()
+    this.#presence.stopExpecting()
+    await this.end.settled()
+  }
+
+  get isAny(): boolean {
+    return this.#lacksAnything && !this.#isCutOff
+  }
+
+  /** True once the node has had the primary's log and all lists of advisories since its start. */
+  get hasCaughtUp(): boolean {
+    return !this.#lacksAnything || this.#hasCaughtUp
+  }
+
+  /** True while a starting node has neither news of its primary nor given it up. */
+  get isUndecided(): boolean {
+    return !this.#hasCaughtUp && !this.end.isKnown && !this.#isCutOff
+  }
+
+  /** True if the log has a gap, which concerns every request. */
+  get isInLog(): boolean {
+    return this.#lacksChanges && !this.#isCutOff
+  }
+
+  /** Why the records do not suffice for a request, as a sentence. Default: for any request. */
+  reason({ format, repositories, writes }: GapConcern = {}): string | undefined {
+    if (!this.isAny) return undefined
+    if (this.#lacksChanges) return this.#describeLog()
+    const { formats, scopes } = this.#partial
+    if (repositories ? repositories.some(({ scope }) => scopes.has(scope)) : scopes.size > 0)
+      return 'this node must be upgraded before it can apply the changes of some repositories'
+    const lacksList = format === undefined ? formats.size > 0 : formats.has(format)
+    return lacksList && !writes ? 'this node is still fetching advisories' : undefined
+  }
+
+  get #isCutOff(): boolean {
+    return !this.#presence.isPresent || this.end.isRefused || this.#parts.replica.contradiction !== undefined
+  }
+
+  get #lacksChanges(): boolean {
+    const { replica } = this.#parts
+    return !this.end.isReached || (replica.refusal !== undefined && !replica.current)
+  }
+
+  get #lacksAnything(): boolean {
+    if (this.#lacksChanges) return true
+    const { formats, scopes } = this.#partial
+    this.#hasCaughtUp ||= formats.size === 0
+    return formats.size + scopes.size > 0
+  }
+
+  get #partial(): PartialGaps {
+    const { replica, lists } = this.#parts
+    const { head } = replica
+    if (this.#known?.head === head && this.#known.revision === lists.revision) return this.#known
+    const formats = replica.state
+      .accessAll('advisorySource')
+      .flatMap(({ id, list }) => (list && !lists.table(id, list.blob.digest) ? Object.keys(list.counts.named) : []))
+    const scopes = Object.keys(replica.stopped)
+    this.#known = { head, revision: lists.revision, formats: new Set(formats), scopes: new Set(scopes) }
+    return this.#known
+  }
+
+  #describeLog(): string {
+    const { head, highest } = this.#parts.replica
+    const behind = (highest?.number ?? 0) - head.number
+    if (behind > 0) return `this node is ${behind} ${behind === 1 ? 'change' : 'changes'} behind`
+    return 'this node is waiting for news from the primary'
+  }
+
+  /** One failed exchange does not turn a node with gaps into one that is cut off. */
+  #followLink(): void {
+    const { reachable } = this.#parts.link
+    if (this.#stop.signal.aborted) return
+    if (!reachable && this.#lacksAnything) this.#presence.expect()
+    else this.#presence.stopExpecting()
+    if (reachable) this.end.ask()
+    else this.end.forget()
+  }
+
+  async #noteFailure(error: unknown): Promise<void> {
+    if (!(error instanceof RegistryError)) return
+    if (error.code === NODE_REVOKED) await this.#parts.removal.note(true)
+    if (error.code === 'cut_off' && !this.#parts.link.isConnected) this.#presence.stopExpecting()
+  }
+}

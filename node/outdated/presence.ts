@@ -1,0 +1,50 @@
+/**
+ * Tells a slow primary from an absent one. The link knows only whether the last exchange succeeded: none has when a node starts, and on a
+ * line that is full, one fails while others go on. A primary that has proved its key on a connection which is still open is slow. One that
+ * merely accepts connections is absent, because a proxy in front of a dead machine does the same.
+ */
+import type { TimerClock } from '../../protocol/runtime/clock.js'
+import type { PrimaryLink } from '../link/link.js'
+
+/** Time for a TLS handshake, also on a satellite line. */
+export const HANDSHAKE_MS = 2_500
+/** A primary that is connected counts as absent after it has sent nothing for this long. */
+export const SILENCE_MS = 30_000
+
+type WatchedLink = Pick<PrimaryLink, 'reachable' | 'isConnected' | 'receivedBytes'>
+
+export class PrimaryPresence {
+  readonly #link: WatchedLink
+  readonly #clock: TimerClock
+  #isAwaited = true
+  #cancel: (() => void) | undefined
+
+  constructor(link: WatchedLink, clock: TimerClock) {
+    this.#link = link
+    this.#clock = clock
+  }
+
+  get isPresent(): boolean {
+    return this.#isAwaited || this.#link.reachable
+  }
+
+  /** Counts the primary as present for a moment, and after that for as long as it shows signs of life. */
+  expect(): void {
+    this.#cancel?.()
+    this.#isAwaited = true
+    let [bytes, heardMs] = [this.#link.receivedBytes, this.#clock.now()]
+    const look = () => {
+      const { receivedBytes, isConnected } = this.#link
+      if (receivedBytes !== bytes) [bytes, heardMs] = [receivedBytes, this.#clock.now()]
+      this.#isAwaited = isConnected && this.#clock.now() - heardMs < SILENCE_MS
+      if (this.#isAwaited) this.#cancel = this.#clock.after(HANDSHAKE_MS, look)
+    }
+    this.#cancel = this.#clock.after(HANDSHAKE_MS, look)
+  }
+
+  /** From now on the link alone decides. */
+  stopExpecting(): void {
+    this.#cancel?.()
+    this.#isAwaited = false
+  }
+}
