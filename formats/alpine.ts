@@ -18,6 +18,7 @@ import { remove, upload } from './alpine/publish.js'
 import { get, getIndex, getNewestKey } from './alpine/serve.js'
 import { upstream } from './alpine/upstream.js'
 import { admits, compareVersions } from './alpine/version.js'
+import { mergedByFile } from './generic/version-files.js'
 import { filesBeside } from './text/beside.js'
 
 const INDEX = /APKINDEX(?:\.tar)?\.gz/
@@ -53,6 +54,7 @@ export const alpine: Format = {
   facts,
   dependencies: async () => (await import('./alpine/needs.js')).readDependencies,
   places,
+  merging: mergedByFile('stanzas'),
   installed,
   advisories,
   purl,

@@ -16,7 +16,7 @@ import { environment } from './conan/environment.js'
 import { facts } from './conan/facts.js'
 import { readFile, readFiles } from './conan/files.js'
 import { lock } from './conan/lock.js'
-import { parsePath } from './conan/path.js'
+import { parsePath, versionFolder } from './conan/path.js'
 import { promotion } from './conan/promotion.js'
 import { putFile } from './conan/put.js'
 import {
@@ -117,6 +117,8 @@ export const conan: Format = {
   advisories: { ecosystems: ['ConanCenter'] },
   purl: { name: (recipe) => recipe.replace(/^([^/]+)\/([^/]+)\/.*$/, '$2/$1') },
   isVersion: ({ package: name }) => !parseReference(name) && !uploadedTo(name),
+  versionFolder,
+  merging: { isTransient: ({ package: name }) => uploadedTo(name) !== undefined },
   lock,
   environment,
   clients,

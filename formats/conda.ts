@@ -13,6 +13,7 @@ import { channelPath, ownPath, parseFileName, SUBDIR } from './conda/name.js'
 import { upstream } from './conda/upstream.js'
 import { admitsVersion, compareVersions } from './conda/version.js'
 import { redirectIfLate } from './conda/waiting.js'
+import { mergedByFile } from './generic/version-files.js'
 
 const INDEX = {
   lists: true,
@@ -60,6 +61,7 @@ export const conda: Format = {
   },
   facts,
   places,
+  merging: mergedByFile(),
   upstream,
   lock,
   bareFiles: {

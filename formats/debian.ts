@@ -22,6 +22,7 @@ import { uploadFile, uploadToDefault, uploadToSuite } from './debian/upload.js'
 import { packageBeside, upstream } from './debian/upstream.js'
 import { compareVersions } from './debian/version.js'
 import { listing } from './generic/listing.js'
+import { mergedByFile } from './generic/version-files.js'
 
 const INDEX = /(?:dists|by-hash)\/.+|(?:In)?Release|Release\.gpg|(?:Packages|Sources)(?:\.[a-z0-9]+)?|key\.(?:asc|gpg)/
 
@@ -69,6 +70,7 @@ export const debian: Format = {
   facts,
   dependencies: async () => (await import('./debian/needs.js')).readDependencies,
   places,
+  merging: mergedByFile('artifacts'),
   installed,
   advisories,
   purl,

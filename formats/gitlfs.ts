@@ -43,6 +43,7 @@ export const gitlfs: Format = {
   error: ({ message }) => lfsReply({ message }),
   // Only locks are recorded with a version.
   isVersion: ({ version }) => version === '',
+  merging: { isTransient: ({ version }) => version !== '' },
   grammar: { whyNoName },
   layout: { place: withoutSize },
   upstream,

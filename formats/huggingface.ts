@@ -18,6 +18,7 @@ import { getInfo, listCommits, showCommit } from './huggingface/info.js'
 import { lock } from './huggingface/lock.js'
 import { createModel, removeModel } from './huggingface/model.js'
 import { MAIN, modelOf, nameIn, PARAMS, splitName, whyNoVersions } from './huggingface/name.js'
+import { notesWithTags } from './huggingface/notes.js'
 import { parts, promotion, removedWith, restoredWith, retainable, upkeep } from './huggingface/parts.js'
 import { createBranch, createTag, listRefs, removeBranch, removeTag } from './huggingface/refs.js'
 import { getStored, resolve } from './huggingface/resolve.js'
@@ -84,6 +85,7 @@ export const huggingface: Format = {
   restoredWith,
   retainable,
   promotion,
+  merging: { notes: notesWithTags },
   upstream,
   lock,
   bareFiles,

@@ -59,6 +59,11 @@ export const maven: Format = {
     roleOf,
   },
   promotion,
+  // The entry describes the POM.
+  merging: {
+    entry: ({ present, earlierEntry, returning }) =>
+      returning.some(({ path }) => path.endsWith('.pom')) ? earlierEntry : present.meta,
+  },
   facts,
   dependencies: async () => (await import('./maven/needs.js')).readDependencies,
   installed,

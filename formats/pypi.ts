@@ -7,6 +7,7 @@ import { ask, read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
 import { contentTypeOf } from '../protocol/http/mime.js'
 import { rootRoute } from '../protocol/serving/root-route.js'
+import { mergedByFile } from './generic/version-files.js'
 import { readProvenance } from './pypi/attestations.js'
 import { provenance } from './pypi/attested.js'
 import { bareFiles } from './pypi/bare-file.js'
@@ -85,6 +86,7 @@ export const pypi: Format = {
   facts,
   dependencies: async () => (await import('./pypi/needs.js')).readDependencies,
   places,
+  merging: mergedByFile('files'),
   purl: { name: normalName },
   installed,
   advisories: { ecosystems: ['PyPI'] },

@@ -20,7 +20,7 @@ import {
   settings,
 } from './terraform/mirror.js'
 import { fileAt, MODULE, PROVIDER } from './terraform/name.js'
-import { KEY_TYPE, putArchive, removeArchive } from './terraform/publish.js'
+import { KEY_TYPE, merging, putArchive, removeArchive } from './terraform/publish.js'
 import {
   readModule,
   readModuleVersions,
@@ -45,6 +45,7 @@ export const terraform: Format = {
   sign: { letters: 'TF', colour: '#5c35a8' },
   hashes: [],
   keyType: KEY_TYPE,
+  merging,
   routes: [
     read(`/${DISCOVERY}`, async ({ base }) => json(servicesAt(base)), { lists: true }),
     read('/v1/modules/:module/versions', readModuleVersions, OF_MODULE),

@@ -14,6 +14,7 @@ import type { Composition } from './format/composition.js'
 import type { DependencyReader } from './format/dependencies.js'
 import type { VersionFacts } from './format/facts.js'
 import type { Grammar } from './format/grammar.js'
+import type { LastFileTimes, MergeSupport, VersionFolder } from './format/growth.js'
 import type { ImageSupport } from './format/images.js'
 import type { ImportSupport } from './format/imported-file.js'
 import type { IndexSetSupport, SigningKeyType } from './format/index-set.js'
@@ -135,6 +136,10 @@ export interface Format {
   isVersion?(version: VersionKey): boolean
   /** False while a version that arrives file by file lacks a file that clients need. Default: every version is complete. */
   isComplete?(version: Manifest): boolean
+  /** The folder in which other records keep the files of a version, as the revisions of a recipe do. Default: its own record has them. */
+  versionFolder?(version: VersionKey): VersionFolder | undefined
+  /** How restored and promoted records join a package that has changed since. */
+  readonly merging?: MergeSupport
   /** For ecosystems that record a part of a package under another name, such as the layers of images. */
   readonly parts?: {
     /** The package that a recorded name belongs to. */
@@ -148,7 +153,7 @@ export interface Format {
   /** Settings by their names in the REST API. */
   readonly settings?: Readonly<Record<string, FormatSetting>>
   /** Periodic maintenance of a local repository. Runs at the primary and makes ordinary changes. */
-  upkeep?(repository: Repository, by: Principal): Promise<void>
+  upkeep?(repository: Repository, by: Principal, lastFileTimes?: LastFileTimes): Promise<void>
   /** Additional steps for removing the version of a file. Throws `conflict` when something else needs the file. Default: none. */
   removedWith?(repository: PackageRecords, file: FileRecord): Promise<Step[]>
   /** Additional steps for restoring the version of a removed file. Default: none. */

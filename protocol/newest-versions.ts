@@ -8,6 +8,8 @@ export interface VersionOrder {
   grammar: Grammar | undefined
   /** When a tag was last moved to each version, in milliseconds since 1970. */
   lastTags: ReadonlyMap<string, number>
+  /** When each version last got a file, in milliseconds since 1970. Default: at its publication. */
+  lastFiles?: ReadonlyMap<LabelledVersion, number> | undefined
   /** Versions that clients do not install. They may be among the newest, but do not use up the count. Default: none. */
   unusable?: ReadonlySet<LabelledVersion> | undefined
   /** Where clients look for each version; see `Format.places`. Default: all versions are in one place. */
@@ -18,9 +20,10 @@ export interface VersionOrder {
 type Builds = readonly LabelledVersion[]
 
 /**
- * Returns the highest versions, those that were published last, and those that a tag was moved to last: `most` of each, in the package as a
- * whole and in each of its places. The version that pages call the newest is among them, although it may have the tag `latest` without being
- * the highest. Builds of one version for several platforms count once. `versions`: in order of publication.
+ * Returns the highest versions, those that were published last, those that got a file last, and those that a tag was moved to last: `most` of
+ * each, in the package as a whole and in each of its places. The version that pages call the newest is among them, although it may have the
+ * tag `latest` without being the highest.
+ * Builds of one version for several platforms count once. `versions`: in order of publication.
  */
 export function newestVersions(
   versions: readonly LabelledVersion[],
@@ -58,8 +61,8 @@ function byPlace(releases: readonly Builds[], { places }: VersionOrder): Builds[
   return [...all.values()].map((here) => [...here.values()])
 }
 
-/** The releases by version, by the time of their publication, and by the time of their last tag. `releases`: the highest first. */
-function rankings(releases: readonly Builds[], { lastTags }: VersionOrder): (readonly Builds[])[] {
+/** The releases by version, and by the times of their publication, their last file and their last tag. `releases`: the highest first. */
+function rankings(releases: readonly Builds[], { lastTags, lastFiles }: VersionOrder): (readonly Builds[])[] {
   const last = (timeOf: (version: LabelledVersion) => number | undefined) =>
     releases
       .map((release) => ({ release, ms: Math.max(...release.map((version) => timeOf(version) ?? 0)) }))
@@ -69,6 +72,7 @@ function rankings(releases: readonly Builds[], { lastTags }: VersionOrder): (rea
   return [
     releases,
     last(({ record }) => Date.parse(record.publishedAt)),
+    last((version) => lastFiles?.get(version)),
     last(({ record }) => lastTags.get(record.version)),
   ]
 }

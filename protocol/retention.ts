@@ -71,6 +71,8 @@ export interface RetentionInput extends Pick<VersionOrder, 'unusable' | 'places'
   lastUses: (versions: readonly LabelledVersion[]) => Promise<ReadonlyMap<LabelledVersion, number>>
   /** The time when a tag was last moved to each version, in milliseconds since 1970. Versions that never had a tag are left out. */
   lastTags: () => Promise<ReadonlyMap<string, number>>
+  /** The time when each version last got a file, in milliseconds since 1970. Default: versions do not grow. */
+  lastFiles?: (versions: readonly LabelledVersion[]) => Promise<ReadonlyMap<LabelledVersion, number>>
   nowMs: number
 }
 
@@ -85,7 +87,7 @@ interface RuleCandidates {
   matching: readonly LabelledVersion[]
   /** The number of the newest ones that stay. */
   newest: number
-  /** Versions that were published or tagged after this time stay. */
+  /** Versions that were published, tagged or given a file after this time stay. */
   youngMs: number
 }
 
@@ -124,7 +126,7 @@ export class Retention {
   async victims(
     name: string,
     versions: readonly LabelledVersion[],
-    { lastUses, lastTags, nowMs, unusable, places }: RetentionInput,
+    { lastUses, lastTags, lastFiles, nowMs, unusable, places }: RetentionInput,
   ): Promise<Map<LabelledVersion, RetentionRule>> {
     const victims = new Map<LabelledVersion, RetentionRule>()
     const isFree = new Set(versions.filter((version) => !this.#alwaysStays(name, version)))
@@ -135,7 +137,10 @@ export class Retention {
     // Most packages lose nothing, and need no further query.
     if (!rules.some(mayChoose)) return victims
     const grammar = this.#grammar.release?.(name) ? undefined : this.#grammar
-    const order = { grammar, lastTags: await lastTags(), unusable, places }
+    const undated = { grammar, lastTags: await lastTags(), unusable, places }
+    // Later files can only be a further reason to keep a version.
+    if (!rules.some((candidates) => chosenAmong(candidates, undated).some((one) => isFree.has(one)))) return victims
+    const order = { ...undated, lastFiles: await lastFiles?.(versions) }
     const chosen = rules.map((candidates) => ({ rule: candidates.rule, versions: chosenAmong(candidates, order) }))
     const asked = new Set(
       chosen.flatMap(({ rule, versions: some }) =>
@@ -199,7 +204,7 @@ export class Retention {
   }
 }
 
-/** False if the rule keeps everything, whatever the times of tags and downloads are. */
+/** False if the rule keeps everything, whatever the times of tags, later files and downloads are. */
 function mayChoose({ matching, newest, youngMs }: RuleCandidates): boolean {
   return matching.length > newest && matching.some(({ record }) => Date.parse(record.publishedAt) <= youngMs)
 }
@@ -207,7 +212,11 @@ function mayChoose({ matching, newest, youngMs }: RuleCandidates): boolean {
 /** What a rule would remove if nobody had downloaded anything. */
 function chosenAmong({ matching, newest, youngMs }: RuleCandidates, order: VersionOrder): LabelledVersion[] {
   const kept = newestVersions(matching, newest, order)
-  const lastMs = ({ record }: LabelledVersion) =>
-    Math.max(Date.parse(record.publishedAt), order.lastTags.get(record.version) ?? 0)
+  const lastMs = (version: LabelledVersion) =>
+    Math.max(
+      Date.parse(version.record.publishedAt),
+      order.lastFiles?.get(version) ?? 0,
+      order.lastTags.get(version.record.version) ?? 0,
+    )
   return matching.filter((version) => !kept.has(version) && lastMs(version) <= youngMs)
 }

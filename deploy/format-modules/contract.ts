@@ -65,6 +65,8 @@ const FIELDS = {
   isVersion: callable.optional(),
   deploysImages: callable.optional(),
   isComplete: callable.optional(),
+  versionFolder: callable.optional(),
+  merging: having({ entry: callable, notes: callable, isTransient: callable }).partial().optional(),
   withNotice: callable.optional(),
   inventory: callable.optional(),
   layout: having({ place: callable, documents: callable, root: callable }).partial().optional(),

@@ -2,7 +2,17 @@
  * The paths of an upstream, which are also those of this registry. Besides files there are documents: lists of revisions, binaries and
  * files, which may change at any time.
  */
-import { parseReference, type Reference, textOf } from './reference.js'
+import type { VersionFolder } from '../../protocol/format/growth.js'
+import type { VersionKey } from '../../protocol/records/packages.js'
+import {
+  folderOf,
+  parseRecipe,
+  parseReference,
+  parseVersion,
+  type Reference,
+  revisionFolder,
+  textOf,
+} from './reference.js'
 
 export interface KnownPath {
   reference: Reference
@@ -29,4 +39,13 @@ export function parsePath(path: string): KnownPath | undefined {
 /** Metadata can be added to a published revision and replaced. */
 export function isMetadata(file: string): boolean {
   return file.startsWith('metadata/')
+}
+
+/** A version has the files of all its revisions, and the revision of a recipe has those of its binaries. */
+export function versionFolder({ package: name, version }: VersionKey): VersionFolder | undefined {
+  const [reference, listed] = [parseReference(name), parseRecipe(name)?.(version)]
+  const folder = reference ? revisionFolder({ reference, ...parseVersion(version) }) : listed && folderOf(listed)
+  return folder === undefined
+    ? undefined
+    : { prefix: `${folder}/`, includes: (path) => parsePath(path)?.isDocument === false }
 }

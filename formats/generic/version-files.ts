@@ -4,11 +4,14 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
+import type { MergeSupport } from '../../protocol/format/growth.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import { pastLimit } from '../../protocol/reading/budget.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
 import type { VersionKey, VersionRecord } from '../../protocol/records/packages.js'
+import { fieldsIn } from '../text/facts.js'
+import { isObject, type JsonObject } from '../text/json.js'
 import { refuseOtherBytes } from './record.js'
 
 /** Each further file writes the whole entry to the log again. */
@@ -69,4 +72,24 @@ export async function removeFromVersion(
       ],
     }
   })
+}
+
+/**
+ * Merges entries that describe each file under a key, which is the file's path or the end of it. `field`: the member of the entry that has
+ * these keys. Default: the entry itself.
+ */
+export function mergedByFile(field?: string): MergeSupport {
+  const tableIn = (entry: JsonObject): JsonObject => {
+    const table = field === undefined ? entry : entry[field]
+    return isObject(table) ? table : {}
+  }
+  return {
+    entry({ present, earlierEntry, returning }) {
+      const entry = fieldsIn(present.meta)
+      const isReturning = (key: string): boolean => returning.some(({ path }) => `/${path}`.endsWith(`/${key}`))
+      const described = Object.entries(tableIn(fieldsIn(earlierEntry))).filter(([key]) => isReturning(key))
+      const table = { ...tableIn(entry), ...Object.fromEntries(described) }
+      return JSON.stringify(field === undefined ? table : { ...entry, [field]: table })
+    },
+  }
 }

@@ -4,6 +4,7 @@
  * whose deploy has not ended does not count as one of the newest, and is kept for a day because more files may arrive. Upkeep also ends
  * deploys whose main file has not come (finished.ts).
  */
+import type { LastFileTimes } from '../../protocol/format/growth.js'
 import { removeSurplus } from '../../protocol/kinds/surplus.js'
 import type { Principal } from '../../protocol/ports.js'
 import type { Step } from '../../protocol/records/changes.js'
@@ -15,13 +16,13 @@ import { allBuilds, fileSuffixes, type SnapshotBuild } from './snapshot.js'
 
 const DEPLOY_MS = 86_400_000
 
-export async function upkeep(repository: Repository, by: Principal): Promise<void> {
+export async function upkeep(repository: Repository, by: Principal, lastFileTimes?: LastFileTimes): Promise<void> {
   const retention = retentionOf(repository.record)
   await removeSurplus(repository, by, {
     surplus: async (name, target) => {
       const shown = await showOverdueSteps(repository, name, Date.parse(target.now()))
       // Builds are counted in the next run, when those that are shown now count, too.
-      return shown.length > 0 || !retention ? shown : surplus(repository, target, name, retention)
+      return shown.length > 0 || !retention ? shown : surplus(repository, target, name, retention, lastFileTimes)
     },
   })
 }
@@ -31,17 +32,21 @@ async function surplus(
   target: PublishTarget,
   name: string,
   { builds: most, ms }: Retention,
+  lastFileTimes: LastFileTimes | undefined,
 ): Promise<Step[]> {
   const nowMs = Date.parse(target.now())
   const steps: Step[] = []
   for (const builds of (await allBuilds(repository, name)).values()) {
     const shown = new Set(announced(builds))
     const newest = newestOf([...shown], most)
-    for (const build of builds) {
-      const { version } = build
+    const others = builds.filter((build) => !newest.has(build))
+    // A classifier may join a build long after its deploy.
+    const times = await lastFileTimes?.(others.map(({ version }) => version))
+    for (const [i, build] of others.entries()) {
+      const { version, publishedAt } = build.version
       const keptMs = shown.has(build) ? ms : Math.max(ms, DEPLOY_MS)
-      if (!newest.has(build) && Date.parse(version.publishedAt) <= nowMs - keptMs)
-        steps.push({ kind: 'remove', package: name, version: version.version })
+      if ((times?.[i] ?? Date.parse(publishedAt)) <= nowMs - keptMs)
+        steps.push({ kind: 'remove', package: name, version })
     }
   }
   return steps

@@ -3,11 +3,13 @@
  * archives, and records the signature in the same commit.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import type { MergeSupport } from '../../protocol/format/growth.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { PackageFile, RecordedFile } from '../../protocol/records/files.js'
 import type { VersionKey, VersionRecord } from '../../protocol/records/packages.js'
+import type { PublishTarget } from '../../protocol/repository.js'
 import { receiveBody } from '../generic/receive.js'
 import { addToVersion, removeFromVersion } from '../generic/version-files.js'
 import { moduleEntry, providerHash } from './archive.js'
@@ -46,15 +48,31 @@ export async function removeArchive(call: ArchiveCall): Promise<Reply> {
   const path = pathOf(wanted)
   await removeFromVersion(call, wanted.package, path, async (known) => {
     const others = known.files.filter((file) => file.path !== path)
-    return JSON.stringify(await providerEntry(call, known, others))
+    return JSON.stringify(await providerEntry(signerOf(call), known, others))
   })
   return empty(204)
+}
+
+/** A module has one archive, so only providers grow. */
+export const merging: MergeSupport = {
+  async entry({ present, earlierEntry, returning, files, sign }) {
+    if (archivesOf(present).length === 0) return undefined
+    const { contents } = readEntry(earlierEntry)
+    const hashes = archivesOf({ files: [...returning] }).map(({ platform }) => [platform, contents[platform] ?? ''])
+    const entry = await providerEntry({ sign }, present, [...files], { contents: Object.fromEntries(hashes) })
+    return JSON.stringify(entry)
+  },
+}
+
+/** The target of an import only dates the changes, and has no keys. */
+function signerOf(call: ArchiveCall): PublishTarget {
+  return call.repository.target ?? call.target()
 }
 
 function addPlatform(call: ArchiveCall, key: VersionKey, file: RecordedFile, entry: TerraformEntry): Promise<boolean> {
   return addToVersion(call, key, file, async (known) => {
     const others = (known?.files ?? []).filter(({ path }) => path !== file.path)
-    return JSON.stringify(await providerEntry(call, known, [...others, file], entry))
+    return JSON.stringify(await providerEntry(signerOf(call), known, [...others, file], entry))
   })
 }
 
@@ -85,7 +103,7 @@ async function publishModule(
 }
 
 async function providerEntry(
-  call: ArchiveCall,
+  signer: Pick<PublishTarget, 'sign'>,
   known: VersionRecord | undefined,
   files: PackageFile[],
   added: TerraformEntry = {},
@@ -96,8 +114,7 @@ async function providerEntry(
   const hashes = { ...before.contents, ...added.contents }
   const archives = archivesOf({ files }).sort((a, b) => (a.path < b.path ? -1 : 1))
   const sums = archives.map(({ sha256, path }) => `${sha256}  ${lastSegment(path)}\n`).join('')
-  // The target of an import only dates the changes, and has no keys.
-  const { signature, keyId, publicKey } = await (call.repository.target ?? call.target()).sign(sums, KEY_TYPE)
+  const { signature, keyId, publicKey } = await signer.sign(sums, KEY_TYPE)
   return {
     protocols: added.protocols ?? before.protocols,
     contents: Object.fromEntries(archives.map(({ platform }) => [platform, hashes[platform] ?? ''])),

@@ -4,7 +4,7 @@ import { errorFields } from '../../protocol/observe/log.js'
 import type { ProcessParts } from '../feature.js'
 import { feature } from '../feature.js'
 import type { Jobs } from '../jobs/jobs.js'
-import type { Repositories } from '../packages/repositories/repositories.js'
+import type { OpenRepositories } from '../packages/repositories/open.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import { backupEndpoints } from './backups.endpoints.js'
 import { checkBackups } from './checks.js'
@@ -22,7 +22,8 @@ const UNREADABLE = 'the place with the backups cannot be read'
 async function open(
   parts: ProcessParts &
     VaultJobsParts &
-    BackupSetupParts & { storage: PrimaryStorage; jobs: Jobs; repositories: Repositories },
+    BackupSetupParts &
+    Pick<OpenRepositories, 'repositories' | 'openSingle'> & { storage: PrimaryStorage; jobs: Jobs },
 ) {
   const { settings, storage, jobs, nowMs, log, life } = parts
   // While a primary runs, no restore does: an interrupted one left these tables.

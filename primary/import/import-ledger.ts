@@ -28,6 +28,8 @@ export interface MarkedFile {
   properties: Properties
   /** The source has replaced a file that was copied before. */
   replaces: boolean
+  /** ISO 8601: when the source got the file, if it tells that. */
+  publishedAt?: string | undefined
 }
 
 export class ImportLedger implements Ledger {
@@ -79,7 +81,7 @@ export class ImportLedger implements Ledger {
         return this.#allowedPublish(step)
       case 'add':
         await this.#requireImported(await this.#replaced(step.files))
-        return [step]
+        return [{ ...step, files: step.files.map((file) => this.#dated(file)) }]
       case 'remove':
         await this.#requireImported((await metadata.version(scope, step.package, step.version))?.files ?? [])
         return [step]
@@ -91,6 +93,12 @@ export class ImportLedger implements Ledger {
       default:
         return [step]
     }
+  }
+
+  /** A file that joins a version keeps the date that it has at the source, so that retention judges it by that. */
+  #dated(file: PackageFile): PackageFile {
+    const addedAt = this.#file?.publishedAt
+    return addedAt === undefined || 'offered' in file ? file : { addedAt, ...file }
   }
 
   async #allowedPublish(step: Step & { kind: 'publish' }): Promise<Step[]> {

@@ -31,6 +31,8 @@ export interface RecordedFile extends StoredBlob {
   upstreamAt?: string
   /** ISO 8601: the date that the publisher chose, where the server gave none. It may have been set back. */
   declaredAt?: string
+  /** ISO 8601: when the file joined its version, if an import or a restore recorded it later. Otherwise the log has that time. */
+  addedAt?: string
 }
 
 /** A path, with the scope of the repository that records it. */

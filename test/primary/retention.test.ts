@@ -10,16 +10,19 @@ import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { DECLARED } from '../../primary/features.js'
 import type { NodeView } from '../../primary/fleet/node-views.js'
+import { ImportLedger } from '../../primary/import/import-ledger.js'
+import type { ImportedRecords } from '../../primary/import/imported-records.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
 import { DownloadWays } from '../../primary/packages/repositories/download-ways.js'
 import { Downloads } from '../../primary/packages/repositories/downloads.js'
+import { upkeep } from '../../primary/packages/repositories/upkeep.js'
 import { Retentions } from '../../primary/packages/retention/retentions.js'
 import { Uses } from '../../primary/packages/retention/uses.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { HostedRepository } from '../../protocol/kinds/hosted.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { DownloadTally } from '../../protocol/observe/tally.js'
-import { FLEET } from '../../protocol/records/changes.js'
+import { FLEET, type Step } from '../../protocol/records/changes.js'
 import type { RepositoryRecord, RetentionRule } from '../../protocol/records/repositories.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { until } from '../support/fleet.js'
@@ -204,6 +207,82 @@ describe('retention', () => {
         ['1.0'],
       )
     })
+
+  const fileAt = async (path: string) => ({ path, ...(await blobs.write(once(path), { limit: 999 })) })
+  const commit = ({ scope }: RepositoryRecord, ...steps: Step[]) => ledger.commit({ scope, steps, by: 'ann' })
+  const publishFile = async (record: RepositoryRecord, name: string, version: string, path: string, meta = '{}') => {
+    nowMs++
+    const manifest = { package: name, version, files: [await fileAt(path)], meta, publishedAt: now() }
+    await commit(record, { kind: 'publish', manifest })
+  }
+  const labels = async (record: RepositoryRecord) => (await victims(record)).map(([label]) => label)
+
+  for (const [option, rule, gone] of [
+    ['days', { days: 30 }, ['2', '3']],
+    ['downloaded', { unusedDays: 30 }, ['2', '3']],
+    ['newest', { newest: 1 }, ['2']],
+  ] as const) {
+    it(`--${option} keeps an old version that has just got a file, also when its first file is gone`, async () => {
+      const record = await create(`grown-${option}`, [rule], { format: 'conda' })
+      for (const version of ['1', '2', '3']) await publishFile(record, 'a', version, `a/noarch/a-${version}-0.conda`)
+      nowMs += 40 * DAY_MS
+      const key = { package: 'a', version: '1' }
+      await commit(record, { kind: 'add', ...key, files: [await fileAt('a/noarch/a-1-1.conda')] })
+      assert.deepEqual(await labels(record), gone)
+      await commit(record, { kind: 'withdraw', ...key, path: 'a/noarch/a-1-0.conda' })
+      assert.deepEqual(await labels(record), gone)
+    })
+
+    it(`--${option} keeps an old Conan recipe that has just got a binary`, async () => {
+      const record = await create(`conan-${option}`, [rule], { format: 'conan' })
+      const folder = 'a/1.0/_/_/revisions'
+      for (const one of ['1', '2', '3']) await publishFile(record, 'a/1.0', one, `${folder}/${one}/files/conanfile.py`)
+      nowMs += 40 * DAY_MS
+      await publishFile(record, 'a/1.0', '1:id#r', `${folder}/1/packages/id/revisions/r/files/conaninfo.txt`)
+      assert.deepEqual(await labels(record), gone)
+    })
+  }
+
+  it('an imported file is as old as it is at its source', async () => {
+    const record = await create('imported', [{ days: 30 }], { format: 'conda' })
+    for (const version of ['1', '2']) await publishFile(record, 'a', version, `a/noarch/a-${version}-0.conda`)
+    nowMs += 40 * DAY_MS
+    for (const [version, days] of Object.entries({ 1: 35, 2: 5 })) {
+      const file = await fileAt(`a/noarch/a-${version}-1.conda`)
+      const records = { hasFiles: async () => true } as unknown as ImportedRecords
+      const importing = new ImportLedger(
+        { ledger, metadata: state, scope: record.scope, records, imported: { name: 'old' } },
+        {
+          name: '',
+          digest: file.digest,
+          properties: {},
+          replaces: false,
+          publishedAt: new Date(nowMs - days * DAY_MS).toISOString(),
+        },
+      )
+      const steps: Step[] = [{ kind: 'add', package: 'a', version, files: [file] }]
+      await importing.commit({ scope: record.scope, steps, by: 'ann' })
+    }
+    assert.deepEqual(await labels(record), ['1'])
+  })
+
+  it('the upkeep of Maven keeps an old build of a snapshot that has just got a classifier', async () => {
+    const record = await create('snapshots', [], { format: 'maven', settings: { snapshot_keep_days: 7 } })
+    for (const [version, path, meta] of [build(1), build(2), build(3)])
+      await publishFile(record, 'g:a', version, path, JSON.stringify(meta))
+    nowMs += 40 * DAY_MS
+    const [version, path] = build(1, '-win')
+    await commit(record, { kind: 'add', package: 'g:a', version, files: [await fileAt(path)] })
+    const parts = { blobs, ledger, now, maxUploadBytes: 1e9, restoreMs: DAY_MS }
+    await upkeep({
+      metadata: { repositories: () => [record] },
+      formats,
+      open: () => new HostedRepository(record, state, parts),
+      dates: { pool: database.pool, metadata: state },
+      onError: (error) => assert.fail(String(error)),
+    })
+    assert.deepEqual(await versionsOf(record, 'g:a'), [version, build(3)[0]])
+  })
 
   for (const [i, [title, format, versions, gone]] of PLACES.entries())
     it(`a rule for the newest version keeps ${title}`, async () => {

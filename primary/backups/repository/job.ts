@@ -65,7 +65,11 @@ export class RepositoryRestores {
 
   define(
     { pool, rows, state, ledger, blobs, pieceRequests }: PrimaryStorage,
-    { repositories, declared }: Pick<OpenRepositories, 'repositories'> & { declared: DeclaredState },
+    {
+      repositories,
+      openSingle,
+      declared,
+    }: Pick<OpenRepositories, 'repositories' | 'openSingle'> & { declared: DeclaredState },
   ): void {
     if (!this.#watch.isOn) return
     const kind = jobKind({
@@ -80,7 +84,7 @@ export class RepositoryRestores {
           withVaultLock(vault.files, 'read', async () => {
             const found = await vault.backup(backup)
             return restoreRepository(
-              { pool, declared, rows, metadata: state, ledger, blobs, pieceRequests, repositories },
+              { pool, declared, rows, metadata: state, ledger, blobs, pieceRequests, repositories, openSingle },
               {
                 backup: found,
                 contents: new SealedBackup(vault, found, recovery),

@@ -27,6 +27,8 @@ export interface BackedUpRepository {
   metadata: MetadataState
   /** The rows behind `metadata`, with those of removed files. */
   rows: Rows
+  /** The connection on which the table `record` has these rows. All other tables are those in use. */
+  client: Pick<pg.Pool, 'query'>
   point: LogPoint
 }
 
@@ -67,7 +69,7 @@ export async function withBackedUpRepository<T>(
     await client.query('analyze record')
     const rows = new PostgresRows(client)
     const metadata = await MetadataState.open(rows, { epoch: manifest.epoch, number })
-    return await use({ record, grants, metadata, rows, point })
+    return await use({ record, grants, metadata, rows, client, point })
   })
 }
 

@@ -12,7 +12,7 @@ import type { BackedUpRepository } from './records.js'
 export interface PathReservation {
   /** The scope of the repository that is being restored. */
   scope: string
-  rows: Pick<Rows, 'get'>
+  rows: Pick<Rows, 'get' | 'scan'>
   ledger: Pick<Ledger, 'commit'>
   by: string
   signal: AbortSignal
@@ -28,12 +28,34 @@ export async function reserveRemovedPaths(
   { rows, record }: Pick<BackedUpRepository, 'rows' | 'record'>,
   into: PathReservation,
 ): Promise<void> {
-  const removed: Tables['file'][] = []
-  const flush = () => Promise.all(removed.splice(0).map((file) => reserve(file, into)))
-  for await (const { value } of rows.scan('file', record.scope, { containing: '"removedAt":' })) {
+  await reserveAll(
+    rows.scan('file', record.scope, { containing: '"removedAt":' }),
+    into,
+    ({ removedAt }) => removedAt !== undefined,
+  )
+}
+
+/** Reserves the paths that a removed repository used only after the backup. Its records stay in the database, under its `scopes`. */
+export async function reserveLaterPaths(
+  { rows, record }: Pick<BackedUpRepository, 'rows' | 'record'>,
+  scopes: readonly string[],
+  into: PathReservation,
+): Promise<void> {
+  const isLater = async ({ path }: Tables['file']) => !(await rows.get(rowKey('file', record.scope, path)))
+  for (const scope of scopes) await reserveAll(into.rows.scan('file', scope, {}), into, isLater)
+}
+
+async function reserveAll(
+  rows: AsyncIterable<{ value: Tables['file'] }>,
+  into: PathReservation,
+  isReserved: (file: Tables['file']) => boolean | Promise<boolean>,
+): Promise<void> {
+  const files: Tables['file'][] = []
+  const flush = () => Promise.all(files.splice(0).map(async (file) => (await isReserved(file)) && reserve(file, into)))
+  for await (const { value } of rows) {
     into.signal.throwIfAborted()
-    if (value.removedAt && !isIndexSet(value.package)) removed.push(value)
-    if (removed.length === AT_ONCE) await flush()
+    if (!isIndexSet(value.package)) files.push(value)
+    if (files.length === AT_ONCE) await flush()
   }
   await flush()
 }

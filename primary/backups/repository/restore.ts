@@ -1,15 +1,16 @@
 /**
  * Brings one repository back from a backup while the primary runs, by publishing what is missing: an ordinary change of the log for each
  * version, which nodes follow by themselves. The versions, tags and notes of the backup become what they were, as far as the rules of the
- * repository allow it; what was published since stays. Stored files are read, and replaced if they are damaged. An interrupted restore is
- * continued by repeating it.
+ * repository allow it; what was published since stays, down to the single file (grown-version.ts). Stored files are read, and replaced if
+ * they are damaged. An interrupted restore is continued by repeating it.
  */
 
 import type pg from 'pg'
-import type { ContentStore } from '../../../protocol/blobs/store.js'
+import { formats } from '../../../formats/index.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Ledger } from '../../../protocol/ledger.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import { marked, unmarked } from '../../../protocol/metadata/review-mark.js'
 import { rowKey, type Tables } from '../../../protocol/metadata/rows.js'
 import { sealedStageOf } from '../../../protocol/metadata/sealed-stage.js'
@@ -18,27 +19,31 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Repository } from '../../../protocol/repository.js'
 import { recordedFiles } from '../../../protocol/retention.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { connectionUrlOf } from '../../database/postgres/pool.js'
 import type { PostgresRows } from '../../database/postgres/rows.js'
 import { filesOfReview } from '../../packages/admission/review-blobs.js'
+import { includesFile } from '../../packages/admission/versions.js'
 import { formerRepository, isSameRepository, type RestorableRepository } from '../../packages/repositories/former.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
-import { type PieceRequests, piecesFromNodes } from '../../storage/content/piece-requests.js'
+import { type VersionFilesParts, versionFiles } from '../../packages/repositories/version-files.js'
+import { type MergeTarget, repairOf } from './grown-version.js'
 import { type RepositoryQuestion, withBackedUpRepository } from './records.js'
-import { reserveRemovedPaths } from './removed-paths.js'
+import { reserveLaterPaths, reserveRemovedPaths } from './removed-paths.js'
+import { RestoredBytes, type RestoredBytesParts } from './restored-bytes.js'
 
-export interface RepositoryRestoreParts {
+export interface RepositoryRestoreParts extends RestoredBytesParts {
   declared: DeclaredState
   pool: Pick<pg.Pool, 'query' | 'options'>
-  rows: Pick<PostgresRows, 'get'>
+  rows: Pick<PostgresRows, 'get' | 'scan'>
   metadata: Metadata
   ledger: Pick<Ledger, 'commit'>
-  blobs: Pick<ContentStore, 'has' | 'check' | 'write' | 'unverified'>
-  pieceRequests: Pick<PieceRequests, 'fetch' | 'retry'>
   repositories: Pick<Repositories, 'recreate' | 'update'>
+  /** Opens a repository, for formats that sign the entries of their versions. */
+  openSingle: (record: RepositoryRecord) => Pick<Repository, 'target'>
 }
 
 export interface RepositoryRestoreOptions extends RepositoryQuestion {
@@ -80,7 +85,7 @@ export async function restoreRepository(
   return await withBackedUpRepository(
     connectionUrlOf(parts.pool),
     options,
-    async ({ record: before, grants, metadata, rows, point }) => {
+    async ({ record: before, grants, metadata, rows, client, point }) => {
       const { as, key, by, backup, signal } = options
       const existing = parts.metadata.repository(as ?? key)
       if (existing) refuseOther(existing, before, as)
@@ -102,15 +107,25 @@ export async function restoreRepository(
       const done = { ...report, versions: 0, restored: 0, refused: 0 }
       // Remote and virtual repositories hold only what upstreams or members have.
       if (record.type !== 'local') return done
-      await reserveRemovedPaths({ record: before, rows }, { ...parts, ...options, scope: record.scope })
+      const into = { ...parts, ...options, scope: record.scope }
+      await reserveRemovedPaths({ record: before, rows }, into)
+      // A copy has no former scopes. The newest comes first, because its bytes were the last that clients got.
+      await reserveLaterPaths({ record: before, rows }, (record.formerScopes ?? []).toReversed(), into)
+      const source = { format: formats.find(({ name }) => name === record.format), earlier: { metadata, pool: client } }
       const names = metadata.names(before.scope)[Symbol.asyncIterator]()
       const stop = new AbortController()
       const running = AbortSignal.any([signal, stop.signal])
       const work = async () => {
         for (let next = await names.next(); !next.done; next = await names.next()) {
           if (isIndexSet(next.value)) continue
-          const one = new PackageRestore(parts, options, { record, old: before.scope, name: next.value, done })
-          await one.run(metadata, running)
+          const one = new PackageRestore(parts, options, {
+            record,
+            old: before.scope,
+            name: next.value,
+            done,
+            ...source,
+          })
+          await one.run(running)
         }
       }
       // One that fails stops the others, which need the connection to the backup until they end.
@@ -153,6 +168,10 @@ interface RestoredPackage {
   record: RepositoryRecord
   /** Scope of the repository in the backup. */
   old: string
+  /** The records of the backup. */
+  earlier: VersionFilesParts & { metadata: Metadata }
+  /** undefined: the module of the format is not loaded. */
+  format: Format | undefined
   name: string
   done: Pick<RepositoryRestoreReport, 'versions' | 'restored' | 'refused'>
 }
@@ -161,20 +180,22 @@ class PackageRestore {
   readonly #parts: RepositoryRestoreParts
   readonly #options: RepositoryRestoreOptions
   readonly #package: RestoredPackage
+  readonly #bytes: RestoredBytes
 
   constructor(parts: RepositoryRestoreParts, options: RepositoryRestoreOptions, one: RestoredPackage) {
     this.#parts = parts
     this.#options = options
     this.#package = one
+    this.#bytes = new RestoredBytes(parts, options, { scope: one.record.scope, old: one.old })
   }
 
-  /** `before`: the records of the backup. */
-  async run(before: Metadata, signal: AbortSignal): Promise<void> {
-    const { old, name } = this.#package
+  async run(signal: AbortSignal): Promise<void> {
+    const { old, name, format, earlier } = this.#package
+    const before = earlier.metadata
     let some: VersionRecord[] = []
     for await (const version of before.versions(old, name)) {
       signal.throwIfAborted()
-      some.push(version)
+      if (!format?.merging?.isTransient?.(version)) some.push(version)
       if (some.length < AT_ONCE) continue
       await this.#bringBack(some)
       some = []
@@ -188,56 +209,123 @@ class PackageRestore {
     const { done } = this.#package
     const prepared = await Promise.all(versions.map((version) => this.#stepsFor(version)))
     // The ledger writes what arrives together in one transaction, in this order.
-    await Promise.all(prepared.map((steps) => this.#commit(steps)))
+    await Promise.all(prepared.map((steps) => steps && this.#commit(steps)))
+    for (const [i, version] of versions.entries()) if (!prepared[i]) await this.#merge(version)
     done.versions += versions.length
     this.#options.onProgress(done.versions)
   }
 
   /** Restores the tags of the package, and the notes on it. */
-  async #settle(tags: Record<string, string>, meta: string): Promise<void> {
-    const { record, name } = this.#package
+  async #settle(tags: Record<string, string>, notes: string): Promise<void> {
+    const { record, name, format } = this.#package
     const { metadata } = this.#parts
     const now = await metadata.tags(record.scope, name)
     for (const [tag, version] of Object.entries(tags))
-      if (now[tag] !== version) await this.#commit([{ kind: 'tag', package: name, tag, version }], false)
+      if (now[tag] !== version) await this.#commit([{ kind: 'tag', package: name, tag, version }], { isVersion: false })
     // A package without versions is recorded too, because its name keeps virtual repositories from asking upstreams.
-    if ((await metadata.package(record.scope, name))?.meta !== meta)
-      await this.#commit([{ kind: 'amend', package: name, version: null, meta }], false)
+    const present = (await metadata.package(record.scope, name))?.meta
+    const meta = format?.merging?.notes?.(present ?? '', notes, Object.keys(tags)) ?? notes
+    if (present !== meta)
+      await this.#commit([{ kind: 'amend', package: name, version: null, meta }], { isVersion: false })
   }
 
-  async #stepsFor(version: VersionRecord): Promise<Step[]> {
+  /** undefined: the version is there with other files. */
+  async #stepsFor(version: VersionRecord): Promise<Step[] | undefined> {
     const { record, name, done } = this.#package
     const now = await this.#parts.rows.get(rowKey('version', record.scope, name, version.version))
     const isSame = now !== undefined && sameFiles(unmarked(now).files, version.files)
-    const amended: Step[] =
-      now?.meta === version.meta ? [] : [{ kind: 'amend', package: name, version: version.version, meta: version.meta }]
+    if (now && !now.removedAt && !isSame) return undefined
+    const isKept = now?.meta === version.meta || (now && (await this.#hasLaterRevision(version)))
+    const amended: Step[] = isKept
+      ? []
+      : [{ kind: 'amend', package: name, version: version.version, meta: version.meta }]
     const isPresent = isSame && !now.removedAt
     const files = recordedFiles(version)
-    if (isPresent && (await this.#areIntact(files))) return amended
-    const lost = await this.#fetchBytes(files)
-    if (lost.length > 0) {
-      done.refused++
-      this.#options.onRefused(`${label(version)}: neither the backup nor a node has ${lost.join(', ')}`)
-      return []
-    }
-    for (const path of await this.#fetchBytes(filesOfReview(version)))
-      this.#options.onRefused(
-        `${label(version)} is quarantined, and neither the backup nor a node has the earlier ${path}`,
-      )
+    if (isPresent && (await this.#bytes.areIntact(files))) return amended
+    if (!(await this.#fetchWhole(version))) return []
     // A repair alone is no change of the log, so no commit counts it.
     if (isPresent && amended.length === 0) done.restored++
     if (isPresent) return amended
     if (isSame) return [{ kind: 'restore', package: name, version: version.version }, ...amended]
-    // A tag stays with its last allowed image in a copy, too.
-    const { formerTags } = version
-    return [{ kind: 'publish', manifest: { ...marked(version), ...(formerTags && { formerTags }) } }]
+    return [await this.#publishing(version)]
   }
 
-  async #commit(steps: Step[], isVersion = true): Promise<void> {
+  /** The files that joined the version later keep their dates, so that retention does not take them for as old as the version. */
+  async #publishing(version: VersionRecord): Promise<Step> {
+    const { earlier, old } = this.#package
+    const [found] = await versionFiles(earlier, { repository: { scope: old, type: 'local' }, format: {} }, [version])
+    const dates = new Map(found?.stored.map(({ file, addedAt }) => [file.path, addedAt]))
+    const files = version.files.map((file) => {
+      const addedAt = dates.get(file.path) ?? version.publishedAt
+      return addedAt === version.publishedAt ? file : { ...file, addedAt }
+    })
+    // A tag stays with its last allowed image in a copy, too.
+    const { formerTags } = version
+    return { kind: 'publish', manifest: { ...marked({ ...version, files }), ...(formerTags && { formerTags }) } }
+  }
+
+  /** The entry of a version with revisions describes the newest of them. */
+  async #hasLaterRevision(version: VersionRecord): Promise<boolean> {
+    const { record, old, earlier, format } = this.#package
+    const revisions = format?.grammar?.revisions?.(version)
+    if (revisions === undefined) return false
+    for await (const one of this.#parts.metadata.versions(record.scope, revisions))
+      if (!(await earlier.metadata.version(old, revisions, one.version))) return true
+    return false
+  }
+
+  /** Gives a version that has other files now those that it lacks. The commit is refused if a client changes the package meanwhile. */
+  async #merge(version: VersionRecord): Promise<void> {
+    const { record, name, done, format } = this.#package
+    const { metadata, openSingle } = this.#parts
+    const unchanged = { package: name, last: (await metadata.package(record.scope, name))?.last ?? 0 }
+    const present = await metadata.version(record.scope, name, version.version)
+    const sign: MergeTarget['sign'] = (...asked) => openSingle(record).target?.sign(...asked) ?? refuseSigning(record)
+    const repair =
+      present && (await repairOf(present, version, { merging: format?.merging, redeploy: record.redeploy, sign }))
+    if (!repair) {
+      if (await this.#fetchWhole(version)) await this.#commit([await this.#publishing(version)], { unchanged })
+      return
+    }
+    const { steps, returning, taken } = repair
+    const staying = recordedFiles(version).filter((file) => includesFile(present.files, file))
+    const damaged = (await this.#bytes.areIntact(staying)) ? [] : staying
+    if (!(await this.#fetchFor(version, [...damaged, ...returning]))) return
+    for (const path of taken)
+      this.#options.onRefused(`${label(version)} is already published with other bytes in ${path}`)
+    if (taken.length > 0) done.refused++
+    else if (steps.length === 0 && damaged.length > 0) done.restored++
+    await this.#commit(steps, { unchanged, isVersion: taken.length === 0 })
+  }
+
+  /** Like `#fetchFor`, for all files of a version, and for those that a reviewer may bring back. */
+  async #fetchWhole(version: VersionRecord): Promise<boolean> {
+    if (!(await this.#fetchFor(version, recordedFiles(version)))) return false
+    for (const path of await this.#bytes.fetch(filesOfReview(version)))
+      this.#options.onRefused(
+        `${label(version)} is quarantined, and neither the backup nor a node has the earlier ${path}`,
+      )
+    return true
+  }
+
+  /** Returns false, and counts the version as refused, if nobody has the bytes of one of the files. */
+  async #fetchFor(version: VersionRecord, files: readonly RecordedFile[]): Promise<boolean> {
+    const lost = await this.#bytes.fetch(files)
+    if (lost.length === 0) return true
+    this.#package.done.refused++
+    this.#options.onRefused(`${label(version)}: neither the backup nor a node has ${lost.join(', ')}`)
+    return false
+  }
+
+  /** `isVersion`: the outcome counts in the report. */
+  async #commit(
+    steps: Step[],
+    { isVersion = true, ...lock }: Pick<Proposal, 'unchanged'> & { isVersion?: boolean } = {},
+  ): Promise<void> {
     const { record, name, done } = this.#package
     if (steps.length === 0) return
     try {
-      await this.#parts.ledger.commit({ scope: record.scope, steps, by: this.#options.by })
+      await this.#parts.ledger.commit({ scope: record.scope, steps, by: this.#options.by, ...lock })
       if (isVersion) done.restored++
     } catch (error) {
       if (!(error instanceof RegistryError && ['conflict', 'missing'].includes(error.kind))) throw error
@@ -245,73 +333,10 @@ class PackageRestore {
       this.#options.onRefused(`${name}: ${error.message}`)
     }
   }
-
-  /** Returns the paths of files whose bytes nobody has. */
-  async #fetchBytes(files: readonly RecordedFile[]): Promise<string[]> {
-    if (files.length === 0) return []
-    const kept = await this.#keptDigests(files)
-    const lost: string[] = []
-    for (const file of files) {
-      // The check comes first, because a bucket replaces an object only after a check has found it damaged.
-      const isSafe = (await this.#areIntact([file])) && kept.has(file.digest)
-      if (!isSafe && !(await this.#fetch(file))) lost.push(file.path)
-    }
-    return lost
-  }
-
-  async #areIntact(files: readonly RecordedFile[]): Promise<boolean> {
-    const { blobs } = this.#parts
-    try {
-      for (const file of files) {
-        // A check would ask the nodes for a missing blob, but the backup is nearer.
-        if (!(await blobs.has(file.digest))) return false
-        for await (const _ of blobs.check(file, this.#package.record.scope, this.#options.signal));
-      }
-      return true
-    } catch (error) {
-      return orAbsent(error)
-    }
-  }
-
-  /** Garbage collection leaves blobs of visible files alone. It may be about to delete others, which are therefore written again. */
-  async #keptDigests(files: readonly RecordedFile[]): Promise<Set<string>> {
-    const scopes = this.#parts.metadata.repositories().map(({ scope }) => scope)
-    const { rows } = await this.#parts.pool.query<{ digest: string }>(
-      `select distinct digest from record where kind = 'file' and digest = any($1) and until is null
-         and scope = any($2) and value::json ->> 'removedAt' is null`,
-      [files.map(({ digest }) => digest), scopes],
-    )
-    return new Set(rows.map(({ digest }) => digest))
-  }
-
-  async #fetch(file: RecordedFile): Promise<boolean> {
-    const { contents } = this.#options
-    const { blobs, pieceRequests } = this.#parts
-    const { digest, size, root, hashes } = file
-    const expected = { digest, size, root, hashes }
-    pieceRequests.retry(digest)
-    const sources = [
-      () => blobs.unverified(digest),
-      () => contents.blob(file),
-      ...[this.#package.record.scope, this.#package.old].map(
-        (scope) => () => piecesFromNodes(expected, scope, pieceRequests),
-      ),
-    ]
-    for (const source of sources) {
-      const isThere = await blobs.write(source(), { limit: size, expected }).then(() => true, orAbsent)
-      if (isThere) return true
-    }
-    return false
-  }
 }
 
-function orAbsent(error: unknown): false {
-  // Other errors, such as a full disk, do not mean that the blob is missing.
-  const isAbsent =
-    error instanceof RegistryError &&
-    (['missing', 'corrupt', 'too_large'].includes(error.kind) || error.code === 'blob_missing')
-  if (isAbsent) return false
-  throw error
+function refuseSigning({ key }: RepositoryRecord): never {
+  throw new RegistryError('conflict', `${key} accepts no publishes, so it cannot sign the restored files`)
 }
 
 function sameFiles(one: readonly PackageFile[], other: readonly PackageFile[]): boolean {

@@ -12,6 +12,7 @@ import { withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { freeingSteps, isPart } from '../../packages/admission/parts.js'
 import { includesFile, isAdmitted, shownAs } from '../../packages/admission/versions.js'
+import { undated } from '../../packages/repositories/version-files.js'
 import { ownFiles } from './contents.js'
 import { groupBy, notesSteps, type RepositoryChange } from './package-change.js'
 import { keyText, type StageRepository, type TaggedRecord } from './stage-repository.js'
@@ -68,13 +69,14 @@ class PackagePromotion {
     const known = await Promise.all(records.map(({ record }) => this.#input.target.version(record)))
     for (const [i, record] of records.entries()) await this.#bring(record, known[i])
     if (this.#added.length > 0) await this.#describe(present?.meta ?? '', (present?.versions ?? 0) > 0)
+    this.#noteTags((present?.versions ?? 0) > 0 ? (present?.meta ?? '') : '')
     return { steps: this.#steps, problems: this.#problems, locks: [{ package: this.#name, last: present?.last ?? 0 }] }
   }
 
   async #bring({ record, tags }: TaggedRecord, present: VersionRecord | undefined): Promise<void> {
     const { target, admission } = this.#input
     const { package: name, version, meta } = record
-    const files = recordedFiles(record)
+    const files = recordedFiles(record).map(undated)
     const arrived = ownFiles(record).filter((file) => !includesFile(present?.files ?? [], file))
     if (!present) {
       const manifest = { package: name, version, files, meta, publishedAt: admission.now() }
@@ -101,7 +103,9 @@ class PackagePromotion {
     const { package: name, version, meta } = record
     if (isPart(target.format, name) && withholds(present.review))
       this.#steps.push(...(await freeingSteps(admission, [present])))
-    const files = recordedFiles(record).filter((file) => !includesFile(present.files, file))
+    const files = recordedFiles(record)
+      .filter((file) => !includesFile(present.files, file))
+      .map(undated)
     if (files.length > 0) this.#steps.push({ kind: 'add', package: name, version, files })
     // A record without files only describes others, so it follows them.
     if (meta !== present.meta && (isGrowing || record.files.length === 0))
@@ -119,8 +123,17 @@ class PackagePromotion {
       before.every(({ version }) => (compare?.(record.version, version) ?? 0) >= 0)
     let leads = this.#added.some(isNewest)
     if (newest) leads = await this.#tagNewest(newest.tag, newest.of(versions.map(({ version }) => version)))
+    if (target.format.merging?.notes) return
     const wanted = present === '' || (leads && offered !== '') ? offered : present
     this.#steps.push(...notesSteps(target, this.#name, versions, { present, wanted }))
+  }
+
+  /** Notes that describe tags follow the tags that arrive, whichever version is the newest. */
+  #noteTags(present: string): void {
+    const { target, notesOf } = this.#input
+    const tags = this.#steps.flatMap((step) => (step.kind === 'tag' ? step.tag : []))
+    const meta = target.format.merging?.notes?.(present, notesOf(this.#name), tags) ?? present
+    if (meta !== present) this.#steps.push({ kind: 'amend', package: this.#name, version: null, meta })
   }
 
   /**

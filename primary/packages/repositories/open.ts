@@ -116,7 +116,7 @@ export function openRepositories(
   const open = opener(settings, parts, signingKeys)
   const onError = (error: unknown, { key }: RepositoryRecord) =>
     log.warn({ repository: key, ...errorFields(error) }, 'a repository was not looked after')
-  jobs.define(upkeepJob({ metadata: state, formats, open, onError }))
+  jobs.define(upkeepJob({ metadata: state, formats, open, dates: { pool, metadata: state }, onError }))
 
   /** The repositories that a download may have come from. */
   const holdersOf = (scope: string) => {

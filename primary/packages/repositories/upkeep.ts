@@ -9,11 +9,14 @@ import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
+import { lastFileTimes, type VersionFilesParts } from './version-files.js'
 
 export interface UpkeepOptions {
   metadata: Pick<Metadata, 'repositories'>
   formats: readonly Format[]
   open: (record: RepositoryRecord) => Repository
+  /** Tells when files were added. Default: a version is as old as its first file. */
+  dates?: VersionFilesParts
   onError: (error: unknown, record: RepositoryRecord) => void
 }
 
@@ -31,7 +34,7 @@ export function upkeepJob(options: UpkeepOptions): JobKind {
 }
 
 export async function upkeep(
-  { metadata, formats, open, onError }: UpkeepOptions,
+  { metadata, formats, open, dates, onError }: UpkeepOptions,
   job?: Pick<RunningJob, 'signal' | 'progress' | 'log'>,
 ): Promise<JobData> {
   const records = metadata.repositories()
@@ -42,7 +45,8 @@ export async function upkeep(
     const format = formats.find(({ name }) => name === record.format)
     if (record.type !== 'local' || record.snapshot || !format?.upkeep) continue
     try {
-      await format.upkeep(open(record), BY)
+      const holder = { repository: record, format }
+      await format.upkeep(open(record), BY, dates && ((versions) => lastFileTimes(dates, holder, versions)))
     } catch (error) {
       failed++
       job?.log(`${record.key} failed: ${error instanceof RegistryError ? error.message : 'an unexpected error'}`)

@@ -12,6 +12,7 @@ import { Retention, recordedFiles, retainable } from '../../../protocol/retentio
 import { withholds } from '../../../protocol/rules/review.js'
 import { GivingWay, WITHOUT_RESTS } from '../../../protocol/runtime/giving-way.js'
 import { type FreedBytesParts, freedBytes } from '../../storage/usage/freed-bytes.js'
+import { lastFileTimes } from '../repositories/version-files.js'
 import { lastTags } from './last-tags.js'
 import { pacedLookup, pacedRecords } from './paced-reads.js'
 import type { Removals } from './removals.js'
@@ -20,7 +21,7 @@ import type { Uses } from './uses.js'
 
 export interface VictimsParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'repositories' | 'access' | 'version'>
+  metadata: Pick<Metadata, 'repositories' | 'access' | 'version' | 'file' | 'files' | 'package'>
   formats: readonly Format[]
   open: (record: RepositoryRecord) => Repository
   /** Whether a rule or an advisory refuses the version to clients. Default: none does. */
@@ -156,6 +157,7 @@ export class Victims {
     const chosen = await this.#retention.victims(name, unheld, {
       lastUses: (versions) => this.#lastUses(versions),
       lastTags: () => lastTags(pool, this.#record.scope, name),
+      lastFiles: (versions) => this.#lastFiles(versions),
       nowMs: nowMs(),
       unusable,
       places,
@@ -229,6 +231,12 @@ export class Victims {
       if (pace.isDue) await pace.pause()
     }
     return { unusable, places }
+  }
+
+  async #lastFiles(versions: readonly LabelledVersion[]): Promise<Map<LabelledVersion, number>> {
+    const records = versions.map(({ record }) => record)
+    const times = await lastFileTimes(this.#parts, { repository: this.#record, format: this.#format }, records)
+    return new Map(versions.map((version, i) => [version, times[i] ?? 0]))
   }
 
   async #lastUses(versions: readonly LabelledVersion[]): Promise<Map<LabelledVersion, number>> {

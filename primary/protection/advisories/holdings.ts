@@ -73,6 +73,20 @@ export class Holdings {
     return page
   }
 
+  /** These versions as they are now, as far as they are stored. */
+  async of(versions: readonly VersionKey[]): Promise<StoredSubject[]> {
+    const { metadata, recorded } = this.#parts
+    const found: StoredSubject[] = []
+    for (const { package: name, version } of versions) {
+      const record = await (this.#record.type === 'local'
+        ? metadata.version(this.#record.scope, name, version)
+        : recorded(this.#record).held().recorded(name, version).catch(ignoreRefusal))
+      const subject = record && (await this.#subject(record, this.#pathOf(record)))
+      if (subject) found.push(subject)
+    }
+    return found
+  }
+
   async #now({ package: name, version }: VersionKey, change: Change): Promise<StoredSubject | undefined> {
     const { metadata } = this.#parts
     const { scope } = this.#record
@@ -83,12 +97,17 @@ export class Holdings {
     if (prefix !== undefined)
       return this.#ofFile((await metadata.files(scope, { prefix, limit: PAGE })).find((file) => file.version !== ''))
     const found = await metadata.version(scope, name, version)
-    return found && this.#subject(found, found.files[0]?.path ?? '')
+    return found && this.#subject(found, this.#pathOf(found))
   }
 
   async *#published(): AsyncIterable<StoredSubject | undefined> {
     for await (const version of this.#parts.metadata.allVersions(this.#record.scope))
-      yield await this.#subject(version, version.files[0]?.path ?? '')
+      yield await this.#subject(version, this.#pathOf(version))
+  }
+
+  /** The path by which access to a version is decided. */
+  #pathOf(version: Manifest): string {
+    return version.files[0]?.path ?? this.#format.versionFolder?.(version)?.prefix ?? ''
   }
 
   async *#cached(): AsyncIterable<StoredSubject | undefined> {
@@ -108,10 +127,9 @@ export class Holdings {
     return this.#subject({ package: key.package, version: key.version, meta }, file.path)
   }
 
-  /** Where versions have revisions, a cached file belongs to a revision, and only the upstream's listing has the version. */
+  /** Where versions have revisions, files belong to a revision, and a change of that is a change of the version. */
   #keyOf(key: VersionKey): VersionKey {
-    const isCached = this.#record.type === 'remote' && key.version !== ''
-    return (isCached && this.#format.grammar?.release?.(key.package)) || key
+    return (key.version !== '' && this.#format.grammar?.release?.(key.package)) || key
   }
 
   async #subject(

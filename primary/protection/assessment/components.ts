@@ -20,7 +20,7 @@ import { declaredComponents } from './declared.js'
 import { type RecordedPart, type RecordedRowsParts, type RecordedVersion, recordedRows } from './recorded-rows.js'
 
 export interface ComponentParts extends RecordedRowsParts {
-  metadata: Pick<Metadata, 'version' | 'scope'>
+  metadata: Pick<Metadata, 'version' | 'scope' | 'package'>
   gate: Pick<Gate, 'maySeeMetadata' | 'maySeeMetadataBelow'>
   inventory: Pick<Inventory, 'of' | 'isOn'>
   lists: Pick<AdvisoryLists, 'names'>
@@ -132,7 +132,7 @@ async function recordedContents(
       if (!ecosystem) continue
       const details = JSON.parse(text) as StoredDetails
       const { releases, binary, place: path, isUnadvised, isUncertain = false } = details
-      if (!holdsFor(details, access)) continue
+      if (!holdsFor(details, access) || (part.folder && !path?.startsWith(part.folder))) continue
       const known = { package: key.slice(format.length + 1), version: wanted }
       const own = binary ?? known
       const place = `${format} ${labelOf(own)} ${path}`

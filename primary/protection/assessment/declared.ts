@@ -16,10 +16,13 @@ interface DeclaredDependency {
 
 /** The table also knows the dependencies that an entry does not tell, such as those of cached versions. */
 export function declaredComponents(
-  { format, parts: [{ record, rows }] }: RecordedVersion,
+  { format, version, parts: [{ record, rows: recorded }] }: RecordedVersion,
   access: RowAccess,
 ): ComponentList {
   if (!format || format.images) return { components: [], gaps: [] }
+  // The table follows the newest revision. One that was published here has its own dependencies in its entry.
+  const isOwnRevision = version.repository.type === 'local' && format.grammar?.release?.(record.package) !== undefined
+  const rows = isOwnRevision ? [] : recorded
   const declared = rows
     .filter(({ kind }) => kind === 'needs' || kind === 'ends')
     .map((row) => ({ ...row, details: JSON.parse(row.details) as StoredDetails }))
@@ -31,7 +34,7 @@ export function declaredComponents(
       )
     : (format.facts?.(record, undefined).dependencies ?? [])
   const reasons = declared.flatMap(({ kind, details }) => (kind === 'ends' ? (details.reason ?? '') : []))
-  if (!isRecorded && format.dependencies) reasons.push('its files have not been read for them')
+  if (!isRecorded && !isOwnRevision && format.dependencies) reasons.push('its files have not been read for them')
   const components: AdvisedComponent[] = []
   for (const one of dependencies.filter(({ kind }) => kind === 'optional' || isInstalled(kind, format.grammar))) {
     // The address is left out, because it may have a password in it.

@@ -12,7 +12,7 @@ import type { AssessedVersion } from './assessment.js'
 
 export interface RecordedRowsParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'version'>
+  metadata: Pick<Metadata, 'version' | 'package'>
   /** Includes the ecosystems that have no repositories. */
   formats: readonly Format[]
   /** Brings the table of dependencies and the queue of the inventory up to date. It reads no contents. */
@@ -27,6 +27,8 @@ export interface RecordedPart extends SubjectKey {
   record: Manifest
   platform?: string | undefined
   rows: RecordedRow[]
+  /** Set for a revision. It has the rows of its version, whose contents count as far as they lie in this folder. */
+  folder?: string | undefined
 }
 
 export interface RecordedVersion {
@@ -83,10 +85,17 @@ async function withParts({ metadata, formats }: RecordedRowsParts, version: Asse
     source !== undefined &&
     repository.type === 'local' &&
     (await metadata.version(source, record.package, record.version))
-  const scope = source === undefined || (original && !haveSameFiles(original, record)) ? repository.scope : source
-  const parts: RecordedVersion['parts'] = [
-    { scope, package: record.package, version: record.version, record, rows: [] },
-  ]
+  const revised = format?.grammar?.release?.(record.package)
+  const key = revised ?? { package: record.package, version: record.version }
+  const revisions = repository.type === 'local' ? format?.grammar?.revisions?.(key) : undefined
+  const lastIn = async (scope: string) => revisions && (await metadata.package(scope, revisions))?.last
+  const isOwn =
+    source === undefined ||
+    (original && !haveSameFiles(original, record)) ||
+    (await lastIn(source)) !== (await lastIn(repository.scope))
+  const scope = isOwn ? repository.scope : source
+  const folder = revised && format?.versionFolder?.(record)?.prefix
+  const parts: RecordedVersion['parts'] = [{ scope, ...key, record, folder, rows: [] }]
   const composition = format?.images && format.parts?.composition
   const named = new Set(composition?.linksOf(record).contains)
   let asked = 0

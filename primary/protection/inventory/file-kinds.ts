@@ -57,6 +57,12 @@ export class FileKinds {
     return this.archives.some(({ kind }) => kind.archive.test(path))
   }
 
+  /** Whether the name alone says that the file describes or holds packages. */
+  suggestsPackages(path: string): boolean {
+    const isArchive = this.isPackageArchive(path) || ARCHIVE_NAME.test(path) || FOREIGN_NAME.test(path)
+    return isArchive || this.fileAt(path, '') !== undefined
+  }
+
   /** `sample`: the first bytes, as many as `sampleBytes` asks for. undefined: there is nothing to open. */
   containerOf(path: string, sample: Buffer): ContainerKind | undefined {
     if (sample.length === 0) return undefined

@@ -5,9 +5,13 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
+import type { Format } from '../../../protocol/format.js'
 import type { Principal } from '../../../protocol/ports.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
+import { type ChosenFiles, chooseFiles } from './file-choice.js'
 import type { PackageInImage } from './image-inventory.js'
 import type { LayerStore } from './layer-store.js'
 import { type PackageNaming, withNames } from './naming.js'
@@ -83,6 +87,11 @@ export class Inventory {
     const answers: VersionInventory[] = []
     for (const version of versions) answers.push(await readVersion(this.#parts, version, { patience, unread, reader }))
     return answers
+  }
+
+  /** The files that `of` reads for a version that is no image. */
+  filesOf(repository: RepositoryRecord, format: Format, version: VersionRecord): Promise<ChosenFiles> {
+    return chooseFiles(this.#parts, repository, format, version)
   }
 
   /** Names the packages of blobs that the caller has combined itself, as `of` does. */

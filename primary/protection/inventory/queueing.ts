@@ -1,6 +1,6 @@
 /**
- * Follows the log, and queues each stored version for queue.ts: when it is stored, when it gets another file, when the readers have changed,
- * and when a file arrives that names one of its jars. The tables can be rebuilt at any time.
+ * Follows the log, and queues each stored version for queue.ts: when it is stored, when it gets another file or a missing part, when the
+ * readers have changed, and when a file arrives that names one of its jars. The tables can be rebuilt at any time.
  */
 import type pg from 'pg'
 import { KEPT_LAYERS } from '../../../formats/text/facts.js'
@@ -10,12 +10,15 @@ import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { Change } from '../../../protocol/records/changes.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { LoggedChange } from '../../database/log/entries.js'
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
 import { Holdings, type HoldingsParts, readRepositories, touchedBy } from '../advisories/holdings.js'
 import { columnsOf, type StoredSubject, type SubjectKey } from '../advisories/subject-table.js'
+import { hasFilesElsewhere } from './file-choice.js'
 import { readersOf } from './layers.js'
 
 export interface QueueingParts extends Pick<HoldingsParts, 'recorded'> {
@@ -28,7 +31,7 @@ export interface QueueingParts extends Pick<HoldingsParts, 'recorded'> {
   ending: AbortSignal
 }
 
-/** The repositories that were queued whole, by scope, each with the readers (`readersOf`) that it was queued for. */
+/** The repositories that were queued whole, by scope, each with the way of reading (`readingOf`) that it was queued for. */
 type QueuedScopes = Record<string, string>
 type Queries = Pick<pg.Pool, 'query'>
 
@@ -84,7 +87,7 @@ async function update(parts: QueueingParts, progress: ProjectionProgress<QueuedS
     const notes = Object.fromEntries(Object.entries(progress.notes).filter(([scope]) => !gone.includes(scope)))
     await progress.save(progress.number, { notes })
   }
-  const [sources, readers] = [sourcesOf(parts), readersOf(parts.formats)]
+  const sources = sourcesOf(parts)
   const known = sources.filter(({ record }) => Object.hasOwn(progress.notes, record.scope))
   const followed = new Map(known.map((one) => [one.record.scope, one]))
   const naming = new Set(sources.filter(({ format }) => isKnownByDigest(format)).map(({ record }) => record.scope))
@@ -94,7 +97,7 @@ async function update(parts: QueueingParts, progress: ProjectionProgress<QueuedS
     const [entries, removed]: [QueueEntry[], SubjectKey[]] = [[], []]
     for (const source of touched) {
       const page = await source.holdings.changed(changes)
-      entries.push(...(await entriesOf(parts, source, page.held)))
+      entries.push(...(await entriesOf(parts, source, [...page.held, ...(await wholesOf(parts, source, changes))])))
       removed.push(...page.gone)
     }
     const digests = changes.flatMap(({ change }) => (naming.has(change.scope) ? digestsIn(change) : []))
@@ -108,14 +111,49 @@ async function update(parts: QueueingParts, progress: ProjectionProgress<QueuedS
     if (entries.length + removed.length + digests.length > 0) await progress.save(number, { write })
     if (touched.length + digests.length > 0) onQueued()
   }
-  const unread = sources.filter(({ record }) => progress.notes[record.scope] !== readers)
+  const unread = sources.filter(({ record, format }) => progress.notes[record.scope] !== readingOf(parts, format))
   await readRepositories(progress, number, unread, async (source) => {
     for await (const stored of source.holdings.all()) {
       await enqueue(pool, await entriesOf(parts, source, stored))
       onQueued()
     }
-    return readers
+    return readingOf(parts, source.format)
   })
+}
+
+/** Earlier releases read only the files of a version's own record, so their results for other formats are outdated. */
+function readingOf({ formats }: QueueingParts, format: Format): string {
+  return readersOf(formats) + (hasFilesElsewhere(format) ? ' +elsewhere' : '')
+}
+
+/**
+ * The versions that may consist of parts which these changes have recorded. An upstream's parts arrive after their version, when a client
+ * asks for them. Parts that are published here come first, except in a restore or an import, and the version is then still in the queue.
+ */
+async function wholesOf(
+  { pool }: QueueingParts,
+  { record, format, holdings }: QueuedSource,
+  changes: readonly LoggedChange[],
+): Promise<StoredSubject[]> {
+  const { parts } = format
+  if (!parts?.composition?.treeOf) return []
+  const recorded = changes.flatMap(({ change }) => (change.scope === record.scope ? (filedUnder(change) ?? []) : []))
+  const names = new Set(recorded.filter((name) => parts.packageOf(name) !== name).map((name) => parts.packageOf(name)))
+  if (names.size === 0) return []
+  const { rows } = await pool.query<VersionKey>(
+    record.type === 'remote'
+      ? `select distinct value::json ->> 'package' as package, value::json ->> 'version' as version from record
+         where kind = 'file' and until is null and scope = $1 and value::json ->> 'package' = any($2)`
+      : 'select package, version from unread_image where scope = $1 and package = any($2)',
+    [record.scope, [...names]],
+  )
+  return holdings.of(rows)
+}
+
+/** The package under which a change records files. */
+function filedUnder(change: Change): string | undefined {
+  if (change.kind === 'publish') return change.manifest.package
+  return change.kind === 'hold' || change.kind === 'restore' ? change.package : undefined
 }
 
 function sourcesOf(parts: QueueingParts): QueuedSource[] {

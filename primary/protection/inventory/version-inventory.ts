@@ -8,7 +8,6 @@ import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { Bytes } from '../../../protocol/blobs/store.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { isAttachment } from '../../../protocol/format/attachment.js'
 import type { ImageParts, ImageSupport } from '../../../protocol/format/images.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
@@ -17,6 +16,7 @@ import type { VersionKey, VersionRecord } from '../../../protocol/records/packag
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
+import { chooseFiles, inFolder } from './file-choice.js'
 import { imageBudget } from './image-budget.js'
 import { type ImageInventory, inventoryOf, type PackageInImage } from './image-inventory.js'
 import { withoutItself } from './itself.js'
@@ -62,7 +62,6 @@ export interface VersionReading {
 export const MOST_IMAGES = 100
 /** The places that are listed for one package in one image or file. */
 const MOST_PLACES = 20
-export const NO_FILE = 'No file of the version is stored here, so its contents are not known'
 export const EVICTED = 'Its bytes are not in the cache at present'
 /** Kinds of errors that a retry would not cure. */
 const LASTING = ['invalid', 'too_large', 'missing', 'corrupt']
@@ -123,16 +122,15 @@ class VersionReader {
 
   async addPackage(key: VersionKey): Promise<void> {
     const record = await this.#held.recorded(key.package, key.version).catch(ignoreRefusal)
-    const files = await this.#filesOf(key, record)
-    if (files.length === 0 && record?.files.length !== 0) return this.#addGap(NO_FILE)
+    const { files, gaps } = await chooseFiles(this.#parts, this.#held.record, this.#format, record ?? key)
+    for (const gap of gaps) this.#addGap(gap)
     const { grammar } = this.#format
     const own = { package: key.package, version: grammar?.version?.(record?.meta ?? '') ?? key.version }
-    for (const file of files) {
-      const name = file.path.slice(file.path.lastIndexOf('/') + 1)
+    for (const { file, name, folder } of files) {
       const contentsOf = () => this.#contentsOf(`The file ${name}`, file, { name })
       const inventory = await inventoryOf([file.digest], contentsOf, this.#budget, name)
       const packages = withoutItself(this.#format, inventory.packages, [key, own], file.digest)
-      await this.#add({ ...inventory, packages }, undefined)
+      await this.#add({ ...inventory, packages: inFolder(folder, packages) }, undefined)
     }
   }
 
@@ -157,25 +155,6 @@ class VersionReader {
       [digest.replace('sha256:', ''), this.#held.record.scope],
     )
     return rows[0] && { ...(JSON.parse(rows[0].value) as StoredBlob), path: rows[0].name }
-  }
-
-  /** Upstreams list files that nobody has requested, or list versions without their files. */
-  async #filesOf(key: VersionKey, record: VersionRecord | undefined): Promise<RecordedFile[]> {
-    const files = new Map<string, RecordedFile>()
-    for (const file of [...(record?.files ?? []), ...(record?.review?.arrived ?? [])])
-      if (!('offered' in file)) files.set(file.path, file)
-    if (this.#held.record.type === 'remote') {
-      const { rows } = await this.#parts.pool.query<{ name: string }>(
-        `select name from record where kind = 'file' and until is null and scope = $1
-         and value::json ->> 'package' = $2 and value::json ->> 'version' = $3 order by name`,
-        [this.#held.record.scope, key.package, key.version],
-      )
-      for (const { name } of rows) {
-        const file = await this.#parts.metadata.file(this.#held.record.scope, name)
-        if (file) files.set(file.path, file)
-      }
-    }
-    return [...files.values()].filter((file) => !isAttachment(file))
   }
 
   async #contentsOf(what: string, file: RecordedFile, role: BlobRole): Promise<LayerContents | undefined> {
@@ -223,7 +202,9 @@ class VersionReader {
   }
 
   #addGap(reason: string): void {
-    this.found.gaps.push({ kind: 'unread', reason: reason.replaceAll('\0', '') })
+    const gap: Gap = { kind: 'unread', reason: reason.replaceAll('\0', '') }
+    // Every file after the end of the budget has the same gap.
+    if (this.found.gaps.at(-1)?.reason !== gap.reason) this.found.gaps.push(gap)
   }
 }
 

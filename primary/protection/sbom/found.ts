@@ -14,7 +14,7 @@ import type { SbomComponent } from './sbom.js'
 export interface SbomSource {
   view: CatalogueView
   format: Format
-  inventory: Pick<Inventory, 'layers' | 'named'>
+  inventory: Pick<Inventory, 'layers' | 'named' | 'filesOf'>
   ecosystems: readonly Format[]
   turn: LargeSbomTurn
   signal: AbortSignal

@@ -1,13 +1,22 @@
 /** Lists the packages inside the files of a package, such as the libraries in a war. Nothing is fetched from upstreams. */
+
+import { holderOf } from '../../../protocol/catalogue/holder.js'
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
-import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
+import type { PackageFile } from '../../../protocol/records/files.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { VersionFile } from '../../packages/repositories/version-files.js'
+import { hasFilesElsewhere, inFolder, NO_FILE } from '../inventory/file-choice.js'
 import { imageBudget } from '../inventory/image-budget.js'
 import { inventoryOf, type PackageInImage } from '../inventory/image-inventory.js'
 import { withoutItself } from '../inventory/itself.js'
-import { NO_FILE } from '../inventory/version-inventory.js'
 import { componentsOf, orGap, type SbomSource } from './found.js'
 import type { SbomComponent } from './sbom.js'
+
+interface PackedFiles {
+  files: Omit<VersionFile, 'addedAt'>[]
+  gaps: string[]
+}
 
 /** More packages than this make a large SBOM. */
 const LARGE = 5000
@@ -21,17 +30,12 @@ export async function packedContents(
 ): Promise<SbomComponent[]> {
   const { view, format, inventory, turn, signal } = source
   const held = view.repository.held()
-  const stored: RecordedFile[] = []
-  for (const file of files) {
-    const found = 'offered' in file ? await held.file(file.path).catch(ignoreRefusal) : file
-    if (found) stored.push(found)
-  }
-  if (stored.length === 0) gaps.push(NO_FILE)
+  const chosen = await (hasFilesElsewhere(format) ? filesElsewhere(source, record) : storedAmong(source, files))
+  gaps.push(...chosen.gaps)
   const budget = imageBudget()
   let packages: PackageInImage[] = []
-  for (const file of stored) {
+  for (const { file, name, folder } of chosen.files) {
     signal.throwIfAborted()
-    const name = file.path.slice(file.path.lastIndexOf('/') + 1)
     const read = () =>
       orGap(
         gaps,
@@ -41,8 +45,24 @@ export async function packedContents(
     const found = await inventoryOf([file.digest], read, budget, name)
     for (const gap of found.gaps) gaps.push(gap)
     const names = [record, { package: record.package, version: label }]
-    packages = packages.concat(withoutItself(format, found.packages, names, file.digest))
+    packages = packages.concat(inFolder(folder, withoutItself(format, found.packages, names, file.digest)))
   }
   if (packages.length > LARGE) await turn.wait()
   return componentsOf(source, packages, { root: '' })
+}
+
+async function storedAmong({ view }: SbomSource, named: readonly PackageFile[]): Promise<PackedFiles> {
+  const files: PackedFiles['files'] = []
+  for (const one of named) {
+    const file = 'offered' in one ? await view.repository.held().file(one.path).catch(ignoreRefusal) : one
+    if (file) files.push({ file, name: file.path.slice(file.path.lastIndexOf('/') + 1), folder: '' })
+  }
+  return { files, gaps: files.length === 0 ? [NO_FILE] : [] }
+}
+
+async function filesElsewhere({ view, format, inventory }: SbomSource, record: VersionRecord): Promise<PackedFiles> {
+  const { files, gaps } = await inventory.filesOf(await holderOf(view, record), format, record)
+  const visible = files.filter(({ file }) => view.maySeeMetadata(file.path))
+  const hidden = visible.length < files.length ? ['The version has files that you may not see'] : []
+  return { files: visible, gaps: [...gaps, ...hidden] }
 }

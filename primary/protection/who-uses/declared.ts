@@ -11,19 +11,19 @@ import type { DeclaredDependencies, DependencyGap, DependencySource } from '../.
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { FileRecord, VersionRecord } from '../../../protocol/records/packages.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
-import { recordedFiles } from '../../../protocol/retention.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { extended } from '../../../protocol/runtime/extended.js'
 import { readLockFile } from '../../fleet/lock-file.reader.js'
+import { versionFiles } from '../../packages/repositories/version-files.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
 import { type DependencyRow, type DependencyRowDetails, type DependentVersion, isStorable } from './dependency-table.js'
 
 export interface DeclaredParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'repositories'>
+  metadata: Pick<Metadata, 'repositories' | 'file' | 'files' | 'package'>
   /** Opens a repository without its rules. */
   recorded: (record: RepositoryRecord) => SingleRepository
   ending: AbortSignal
@@ -167,18 +167,10 @@ function othersLike({ metadata }: DeclaredParts, own: RepositoryRecord): Reposit
   return [...others.filter(({ type }) => type === 'remote'), ...others.filter(({ type }) => type === 'local')]
 }
 
-/** The listing of an upstream does not tell which files are cached. */
 async function storedFiles(
-  { pool }: DeclaredParts,
+  parts: DeclaredParts,
   { repository, format, key, record }: DeclaringVersion,
 ): Promise<RecordedFile[]> {
-  if (repository.type !== 'remote') return record ? recordedFiles(record) : []
-  const revisions = format.grammar?.revisions?.(key)
-  const { rows } = await pool.query<{ name: string; value: string }>(
-    `select name, value from record where kind = 'file' and until is null and scope = $1
-     and value::json ->> 'package' = $2 and ($3::text is null or value::json ->> 'version' = $3)
-     and value not like '%"removedAt":%' order by name`,
-    revisions === undefined ? [key.scope, key.package, key.version] : [key.scope, revisions, null],
-  )
-  return rows.map(({ name, value }) => ({ ...(JSON.parse(value) as FileRecord), path: name }))
+  const [found] = await versionFiles(parts, { repository, format }, [record ?? key])
+  return found?.stored.map(({ file }) => file) ?? []
 }

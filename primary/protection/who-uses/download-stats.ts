@@ -31,11 +31,15 @@ export interface VersionDownloader {
 /** The scopes under which a repository's downloads are counted: its own, and those of virtual repositories and snapshots. */
 export type CountedScopes = (use: FoundUse) => DownloadWay[]
 
-/** The files of each package are read once, however many of its versions are asked about. */
+/** Stands for every version of a package that holds revisions. No format has such a version. */
+const ALL_REVISIONS = '/'
+/** The files of each package are read once, however many of its versions are asked about. The parameters come from `fileOwnersOf`. */
 const FILES = `unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(s, p, v, i)
   join (
-    select * from (select distinct s, p from unnest($1::text[], $2::text[]) as t(s, p)) as package cross join lateral (
-      select name as path, digest, value::json ->> 'version' as v from record
+    select * from (
+      select distinct s, p, v = '${ALL_REVISIONS}' as is_whole from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v)
+    ) as package cross join lateral (
+      select name as path, digest, case when is_whole then '${ALL_REVISIONS}' else value::json ->> 'version' end as v from record
       where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p offset 0) as file offset 0
   ) as file using (s, p, v)`
 const FILES_WITH_WAYS = `${FILES} join (
@@ -105,7 +109,7 @@ export async function pathsOf(
 ): Promise<{ path: string; version: number }[]> {
   if (stored.length === 0) return []
   const text = `select path, (i - 1)::int as version from ${FILES}`
-  const { rows } = await pool.query<{ path: string; version: number }>(text, columnsOf(stored))
+  const { rows } = await pool.query<{ path: string; version: number }>(text, fileOwnersOf(stored))
   return rows
 }
 
@@ -128,11 +132,21 @@ function unlessBusy(error: unknown): undefined {
   if (!(error instanceof RegistryError && error.kind === 'throttled')) throw error
 }
 
+/** The records that own the files of each version, also of a removed one. */
+function fileOwnersOf(stored: readonly FoundUse[]): string[][] {
+  return columnsOf(
+    stored.map((use) => {
+      const revisions = use.affected.format.grammar?.revisions?.(use)
+      return revisions === undefined ? use : { scope: use.scope, package: revisions, version: ALL_REVISIONS }
+    }),
+  )
+}
+
 function parametersOf(stored: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
   const ofRepositories = new Map(stored.map((use) => [use.scope, use]))
   const ways = [...ofRepositories].flatMap(([holder, use]) => scopesOf(use).map((way) => ({ ...way, holder })))
   return [
-    ...columnsOf(stored),
+    ...fileOwnersOf(stored),
     ways.map(({ holder }) => holder),
     ways.map(({ scope }) => scope),
     ways.map(({ untilMs }) => (untilMs === STILL_OPEN ? 'infinity' : new Date(untilMs).toISOString().slice(0, 10))),

@@ -16,6 +16,7 @@ import { PostgresLedger } from '../../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../../primary/database/postgres/rows.js'
 import { DECLARED } from '../../../primary/features.js'
 import { Repositories } from '../../../primary/packages/repositories/repositories.js'
+import { versionFiles } from '../../../primary/packages/repositories/version-files.js'
 import { Gate } from '../../../protocol/access/gate.js'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
@@ -75,6 +76,7 @@ describe('a repository in a backup', () => {
         blobs,
         pieceRequests: { fetch: async () => undefined, retry: () => undefined },
         repositories,
+        openSingle: () => assert.fail('nothing is signed'),
       },
       {
         backup,
@@ -143,6 +145,23 @@ describe('a repository in a backup', () => {
     assert.deepEqual(await contents('tools', 'saw'), whole)
     assert.deepEqual((await contents('tools', 'axe')).versions, [['1', 'axe 1']])
     assert.equal((await restore('tools')).restored, 0)
+  })
+
+  it('a file that joined its version later keeps its date in a restored copy', async () => {
+    const { scope } = await repositories.create({ key: 'grown', format: 'npm', type: 'local' }, 'alice')
+    await publish('grown', 'saw', '1', 'handle')
+    const files = [{ path: 'saw/1.blade', ...(await blobs.write(singleChunk(Buffer.from('blade')), { limit: 9 })) }]
+    await commit('grown', { kind: 'add', package: 'saw', version: '1', files })
+    await backUp()
+    await restore('grown', { as: 'grown-copy' })
+    const dates = async (scope = '') => {
+      const version = (await state.version(scope, 'saw', '1')) ?? assert.fail()
+      const holder = { repository: { scope, type: 'local' as const }, format: {} }
+      const [found] = await versionFiles({ pool: database.pool, metadata: state }, holder, [version])
+      return found?.stored.map(({ addedAt }) => addedAt)
+    }
+    assert.equal(new Set(await dates(scope)).size, 2)
+    assert.deepEqual(await dates(state.repository('grown-copy')?.scope), await dates(scope))
   })
 
   it('a restore replaces damaged and missing files of versions that are still listed', async () => {

@@ -1,0 +1,253 @@
+/** No format hides what is inside its versions: the same bundle with malware is planted in each, wherever the format keeps its bytes. */
+import assert from 'node:assert/strict'
+import { after, before, describe, it } from 'node:test'
+import { gzipSync } from 'node:zlib'
+import { formats } from '../../formats/index.js'
+import { assessmentShape } from '../../protocol/api/shapes/assessment.js'
+import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { CONFIG, digestOf, imageOf } from '../formats/oci/images.js'
+import { StagedFleet } from '../releases/staged-fleet.js'
+import { apkOf } from '../support/apk-package.js'
+import { chart } from '../support/chart.js'
+import { type ConanRevision, conanBinary, conanRecipe } from '../support/conan-package.js'
+import { condaOf, condaZip } from '../support/conda-package.js'
+import { crateOf, publishBody } from '../support/crate.js'
+import { ar, controlOf, membersOf } from '../support/debian-package.js'
+import { until } from '../support/fleet.js'
+import { gemOf } from '../support/gem.js'
+import { moduleUrl, moduleZip } from '../support/go-module.js'
+import { lfsPath } from '../support/lfs-object.js'
+import { packed, publishDocument } from '../support/npm-package.js'
+import { PUSH_TYPE, packageOf, pushForm } from '../support/nuget-package.js'
+import { type TestDatabase, testDatabase } from '../support/postgres.js'
+import { FORM_TYPE, metadataOf, uploadForm, wheel } from '../support/python-package.js'
+import { rpmPackage } from '../support/rpm-package.js'
+import { type Entry, tar, tgz } from '../support/tar-writer.js'
+import { providerPath } from '../support/terraform.js'
+import { zip } from '../support/zip-writer.js'
+import { currentAnswer } from './current.js'
+import { affected, archiveOf, imported, osv, wholeEcosystems } from './osv.js'
+
+type Upload = [method: string, path: string, body: string | Uint8Array, type?: string]
+
+/** A tar archive is plain text here, so that every builder of packages takes it. */
+const BUNDLE = String(tar([{ name: 'node_modules/bad/package.json', content: '{"name":"bad","version":"1.0.0"}' }]))
+const inside = (folder = '') => ({ name: `${folder}bundle.tar`, content: BUNDLE })
+const MOSS = { name: 'moss', version: '1.0.0' }
+
+const conanUploads = (...revisions: ConanRevision[]): Upload[] =>
+  revisions.flatMap(({ path, files }) =>
+    files.map(({ name, bytes }): Upload => ['PUT', `${path}/files/${name}`, bytes]),
+  )
+
+function condaWith(name: string, file: Entry): Upload {
+  const index = { name: 'info/index.json', content: JSON.stringify(condaOf({ name }).record) }
+  return ['PUT', `/noarch/${name}-1.0.0-0.conda`, condaZip(`${name}-1.0.0-0`, tar([index]), tar([file]))]
+}
+
+function cpioEntry(name: string, content: string): string {
+  const fields = [1, 0o100644, 0, 0, 1, 0, content.length, 0, 0, 0, 0, name.length + 1, 0]
+  const padded = (text: string) => text.padEnd(4 * Math.ceil(text.length / 4), '\0')
+  return padded(`070701${fields.map((one) => one.toString(16).padStart(8, '0')).join('')}${name}\0`) + padded(content)
+}
+
+/** For each format: the package and version as people name them, and the requests that publish it. */
+const PLANTED: Record<string, () => [name: string, version: string, ...Upload[]]> = {
+  alpine: () => ['moss', '1.0.0', ['PUT', '/edge/main', apkOf({ ...MOSS, content: BUNDLE })]],
+  cargo: () => {
+    const crate = { name: 'moss', vers: '1.0.0' }
+    return ['moss', '1.0.0', ['PUT', '/api/v1/crates/new', publishBody(crate, crateOf(crate, [inside('moss-1.0.0/')]))]]
+  },
+  composer: () => {
+    const manifest = { name: 'composer.json', content: '{"name":"acme/moss","version":"1.0.0"}' }
+    return ['acme/moss', '1.0.0', ['PUT', '/', zip([manifest, inside()])]]
+  },
+  conan: () => {
+    const recipe = conanRecipe('moss/1.0.0/_/_')
+    return ['moss', '1.0.0', ...conanUploads(recipe, conanBinary(recipe, {}, [inside()]))]
+  },
+  conda: () => ['moss', '1.0.0', condaWith('moss', inside())],
+  debian: () => {
+    const [version, control] = membersOf(tgz([{ name: './control', content: controlOf({ package: 'moss' }) }]))
+    const data = { name: 'data.tar.gz', content: gzipSync(tar([inside('./opt/')])) }
+    return ['moss', '1.0', ['PUT', '/pool/stable/main/upload', ar([version, control, data])]]
+  },
+  generic: () => ['bundle.tar', '', ['PUT', '/bundle.tar', BUNDLE]],
+  gitlfs: () => [lfsPath(BUNDLE), '', ['PUT', `/${lfsPath(BUNDLE)}`, BUNDLE]],
+  go: () => {
+    const [module, version] = ['example.com/moss', 'v1.0.0']
+    const bytes = moduleZip({ module, version, files: { 'bundle.tar': BUNDLE } })
+    return [module, version, ['PUT', moduleUrl(module, 'v1.0.0.zip'), bytes]]
+  },
+  helm: () => ['moss', '1.0.0', ['POST', '/api/charts', chart(MOSS, [inside('moss/')])]],
+  huggingface: () => ['acme/moss', 'main', ['PUT', '/acme/moss/resolve/main/tools/bundle.tar', BUNDLE]],
+  maven: () => ['com.example:moss', '1.0.0', ['PUT', '/com/example/moss/1.0.0/moss-1.0.0.zip', zip([inside()])]],
+  npm: () => {
+    const document = publishDocument(MOSS, { tarball: packed(MOSS, [inside('package/')]) })
+    return ['moss', '1.0.0', ['PUT', '/moss', JSON.stringify(document), 'application/json']]
+  },
+  nuget: () => {
+    const form = pushForm(packageOf({ id: 'moss', version: '1.0.0' }, [inside()]))
+    return ['moss', '1.0.0', ['PUT', '/v3/publish/', form, PUSH_TYPE]]
+  },
+  oci: () => [
+    'moss',
+    'latest',
+    ...[CONFIG, BUNDLE].map((blob): Upload => ['POST', `/v2/moss/blobs/uploads/?digest=${digestOf(blob)}`, blob]),
+    ['PUT', '/v2/moss/manifests/latest', imageOf([BUNDLE])],
+  ],
+  pypi: () => {
+    const about = [
+      { name: 'moss-1.0.0.dist-info/METADATA', content: metadataOf(MOSS) },
+      { name: 'moss-1.0.0.dist-info/WHEEL', content: 'Wheel-Version: 1.0\nTag: py3-none-any\n' },
+      { name: 'moss-1.0.0.dist-info/RECORD', content: '' },
+    ]
+    const form = uploadForm({ ...wheel(MOSS), bytes: zip([...about, inside()]) })
+    return ['moss', '1.0.0', ['POST', '/legacy/', form, FORM_TYPE]]
+  },
+  rpm: () => {
+    const payload = cpioEntry('./opt/bundle.tar', BUNDLE) + cpioEntry('TRAILER!!!', '')
+    return ['moss', '1.0-1.noarch', ['PUT', '/moss-1.0-1.noarch.rpm', rpmPackage({ name: 'moss', payload })]]
+  },
+  rubygems: () => ['moss', '1.0.0', ['POST', '/api/v1/gems', gemOf(MOSS, [inside()])]],
+  terraform: () => {
+    const program = { name: 'terraform-provider-moss', content: 'program', mode: 0o100755 }
+    return ['acme/moss', '1.0.0', ['PUT', providerPath('acme/moss'), zip([program, inside()])]]
+  },
+}
+
+describe('malware inside a version', () => {
+  let database: TestDatabase
+  let staged: StagedFleet
+  const api = (method: string, path: string, body?: object) => staged.fleet.api(method, `/api/v1/${path}`, body)
+  const upload = async (key: string, ...uploads: Upload[]) => {
+    for (const [method, path, body, type] of uploads) {
+      const headers = { authorization: staged.fleet.admin, ...(type && { 'content-type': type }) }
+      const init = { method, headers, body: Buffer.from(body) }
+      const reply = await fetch(`${staged.fleet.primaryUrl}/repository/${key}${path}`, init)
+      assert.ok(reply.ok, `${key}${path}: ${await reply.text()}`)
+    }
+  }
+  const assessed = async (key: string, name: string, version: string) => {
+    const query = new URLSearchParams({ package: name, ...(version && { version }) })
+    return assessmentShape.parse(
+      await currentAnswer(() => api('GET', `repositories/${key}/version/assessment?${query}`)),
+    )
+  }
+  const foundIn = async (key: string, name: string, version: string) =>
+    (await assessed(key, name, version)).findings.map(({ id }) => id)
+  /** The answer of who-uses, once everything has been read. */
+  const uses = async (q = 'MAL-2026-1') => {
+    const ask = async () => whoUsesShape.parse(await currentAnswer(() => api('GET', `who-uses?q=${q}&limit=100`)))
+    await ask()
+    await until(
+      async () => (await database.pool.query('select from unread_image where problem is null')).rowCount === 0,
+    )
+    return ask()
+  }
+  const holders = async () => {
+    const { images, containing_packages } = await uses()
+    return [...images, ...containing_packages].map((one) => `${one.repository} ${one.package}`)
+  }
+  const mirror = (key: string, format: string) => {
+    const upstream_url = `${staged.fleet.primaryUrl}/repository/${format}-own`
+    return api('POST', 'repositories', { key, format, repo_type: 'remote', upstream_url })
+  }
+
+  before(async () => {
+    database = await testDatabase()
+    const primary = { databaseUrl: database.url, readImages: true, upstreamAllow: ['127.0.0.1'] }
+    staged = await StagedFleet.open({ primary })
+    await api('PATCH', 'safeguards', { downloader_days: 30 })
+    for (const { name } of formats) {
+      const [, , ...uploads] = PLANTED[name]?.() ?? []
+      await api('POST', 'repositories', { key: `${name}-own`, format: name, is_public: true })
+      await upload(`${name}-own`, ...uploads)
+    }
+    const malware = [
+      osv('MAL-2026-1', affected('npm', 'bad', 'introduced:0')),
+      osv('MAL-2026-2', affected('PyPI', 'snake', 'introduced:0')),
+    ]
+    await imported(staged.fleet, 'osv', archiveOf([...wholeEcosystems('npm', 'PyPI', 'ConanCenter'), ...malware]))
+    await staged.stages('s', ['conan', 'conda', 'huggingface'], '--advisories-from critical')
+  })
+  after(async () => {
+    await staged?.fleet.close()
+    await database?.close()
+  })
+
+  for (const { name: format } of formats)
+    it(`the assessment and who-uses find a bundle in the format ${format}`, async () => {
+      const [name, version] = PLANTED[format]?.() ?? assert.fail('This format needs a row in PLANTED')
+      assert.ok((await holders()).includes(`${format}-own ${name}`))
+      assert.deepEqual(await foundIn(`${format}-own`, name, version), ['MAL-2026-1'])
+    })
+
+  it('the SBOMs of a Conan version and of a model list the bundled package', async () => {
+    for (const query of [
+      'conan-own/version/sbom?package=moss&version=1.0.0',
+      'huggingface-own/version/sbom?package=acme/moss&version=main',
+    ])
+      assert.match(JSON.stringify(await api('GET', `repositories/${query}`)), /pkg:npm\/bad@1\.0\.0/)
+  })
+
+  it('a harmless Conan release meets the condition on advisories, and one that gains a bad binary does not', async () => {
+    const recipe = conanRecipe('fern/1.0/_/_')
+    await upload('conan-s1', ...conanUploads(recipe, conanBinary(recipe, { os: 'Linux' })))
+    await staged.admin.run('release create harmless conan-s1/fern@1.0')
+    await staged.admin.run('release promote harmless')
+    assert.ok(!(await holders()).includes('conan-s1 fern'))
+    assert.equal((await assessed('conan-s1', 'fern', '1.0')).outcome, 'clean')
+    await upload('conan-s1', ...conanUploads(conanBinary(recipe, { os: 'Macos' }, [inside()])))
+    assert.ok((await holders()).includes('conan-s1 fern'))
+    await staged.admin.run('release create grown conan-s1/fern@1.0')
+    assert.match(await staged.admin.refused('release promote grown'), /bad@1\.0\.0 in fern@1\.0: MAL-2026-1/)
+  })
+
+  it('Python malware in a conda package or beside a model is found, and keeps the release out of a stage', async () => {
+    const snake = { name: 'snake', version: '1.0.0' }
+    const metadata = { name: 'site-packages/snake-1.0.0.dist-info/METADATA', content: metadataOf(snake) }
+    await upload('conda-s1', condaWith('snake', metadata))
+    await upload('huggingface-s1', ['PUT', `/acme/fern/resolve/main/${wheel(snake).file}`, wheel(snake).bytes])
+    for (const [release, version] of Object.entries({
+      channel: 'conda-s1/snake@1.0.0',
+      model: 'huggingface-s1/acme/fern@main',
+    })) {
+      await staged.admin.run(`release create ${release} ${version}`)
+      assert.match(await staged.admin.refused(`release promote ${release}`), /MAL-2026-2/)
+    }
+  })
+
+  it('a mirrored Conan binary is read when it is cached, and its downloaders are listed', async () => {
+    await mirror('conan-mirror', 'conan')
+    const [, , ...uploads] = PLANTED.conan?.() ?? []
+    for (const [, path] of uploads) assert.equal((await staged.get(`conan-mirror${path}`)).status, 200)
+    assert.ok((await holders()).includes('conan-mirror moss'))
+    assert.deepEqual(await foundIn('conan-mirror', 'moss', '1.0.0'), ['MAL-2026-1'])
+    const { downloaders } = await uses('moss@1.0.0&format=conan')
+    assert.ok(downloaders?.some(({ user }) => user === 'admin'))
+  })
+
+  it('an archive of a mirrored model is a gap until it is cached, and is read then', async () => {
+    await mirror('model-mirror', 'huggingface')
+    assert.equal((await staged.get('model-mirror/api/models/acme/moss')).status, 200)
+    assert.match(
+      JSON.stringify((await uses()).gaps),
+      /in model-mirror: These files are not stored here: tools\/bundle\.tar/,
+    )
+    assert.equal((await staged.get('model-mirror/acme/moss/resolve/main/tools/bundle.tar')).status, 200)
+    assert.ok((await holders()).includes('model-mirror acme/moss'))
+  })
+
+  it('Conan versions and models that an earlier release called empty are read again', async () => {
+    await staged.fleet.stopPrimary()
+    await database.pool.query(`delete from ingredient where kind = 'contains'`)
+    await database.pool.query(
+      `update log_position set notes = replace(notes::text, ' +elsewhere', '')::json where follower = 'inventory'`,
+    )
+    await staged.fleet.startPrimary()
+    const found = await holders()
+    assert.ok(found.includes('conan-own moss') && found.includes('huggingface-own acme/moss'), found.join())
+    assert.ok(!found.includes('npm-own moss'), 'other formats are not read again')
+  })
+})
