@@ -11,6 +11,7 @@ import { TokenUses } from '../protocol/access/uses.js'
 import { observeAdvisories } from '../protocol/advisories/gauges.js'
 import { clientPort, createApp } from '../protocol/app/app.js'
 import { drainPorts } from '../protocol/app/drain.js'
+import { damageSentence } from '../protocol/blobs/packs/damage.js'
 import { Scrubber } from '../protocol/blobs/scrub.js'
 import { Cache } from '../protocol/cache/cache.js'
 import { openCatalogue } from '../protocol/catalogue/open.js'
@@ -125,6 +126,8 @@ async function compose(
   const cache = await Cache.open(join(settings.data, 'cache'), {
     limit: settings.cacheBytes,
     reverifyMs: settings.reverifySeconds * 1000,
+    onDamage: (damage) => log.warn({ damage }, 'a cached blob is damaged'),
+    onPackDamage: (damage) => alarm(`${damageSentence(damage)}; files that the cache has lost are fetched again`),
   })
   life.onClose(() => cache.close())
 

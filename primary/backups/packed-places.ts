@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import { BlobLayout, PACKED_BYTES } from '../../protocol/blobs/layout.js'
 import { type PackedPlace, PackFolder } from '../../protocol/blobs/packs/folder.js'
+import { PackInventory } from '../../protocol/blobs/packs/inventory.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 
 export interface LocatedBlob extends RecordedBlob {
@@ -13,12 +14,12 @@ export interface LocatedBlob extends RecordedBlob {
 }
 
 export class PackedPlaces {
-  readonly #path: string
+  readonly #layout: BlobLayout
   #folder: Promise<PackFolder> | undefined
 
   /** `data`: the folder of the primary. */
   constructor(data: string) {
-    this.#path = new BlobLayout(join(data, 'store')).packs
+    this.#layout = new BlobLayout(join(data, 'store'))
   }
 
   async locate(blobs: readonly RecordedBlob[]): Promise<LocatedBlob[]> {
@@ -33,9 +34,11 @@ export class PackedPlaces {
   }
 
   async #load(): Promise<PackFolder> {
-    const folder = new PackFolder(this.#path)
+    const folder = new PackFolder(this.#layout.packs)
+    const inventory = new PackInventory(this.#layout.inventory)
     try {
-      await folder.load()
+      await inventory.load()
+      await folder.load({ expected: inventory.expected })
       return folder
     } finally {
       folder.close()

@@ -275,3 +275,8 @@ function ignore(): void {}
 export function isDiskFailure(error: unknown): boolean {
   return error instanceof RegistryError && (error.code.startsWith('disk_') || error.code === 'too_many_files')
 }
+
+/** Whether the disk could not deliver some bytes, as with a bad sector or a wrong checksum of the file system. */
+export function isUnreadable(error: unknown): boolean {
+  return ['EIO', 'EBADMSG'].includes(codeOf(diskError(error).cause))
+}

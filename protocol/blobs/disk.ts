@@ -11,6 +11,7 @@ import { BufferedBytes, openBytes, type Reading, readyBytes } from './disk-bytes
 import { type BlobDamage, Healing, type Repair } from './healing.js'
 import { PACKED_BYTES } from './layout.js'
 import { OpenFiles } from './open-files.js'
+import type { PackDamage } from './packs/damage.js'
 import { PartialBlob } from './partial.js'
 import type { BlobPiece } from './piece.js'
 import { RecentBlobs } from './recent.js'
@@ -184,6 +185,20 @@ export class DiskBlobs implements ContentStore {
   /** Disk space that packs may go on taking beyond the size of their blobs. */
   get overheadBytes(): number {
     return this.#shelf.packs.usage.overheadBytes
+  }
+
+  /** The packs that the start found damaged or missing. */
+  get damagedPacks(): readonly PackDamage[] {
+    return this.#shelf.packs.damage
+  }
+
+  packOf(digest: Digest): string | undefined {
+    return this.#shelf.packs.packOf(digest)
+  }
+
+  /** Call this once nothing that `damagedPacks` have lost is needed, or all of it was written again. */
+  async acceptDamage(): Promise<void> {
+    await this.#running.run(() => this.#shelf.packs.acceptDamage())
   }
 
   /** Gives the space of deleted small blobs back now, instead of some seconds later. */

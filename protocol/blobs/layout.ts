@@ -3,6 +3,7 @@
  *
  *     packs/<number>-<16 hex>  many blobs of up to 256 KiB (packs/format.ts)
  *     packs/spare              room for compacting packs on a full disk
+ *     inventory/<pack's name>  says that the pack should exist, and how long it is (packs/inventory.ts)
  *     blobs/ab/ab12…           any other blob, named by its SHA-256 (64 hex), in a folder named by the first two digits. Earlier
  *                              releases kept small blobs here, too, and these stay
  *     blobs/ab/ab12….tree      its leaf hashes, 32 bytes each; only for blobs over 256 KiB, and created again when missing
@@ -24,6 +25,7 @@ export const PACKED_BYTES = 256 * 1024
 
 export class BlobLayout {
   readonly packs: string
+  readonly inventory: string
   readonly blobs: string
   readonly incoming: string
   readonly uploads: string
@@ -32,6 +34,7 @@ export class BlobLayout {
 
   constructor(root: string) {
     this.packs = join(root, 'packs')
+    this.inventory = join(root, 'inventory')
     this.blobs = join(root, 'blobs')
     this.incoming = join(root, 'incoming')
     this.uploads = join(root, 'uploads')

@@ -27,7 +27,7 @@ export interface ScrubOptions {
   /** Reports progress. */
   onBytes?: (bytes: number) => void
   /** Called whenever all blobs that were taken from `blobs` so far are checked and counted. */
-  onChecked?: () => void
+  onChecked?: () => void | Promise<void>
   signal: AbortSignal
 }
 
@@ -72,7 +72,7 @@ export async function scrub(options: ScrubOptions): Promise<ScrubResult> {
     await Promise.allSettled(checks)
     await Promise.all(checks)
     signal.throwIfAborted()
-    options.onChecked?.()
+    await options.onChecked?.()
   }
   return done
 }

@@ -53,18 +53,21 @@ export class Shelf {
     const durability = {
       syncBytes: (descriptor: number) => this.syncBytes(descriptor),
       syncNames: () => this.folder(this.layout.packs).sync(),
+      syncInventory: () => this.folder(this.layout.inventory).sync(),
       refuseAfterFailure: () => this.#refuseAfterFailure(),
     }
-    this.packs = new Packs(this.layout.packs, durability, options)
+    this.packs = new Packs(this.layout, durability, options)
   }
 
   /** Creates the folders and deletes files that a crash left in incoming/. */
   async start(): Promise<void> {
-    const { blobs, packs, incoming, uploads } = this.layout
+    const { blobs, packs, inventory, incoming, uploads } = this.layout
     try {
       let made = false
       for (const folder of this.#usesPacks ? [blobs, packs, incoming, uploads] : [blobs, incoming, uploads])
         made = (await mkdir(folder, { recursive: true, mode: 0o750 })) !== undefined || made
+      // A store of an earlier version must also start on a disk without room for this folder.
+      if (this.#usesPacks) await mkdir(inventory, { mode: 0o750 }).catch(() => undefined)
       // Sync even if nothing was created: a process that was killed may have created folders without syncing them.
       for (const folder of made ? [blobs, this.#root, dirname(this.#root)] : [blobs, this.#root])
         await this.#syncOnce(folder)

@@ -80,6 +80,8 @@ export interface ListedBlob {
 export interface ContentStore extends Blobs {
   /** Throws `unavailable` if the service that keeps the bytes cannot be used. Absent: there is none but the machine's disk. */
   probe?(): Promise<void>
+  /** The name of the pack that holds a blob, or of the damaged one that held it. Absent: the store has no packs. */
+  packOf?(digest: Digest): string | undefined
   /** Leaf hashes, 32 bytes each, verified against the root. Throws `corrupt`, `unavailable`. */
   leaves(stored: StoredBlob): Promise<Uint8Array>
   /** Reads a blob from where it is kept, hashing all its bytes and repairing them if possible. Throws `unavailable`, `corrupt`. */

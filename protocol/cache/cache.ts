@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { isDiskFailure } from '../blobs/descriptor.js'
 import { DiskBlobs, type DiskBlobsOptions } from '../blobs/disk.js'
 import type { Repair } from '../blobs/healing.js'
+import type { PackDamage } from '../blobs/packs/damage.js'
 import type { PartialBlob } from '../blobs/partial.js'
 import type { Bytes, WriteOptions } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
@@ -26,6 +27,8 @@ export interface CacheOptions extends Omit<DiskBlobsOptions, 'repair'> {
   limit: number
   /** Returns how many more bytes the disk has for the cache. Default: `spareRoom`. */
   spare?: () => number
+  /** Called at the start for each damaged pack. What it has lost is fetched again, like any blob that the cache lacks. */
+  onPackDamage?: (damage: PackDamage) => void
 }
 
 /** Room for one blob. It ends with `keep` once the blob is stored, or with `release`. */
@@ -79,6 +82,8 @@ export class Cache {
   static async open(folder: string, options: CacheOptions): Promise<Cache> {
     const cache = new Cache(folder, options)
     await cache.disk.start()
+    for (const damage of cache.disk.damagedPacks) options.onPackDamage?.(damage)
+    await cache.disk.acceptDamage().catch(cache.#onFault)
     await cache.#load()
     cache.#timers.push(
       setInterval(() => void cache.#save(), SAVE_MS).unref(),

@@ -10,13 +10,16 @@ import { failpoint } from '../../runtime/failpoint.js'
 import { closeFile, createFile } from '../descriptor.js'
 import type { PackFolder } from './folder.js'
 import type { NewRecord } from './format.js'
+import type { PackInventory } from './inventory.js'
 import type { Pack, SyncBytes } from './pack.js'
 
-/** How the store makes things durable. After a sync has failed, all three throw. */
+/** How the store makes things durable. After a sync has failed, all of these throw. */
 export interface Durability {
   syncBytes: SyncBytes
   /** Syncs the names in the folder of the packs. */
   syncNames(): Promise<void>
+  /** Syncs the names in the folder of the inventory. */
+  syncInventory(): Promise<void>
   refuseAfterFailure(): void
 }
 
@@ -27,9 +30,11 @@ const PACK_RECORDS = 32_768
 export class PackAppender {
   readonly #folder: PackFolder
   readonly #durability: Durability
+  readonly #inventory: PackInventory
   #current: Pack | undefined
 
-  constructor(folder: PackFolder, durability: Durability) {
+  constructor(folder: PackFolder, inventory: PackInventory, durability: Durability) {
+    this.#inventory = inventory
     this.#folder = folder
     this.#durability = durability
   }
@@ -53,6 +58,7 @@ export class PackAppender {
     try {
       const entries = await pack.append(records, (descriptor) => this.#sync(descriptor))
       this.#folder.index.add(pack, entries, first)
+      await this.#inventory.note(pack, entries, first)
     } catch (error) {
       await pack.cut(first).catch(() => this.retire())
       throw error
@@ -77,6 +83,7 @@ export class PackAppender {
     failpoint('pack-created')
     await this.#durability.syncNames()
     this.#folder.packs.set(pack.number, pack)
+    await this.#inventory.note(pack)
     return pack
   }
 }

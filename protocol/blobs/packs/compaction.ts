@@ -11,6 +11,7 @@ import { removeFile } from '../descriptor.js'
 import type { PackAppender } from './appending.js'
 import type { PackFolder } from './folder.js'
 import { blobAt, digestOfBytes, HEADER_BYTES, type NewRecord } from './format.js'
+import type { PackInventory } from './inventory.js'
 import type { Pack } from './pack.js'
 
 /** Waste is tolerated up to this share of the live bytes, so that a freed byte costs at most four copied ones. */
@@ -31,13 +32,15 @@ export function stepsToFree(bytes: number): number {
 export class Compaction {
   readonly #folder: PackFolder
   readonly #appender: PackAppender
+  readonly #inventory: PackInventory
   readonly #spare: string
   /** Packs that could not be read or cut, and are left as they are. */
   readonly #stuck = new WeakSet<Pack>()
   #emptying: Pack | undefined
   #hasSpare = false
 
-  constructor(folder: PackFolder, appender: PackAppender) {
+  constructor(folder: PackFolder, inventory: PackInventory, appender: PackAppender) {
+    this.#inventory = inventory
     this.#folder = folder
     this.#appender = appender
     this.#spare = `${folder.path}/spare`
@@ -55,12 +58,13 @@ export class Compaction {
 
   /** Does one step; false if there is nothing to do. Without `mayMove`, it only removes packs that hold nothing. */
   async step(mayMove: boolean): Promise<boolean> {
-    const packs = [...this.#folder.packs.values()].filter((pack) => !this.#stuck.has(pack))
+    const packs = [...this.#folder.packs.values()].filter((pack) => !this.#stuck.has(pack) && !pack.problem)
     const pack = packs.find(({ liveCount }) => liveCount === 0) ?? (mayMove ? this.#choose(packs) : undefined)
     if (!pack) return false
     if (pack === this.#appender.current) this.#appender.retire()
     if (pack.liveCount > 0) await this.#moveLast(pack)
     else {
+      await this.#inventory.release(pack.name)
       await this.#orStuck(pack, () => pack.remove())
       this.#folder.packs.delete(pack.number)
     }
@@ -94,6 +98,7 @@ export class Compaction {
     const { first, records } = await this.#orStuck(pack, () => lastRecords(pack))
     if (records.length > 0) await this.#append(records)
     failpoint('records-moved')
+    await this.#inventory.release(pack.name)
     await this.#orStuck(pack, () => pack.cut(first))
     failpoint('pack-cut')
   }

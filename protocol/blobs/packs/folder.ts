@@ -8,8 +8,8 @@ import { RegistryError } from '../../errors.js'
 import type { Digest } from '../../records/files.js'
 import { diskError } from '../descriptor.js'
 import { PackDescriptors } from './descriptors.js'
-import { HEADER_BYTES } from './format.js'
-import { isPackName, newPackName, Pack } from './pack.js'
+import { HEADER_BYTES, type PackExtent } from './format.js'
+import { isPackName, newPackName, numberOfPack, Pack } from './pack.js'
 import { type PackedRecord, RecordIndex } from './record-index.js'
 
 /** Where the bytes of a blob lie. */
@@ -22,7 +22,8 @@ export interface PackedPlace {
 export interface PackLoading {
   /** Leaves out records with wrong bytes in packs that are not sealed, since a crash may have torn them. */
   verifies?: boolean
-  onUnreadable?: (path: string, cause?: unknown) => void
+  /** The entries of the inventory. */
+  expected?: ReadonlyMap<string, PackExtent>
 }
 
 export class PackFolder {
@@ -37,8 +38,7 @@ export class PackFolder {
     this.path = path
   }
 
-  /** A pack that cannot be read is left alone. */
-  async load({ verifies = false, onUnreadable = () => undefined }: PackLoading = {}): Promise<void> {
+  async load({ verifies = false, expected = new Map() }: PackLoading = {}): Promise<void> {
     let found = await this.#newPacks()
     let records = 0
     for (const pack of found) records += await pack.announcedCount().catch(() => 0)
@@ -48,18 +48,12 @@ export class PackFolder {
         if (pack.number === this.#lastNumber)
           throw new RegistryError('conflict', `Two packs in ${this.path} have the number ${pack.number}`)
         this.#lastNumber = pack.number
-        try {
-          const table = await pack.load(verifies)
-          if (!table) onUnreadable(pack.path)
-          else {
-            this.packs.set(pack.number, pack)
-            this.index.add(pack, table, 0)
-          }
-        } catch (error) {
-          if ((diskError(error).cause as NodeJS.ErrnoException | undefined)?.code !== 'EIO') throw error
-          onUnreadable(pack.path, error)
-        }
+        const table = await pack.load(expected.get(pack.name), verifies)
+        this.packs.set(pack.number, pack)
+        this.index.add(pack, table, 0)
       }
+    // A new pack does not take the number of a lost one, which may be put back.
+    for (const name of expected.keys()) this.#lastNumber = Math.max(this.#lastNumber, numberOfPack(name))
   }
 
   close(): void {

@@ -5,7 +5,7 @@
  *     record    "blob" entry CRC-32(entry) bytes     erased by overwriting all of it with zeros
  *     entry     SHA-256 (32), position of the record (4), size of the blob (4), time of writing in milliseconds (8)
  *     table     the entries of all records, in their order
- *     marks     one byte for each record: 255 if it was erased. A flipped bit cannot turn 0 into that
+ *     marks     one byte for each record: 255 if it was erased. Their checksum is in the inventory (inventory.ts)
  *     trailer   number of records (4), CRC-32(table), "pack"
  *
  * The records alone say everything; the table only saves reading them at the start. Checksums begin with a salt, the random part of the
@@ -31,6 +31,14 @@ const SIZE_AT = 36
 const TIME_AT = 40
 const RECORD_MAGIC = Buffer.from('blob')
 const TRAILER_MAGIC = Buffer.from('pack')
+
+/** What a pack is known to have on the disk. */
+export interface PackExtent {
+  /** Length of the file without table, marks and trailer. */
+  length: number
+  /** undefined: the pack is not sealed. */
+  marksChecksum: number | undefined
+}
 
 export interface NewRecord {
   digest: Digest
@@ -93,7 +101,8 @@ export function entryOf(record: Buffer, position: number, salt: number): Buffer 
 }
 
 export function isZeros(bytes: Uint8Array): boolean {
-  return bytes.every((byte) => byte === 0)
+  // Each byte is compared with the next one, which is many times as fast as a loop.
+  return !bytes[0] && Buffer.compare(bytes.subarray(1), bytes.subarray(0, -1)) === 0
 }
 
 export function digestOfBytes(bytes: Uint8Array): Digest {

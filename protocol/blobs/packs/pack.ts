@@ -7,8 +7,9 @@ import { closeSync, constants, openSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import type { Digest } from '../../records/files.js'
-import { closeFile, createFile, diskError, removeFile, truncateFile, writeFully } from '../descriptor.js'
+import { closeFile, createFile, diskError, isUnreadable, removeFile, truncateFile, writeFully } from '../descriptor.js'
 import type { ListedBlob } from '../store.js'
+import type { PackProblem } from './damage.js'
 import type { PackDescriptors } from './descriptors.js'
 import {
   blobAt,
@@ -21,21 +22,20 @@ import {
   encodeRecords,
   entryAt,
   entryOf,
-  footerLength,
   HEADER_BYTES,
   isZeros,
   type NewRecord,
+  type PackExtent,
   positionAt,
-  scanRecords,
   sizeAt,
   TRAILER_BYTES,
 } from './format.js'
+import { announcedFooter, loadPack, type PackFile, readToEnd } from './loading.js'
 
 /** Makes the bytes of a file durable. */
 export type SyncBytes = (descriptor: number) => Promise<void>
 
 const NAME = /^\d{10}-[0-9a-f]{16}$/
-const SCAN_BYTES = 1024 * 1024
 
 export function isPackName(name: string): boolean {
   return NAME.test(name)
@@ -58,6 +58,7 @@ function nameOf(number: number, salt: string): string {
 }
 
 export class Pack {
+  readonly name: string
   readonly path: string
   /** Later packs have higher numbers. */
   readonly number: number
@@ -70,6 +71,8 @@ export class Pack {
   liveBytes = 0
   /** For each record, a checksum of its bytes from when they were last verified (reading.ts). */
   checks: Uint32Array = new Uint32Array(0)
+  /** What was wrong when the pack was loaded (damage.ts). */
+  problem: PackProblem | undefined
   readonly #salt: number
   readonly #descriptors: PackDescriptors
   #positions: Uint32Array = new Uint32Array(0)
@@ -78,8 +81,11 @@ export class Pack {
   /** undefined: the pack is sealed, so the table is in the file. */
   #table: Buffer | undefined = Buffer.alloc(0)
   #hasNewMarks = false
+  /** The checksum of the marks in the file. */
+  #marksChecksum: number | undefined
 
   constructor(folder: string, name: string, descriptors: PackDescriptors) {
+    this.name = name
     this.path = `${folder}/${name}`
     this.number = numberOfPack(name)
     this.#salt = crc32(name.slice(11))
@@ -89,6 +95,10 @@ export class Pack {
   /** Whether `seal` has nothing to write. */
   get isSealed(): boolean {
     return this.#table === undefined && !this.#hasNewMarks
+  }
+
+  get extent(): PackExtent {
+    return { length: this.end, marksChecksum: this.#table ? undefined : this.#marksChecksum }
   }
 
   /** Whether somebody has removed or replaced the file, which this process still reads. */
@@ -116,26 +126,20 @@ export class Pack {
 
   /** The number of records that the end of an existing pack announces, without any check; 0 if it is not sealed. */
   async announcedCount(): Promise<number> {
-    return Math.floor(((await this.#lengths()).length ?? 0) / (ENTRY_BYTES + 1))
+    return Math.floor(((await announcedFooter(await this.#file())) ?? 0) / (ENTRY_BYTES + 1))
   }
 
-  /** Reads an existing pack, and returns its table. undefined: the file holds something, but no record that can be read. */
-  async load(verifies: boolean): Promise<Buffer | undefined> {
-    const { size, length } = await this.#lengths()
-    const footer = length && decodeFooter(await this.#read(size - length, length), this.#salt)
-    if (length && footer) {
-      this.#table = undefined
-      this.end = size - length
-      this.#note(footer.table)
-      for (let at = footer.marks.indexOf(ERASED); at >= 0; at = footer.marks.indexOf(ERASED, at + 1)) this.drop(at)
-      this.#hasNewMarks = false
-      return footer.table
-    }
-    const bytes = await this.#readAll()
-    const table = await scanRecords(bytes, this.#salt, verifies)
-    this.end = bytes.length
+  /** Reads an existing pack, and returns its table. */
+  async load(expected: PackExtent | undefined, verifies: boolean): Promise<Buffer> {
+    const { table, erased, extent, problem } = await loadPack(await this.#file(), expected, verifies)
+    if (extent.marksChecksum !== undefined) this.#table = undefined
+    this.end = extent.length
+    this.#marksChecksum = extent.marksChecksum
+    this.problem = problem
     this.#note(table)
-    return table.length > 0 || isZeros(bytes) ? table : undefined
+    for (const ordinal of erased) this.drop(ordinal)
+    this.#hasNewMarks = problem !== undefined
+    return table
   }
 
   /** The bytes of a blob, unverified. They are shorter if the file is. */
@@ -175,8 +179,12 @@ export class Pack {
 
   async table(): Promise<Buffer> {
     if (this.#table) return this.#table.subarray(0, this.count * ENTRY_BYTES)
-    const footer = await this.#read(this.end, this.count * (ENTRY_BYTES + 1) + TRAILER_BYTES)
-    return decodeFooter(footer, this.#salt)?.table ?? this.#tableFromRecords()
+    const footer = await this.#read(this.end, this.count * (ENTRY_BYTES + 1) + TRAILER_BYTES).catch(
+      (error: unknown) => {
+        if (!isUnreadable(error)) throw error
+      },
+    )
+    return (footer && decodeFooter(footer, this.#salt)?.table) || this.#tableFromRecords()
   }
 
   /** The records are durable when this returns their entries. After an error they do not count, and `cut` removes what was written. */
@@ -229,7 +237,10 @@ export class Pack {
       if (!table) return writeFully(descriptor, marks, this.end + this.count * ENTRY_BYTES)
       await truncateFile(descriptor, this.end)
       await writeFully(descriptor, encodeFooter(table, marks, this.#salt), this.end)
+      // The inventory is going to say that the table is there.
+      await sync(descriptor)
     })
+    this.#marksChecksum = crc32(marks)
     this.#table = undefined
     this.#hasNewMarks = false
     this.#resize(this.count)
@@ -247,7 +258,7 @@ export class Pack {
 
   /** Writes a detached pack again, unless another file has its name. After an error it stays detached, and can still be read. */
   async reattach(sync: SyncBytes): Promise<void> {
-    const bytes = await this.#readAll()
+    const bytes = await readToEnd((position, length) => this.#read(position, length))
     const created = await createFile(this.path)
     if (created !== undefined)
       try {
@@ -267,15 +278,12 @@ export class Pack {
     this.#descriptors.forget(this.path)
   }
 
-  /** The size of the file, and the length of what its last bytes call its footer. */
-  async #lengths(): Promise<{ size: number; length: number | undefined }> {
+  async #file(): Promise<PackFile> {
     const { size } = await stat(this.path).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return { size: 0 }
       throw diskError(error)
     })
-    const length =
-      size < TRAILER_BYTES ? undefined : footerLength(await this.#read(size - TRAILER_BYTES, TRAILER_BYTES))
-    return { size, length: length !== undefined && length <= size ? length : undefined }
+    return { size, salt: this.#salt, read: (position, length) => this.#read(position, length) }
   }
 
   #note(entries: Buffer): void {
@@ -319,14 +327,6 @@ export class Pack {
     }
     this.#table = table
     return table
-  }
-
-  /** Reads until the file ends, since another process may be appending to it. */
-  async #readAll(): Promise<Buffer> {
-    const chunks: Buffer[] = []
-    do chunks.push(await this.#read(chunks.length * SCAN_BYTES, SCAN_BYTES))
-    while (chunks.at(-1)?.length === SCAN_BYTES)
-    return Buffer.concat(chunks)
   }
 
   #read(position: number, length: number): Promise<Buffer> {

@@ -7,24 +7,30 @@
  *   damaged bytes.
  * - A record is destroyed only if its blob is deleted, or after a later record of the blob is synced.
  * - After a crash, a blob may have several records. Any intact one is read, and deleting the blob erases all of them.
+ * - A start compares the packs with the inventory, and reports damage (damage.ts).
  */
+import { rename } from 'node:fs/promises'
 import { setImmediate } from 'node:timers/promises'
 import type { Digest, StoredBlob } from '../../records/files.js'
 import { failpoint } from '../../runtime/failpoint.js'
 import { SerialQueue } from '../../runtime/turn.js'
 import { BlockingReads } from '../blocking-reads.js'
+import { isUnreadable } from '../descriptor.js'
+import type { BlobLayout } from '../layout.js'
 import type { ListedBlob } from '../store.js'
 import { type Durability, PackAppender } from './appending.js'
 import { Compaction, stepsToFree } from './compaction.js'
+import type { PackDamage } from './damage.js'
 import { PackFolder } from './folder.js'
 import { blobAt, digestOfBytes, ENTRY_BYTES, HEADER_BYTES, OVERHEAD_BYTES } from './format.js'
+import { PackInventory } from './inventory.js'
 import { renumberDuplicates } from './numbering.js'
 import type { Pack } from './pack.js'
 import type { PackedRecord } from './record-index.js'
 import { RecordVerifier, type VerifyingOptions } from './verifying.js'
 
 export interface PacksOptions extends VerifyingOptions {
-  /** Receives errors of background work, and of packs that cannot be read. */
+  /** Receives errors of background work. */
   onFault: (error: unknown) => void
 }
 
@@ -49,6 +55,7 @@ const REATTACH_MS = 10_000
 
 export class Packs {
   readonly #folder: PackFolder
+  readonly #inventory: PackInventory
   readonly #durability: Durability
   readonly #appender: PackAppender
   readonly #compaction: Compaction
@@ -62,25 +69,35 @@ export class Packs {
   #deletions: Batch<Deletion, boolean[]> | undefined
   #compacting: Promise<void> | undefined
   #timer: NodeJS.Timeout | undefined
+  #damage: PackDamage[] = []
+  /** Tells which damaged pack held a blob. */
+  #formerPack: ((digest: Digest) => string | undefined) | undefined
   #listings = 0
   #isClosed = false
 
-  constructor(path: string, durability: Durability, options: PacksOptions) {
-    this.#folder = new PackFolder(path)
+  constructor(layout: Pick<BlobLayout, 'packs' | 'inventory'>, durability: Durability, options: PacksOptions) {
+    this.#folder = new PackFolder(layout.packs)
+    this.#inventory = new PackInventory(layout.inventory, durability.syncInventory)
     this.#durability = durability
-    this.#appender = new PackAppender(this.#folder, durability)
-    this.#compaction = new Compaction(this.#folder, this.#appender)
+    this.#appender = new PackAppender(this.#folder, this.#inventory, durability)
+    this.#compaction = new Compaction(this.#folder, this.#inventory, this.#appender)
     this.#verifier = new RecordVerifier(options)
     this.#onFault = options.onFault
     this.#now = options.now
   }
 
   async start(): Promise<void> {
-    if (await renumberDuplicates(this.#folder.path)) await this.#durability.syncNames()
-    await this.#folder.load({
-      verifies: true,
-      onUnreadable: (path, cause) => this.#onFault(new Error(`The pack ${path} cannot be read`, { cause })),
+    await this.#inventory.load()
+    if (await renumberDuplicates(this.#folder.path, this.#inventory)) await this.#durability.syncNames()
+    const { expected } = this.#inventory
+    await this.#folder.load({ verifies: true, expected })
+    const found = new Map([...this.#folder.packs.values()].map(({ name, problem }) => [name, problem]))
+    this.#damage = [...new Set([...expected.keys(), ...found.keys()])].sort().flatMap((pack) => {
+      const problem = found.has(pack) ? found.get(pack) : 'missing'
+      return problem ? { pack, problem } : []
     })
+    if (this.#damage.length > 0)
+      this.#formerPack = await this.#inventory.contentsOf(this.#damage.map(({ pack }) => pack))
     // This also syncs the records that a killed process left in the system's memory, before anybody relies on them.
     await this.#sealAll()
     if (this.#folder.packs.size > 0) this.#planUpkeep()
@@ -92,6 +109,35 @@ export class Packs {
     await this.#queue.run(async () => this.#appender.retire())
     await this.#sealAll()
     this.#folder.close()
+  }
+
+  /** What the start has found, until it is accepted. */
+  get damage(): readonly PackDamage[] {
+    return this.#damage
+  }
+
+  /** The name of the pack that holds a blob, or of the damaged one that held it. */
+  packOf(digest: Digest): string | undefined {
+    return this.#folder.index.find(digest)[0]?.pack.name ?? this.#formerPack?.(digest)
+  }
+
+  /** Gives up what damaged packs have lost, and takes them into use again. A file without a readable record is set aside, not deleted. */
+  async acceptDamage(): Promise<void> {
+    if (this.#damage.length === 0) return
+    await this.#queue.run(async () => {
+      for (const { pack } of this.#damage) await this.#inventory.release(pack)
+      for (const pack of this.#folder.packs.values()) {
+        if (pack.problem === 'unreadable' && pack.count === 0) {
+          await rename(pack.path, `${pack.path}.damaged`).catch(this.#onFault)
+          this.#folder.packs.delete(pack.number)
+        }
+        pack.problem = undefined
+      }
+      this.#damage = []
+      this.#formerPack = undefined
+    })
+    await this.#sealAll()
+    this.#planUpkeep()
   }
 
   /** Total size of the blobs, and the disk space that they may go on taking beyond that. */
@@ -199,7 +245,9 @@ export class Packs {
       const ordinals = Array.from({ length: pack.count }, (_, ordinal) => ordinal)
       await keep(ordinals.filter((ordinal) => pack.isLive(ordinal)).map((ordinal) => blobAt(table, ordinal)))
       failpoint('pack-unpacked')
-      await pack.remove()
+      await this.#inventory.release(pack.name)
+      // Bytes that could not be read may still be of use to somebody.
+      if (pack.problem !== 'unreadable') await pack.remove()
       this.#folder.packs.delete(pack.number)
     }
   }
@@ -268,10 +316,17 @@ export class Packs {
   /** Returns the first result for a record that may hold the blob. */
   async #look<T>(digest: Digest, at: (record: PackedRecord) => Promise<T | undefined>): Promise<T | undefined> {
     const attempt = async (records: readonly PackedRecord[]): Promise<T | undefined> => {
-      for (const record of records) {
-        const result = await at(record)
-        if (result !== undefined) return result
-      }
+      let failure: unknown
+      for (const record of records)
+        try {
+          const result = await at(record)
+          if (result !== undefined) return result
+        } catch (error) {
+          // A later record may have replaced one in a bad sector.
+          if (!isUnreadable(error)) throw error
+          failure = error
+        }
+      if (failure) throw failure
       return undefined
     }
     const records = this.#folder.index.find(digest)
@@ -294,12 +349,19 @@ export class Packs {
     await this.#queue.run(async () => this.#isClosed || this.#compaction.keepSpare())
   }
 
-  /** A pack that cannot be sealed loses nothing: the next start reads its records. */
+  /** Seals packs, and brings the inventory up to date. A pack that cannot be sealed loses nothing: the next start reads its records. */
   async #sealAll(): Promise<void> {
     const isDue = (pack: Pack): boolean =>
-      !pack.isSealed && pack !== this.#appender.current && this.#folder.packs.has(pack.number)
+      !(pack.isSealed && this.#inventory.knows(pack)) &&
+      !pack.problem &&
+      pack !== this.#appender.current &&
+      this.#folder.packs.has(pack.number)
+    const seal = async (pack: Pack): Promise<void> => {
+      if (!pack.isSealed) await pack.seal(this.#durability.syncBytes)
+      await this.#inventory.note(pack)
+    }
     for (const pack of [...this.#folder.packs.values()].filter(isDue))
-      await this.#queue.run(async () => isDue(pack) && pack.seal(this.#durability.syncBytes)).catch(this.#onFault)
+      await this.#queue.run(async () => isDue(pack) && seal(pack)).catch(this.#onFault)
   }
 }
 
