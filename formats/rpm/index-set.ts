@@ -2,8 +2,9 @@
  * The indexes of a repository: three lists of its packages, what somebody uploaded beside them (extras.ts), and a signed repomd.xml that
  * names all of them with their digests.
  */
-import type { IndexFile, IndexSetSupport, ListFrame } from '../../protocol/format/index-set.js'
+import type { IndexFile, IndexSetSupport, ListFrame, UpstreamSet } from '../../protocol/format/index-set.js'
 import { readExtras, writeExtra } from './extras.js'
+import { joinedExtras, type MemberExtra } from './joined-extras.js'
 import { LISTS, type ListName, listedPackage, writeEntry } from './lists.js'
 import { INDEXES, isMutable } from './name.js'
 import { repomd } from './repomd.js'
@@ -18,6 +19,7 @@ export const indexSets: IndexSetSupport = {
   lists: () => LISTS.map(pathOfList),
   setOf: () => `${INDEXES}/`,
   followsDocument: (path) => path.endsWith('repomd.xml.asc') || !isMutable(path),
+  isOfEachMember: (name) => name.startsWith(`${INDEXES}/`),
   async *entries(versions) {
     for (const version of versions) {
       const extra = writeExtra(version)
@@ -30,7 +32,8 @@ export const indexSets: IndexSetSupport = {
     const list = LISTS.find((one) => isList(path, one))
     return list ? frameOf(list, entries) : {}
   },
-  files(lists, { set, at, signer, upstreams = [] }) {
+  async files(lists, parts) {
+    const { set, at, signer, open, upstreams = [] } = parts
     const own = readExtras(lists.find(({ path }) => path === EXTRAS)?.text ?? '')
     const named = LISTS.flatMap((type) => {
       const list = lists.find(({ path }) => isList(path, type))
@@ -38,19 +41,30 @@ export const indexSets: IndexSetSupport = {
       const path = `${set}${list.blob.digest}-${type}.xml.gz`
       return [{ type, path, blob: list.blob, plain: list.plain }]
     })
-    const extras = [...own, ...upstreams.flatMap(unchangedFiles)]
-    // The first one that has groups, modules or advisories provides them. Groups may be there twice, compressed and not.
+    const ofMembers = [...own.map((one) => ({ ...one, open: () => open(one.blob) })), ...upstreams.flatMap(extrasOf)]
+    const joined = await joinedExtras(ofMembers, parts)
+    const extras = [...joined, ...ofMembers]
+    // The first one that has groups provides them. They may be there twice, compressed and not.
     const types = [...named, ...extras].map(({ type }) => type.replace(/_gz$/, ''))
     const all = [...named, ...extras].filter((_, i) => types.indexOf(types[i] ?? '') === i)
     const text = repomd(all, at, set.slice(0, -`${INDEXES}/`.length))
     return [
-      ...[...named, ...own].map(({ path, blob }): IndexFile => ({ path, content: blob, isNamedByDigest: true })),
+      ...[...named, ...own, ...joined].map(
+        ({ path, blob }): IndexFile => ({ path, content: blob, isNamedByDigest: true }),
+      ),
       { path: `${set}repomd.xml`, content: text },
       { path: `${set}repomd.xml.asc`, content: signer.sign(text) },
       // rpm imports one key from each block.
       { path: `${set}repomd.xml.key`, content: signer.publicKeys.join('') },
     ]
   },
+}
+
+function extrasOf(upstream: UpstreamSet): MemberExtra[] {
+  return unchangedFiles(upstream).map((file) => {
+    const [path = ''] = [...upstream.lists].find(([, { digest }]) => digest === file.blob.digest) ?? []
+    return { ...file, open: () => upstream.open(path) }
+  })
 }
 
 function pathOfList(list: ListName): string {

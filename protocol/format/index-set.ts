@@ -58,6 +58,8 @@ export interface StoredList {
   blob: StoredBlob
 }
 
+export type DerivedFile = Pick<StoredList, 'blob' | 'plain'>
+
 export interface IndexFile {
   path: string
   content: string | Uint8Array | StoredBlob
@@ -104,6 +106,10 @@ export interface IndexSetParts {
    * files too, or garbage collection would delete it.
    */
   enclose: (head: Uint8Array, list: StoredList, tail: Uint8Array) => Promise<Uint8Array>
+  /** Reads a file of a version that a list names. */
+  open: (blob: StoredBlob) => Promise<Bytes>
+  /** Stores a text with gzip. `make` is not called again while a name has the same `inputs`. The result must be among the set's files. */
+  derive: (name: string, inputs: string, make: () => AsyncIterable<Uint8Array>) => Promise<DerivedFile>
   /** What the upstreams behind a virtual repository add to the set, in order of priority. */
   upstreams?: readonly UpstreamSet[]
 }
@@ -113,6 +119,8 @@ export interface UpstreamSet {
   documents: ReadonlyMap<string, Uint8Array>
   /** The lists that clients get unchanged, by path. All others are part of this repository's lists. */
   lists: ReadonlyMap<string, NamedList>
+  /** Fetches the list if necessary. Throws `missing` only if the upstream delivers other lists of packages. */
+  open(path: string): Promise<Bytes>
 }
 
 /** How a format builds its indexes. All functions are pure: the same records lead to the same bytes. */
@@ -123,6 +131,8 @@ export interface IndexSetSupport {
   lists(record: RepositoryRecord): readonly string[]
   /** `versions`: all versions of one package that may be used, in order of publication. */
   entries(versions: readonly VersionRecord[], record: RepositoryRecord): Iterable<ListEntry> | AsyncIterable<ListEntry>
+  /** Whether a virtual repository lists what each local member has under this name. Default: the first member hides the others. */
+  readonly isOfEachMember?: (name: string) => boolean
   frame?(list: string, entries: number): ListFrame
   /** Lists that clients expect beside others, even if they are empty. `present`: all lists, also those of upstreams. */
   alongside?(lists: readonly string[], present: readonly string[]): readonly string[]

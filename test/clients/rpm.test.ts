@@ -150,6 +150,16 @@ describe('dnf', { skip: skip ?? false }, () => {
     assert.deepEqual(names.split('\n').sort(), ['leaf-1.0', 'moss-1.0', 'moss-1.1', 'stone-1.0'])
   })
 
+  it('reads the advisories and module streams of all members of a virtual repository', root, async () => {
+    await put('closed', 'repodata/updateinfo.xml', Buffer.from(UPDATES.replace('MOSS-1', 'MOSS-2')))
+    await put('closed', 'repodata/modules.yaml', Buffer.from(MODULES.replace('meadow', 'quarry')))
+    await fleet.settled()
+    const at = await machine('primary', 'all', { password: fleet.admin.split(' ')[1] ?? '' })
+    assert.match(await dnf(['module', 'list'], at), /meadow\s+1\s.*quarry\s+1\s/s)
+    await dnf(['install', 'moss-1.0'], at)
+    assert.deepEqual((await dnf(['updateinfo', 'list'], at)).match(/MOSS-\d/g)?.sort(), ['MOSS-1', 'MOSS-2'])
+  })
+
   it('installs through a node from an upstream that createrepo_c made', root, async () => {
     const { cwd, home } = await plain()
     for (const [name, bytes] of made) await writeFile(join(cwd, `${name}.rpm`), bytes)

@@ -289,6 +289,19 @@ function gzipTrailer(crc: number, size: number): Buffer {
   return trailer
 }
 
+/** One gzip member of a text that arrives in chunks. `plain` measures the text. */
+export async function* compressedText(
+  text: AsyncIterable<Uint8Array>,
+  plain: PlainText,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  yield GZIP_HEADER
+  for await (const chunk of text) {
+    plain.add(chunk)
+    yield await compressPiece(chunk)
+  }
+  yield plain.gzipTrailer()
+}
+
 /** Puts bytes around the pieces of a stored list. It is unpacked only for the checksum, which costs far less than compressing it. */
 export async function enclosedList(head: Uint8Array, list: Bytes, tail: Uint8Array): Promise<Buffer> {
   let [crc, size] = [crc32(head), head.length + tail.length]

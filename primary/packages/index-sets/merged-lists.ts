@@ -130,8 +130,9 @@ export class MergedLists {
     }
     return {
       inputs,
-      upstreams: sets.map(({ documents, lists }) => ({
+      upstreams: sets.map(({ documents, lists, open }) => ({
         documents,
+        open,
         lists: new Map([...lists].filter(([path]) => !replaced.has(path))),
       })),
       store: async () => {

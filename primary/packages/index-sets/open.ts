@@ -45,7 +45,8 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
     if (!support || record.snapshot) return undefined
     if (!isOwn) return record.type === 'virtual' ? withoutSets({ record, metadata: state, ledger }) : undefined
     const merges = (name: string) => registry.merges(record, name)
-    const packages = packagesOf(record, { metadata: state, members, merges })
+    const merged = { merges, isOfEachMember: support.isOfEachMember }
+    const packages = packagesOf(record, { metadata: state, members, ...merged })
     const common = { record, packages, metadata: state, blobs }
     return new RepositoryIndex({
       ...common,
@@ -54,7 +55,11 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
       hashes,
       members: record.type === 'virtual' ? members.map((member) => member.record.scope) : undefined,
       packagesIn: (metadata) =>
-        packagesOf(record, { metadata, members: members.map((one) => proposedMember(one, metadata, blobs)), merges }),
+        packagesOf(record, {
+          metadata,
+          members: members.map((one) => proposedMember(one, metadata, blobs)),
+          ...merged,
+        }),
       merging:
         remote.length > 0 && merging && upstream?.indexSets
           ? {

@@ -1,5 +1,5 @@
 /** The packages that the indexes of a repository list: its own, or those of its members as the virtual repository shows them. */
-import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { type IndexSetSupport, isIndexSet } from '../../../protocol/format/index-set.js'
 import { type ReadableBlobs, RecordedRepository } from '../../../protocol/kinds/recorded.js'
 import { usableVersions } from '../../../protocol/kinds/usable.js'
 import { VirtualRepository } from '../../../protocol/kinds/virtual.js'
@@ -25,14 +25,20 @@ interface PackagesParts {
   members: readonly RepositoryMember[]
   /** Whether a virtual repository shows the versions of all members for a name. */
   merges: (name: string) => boolean
+  isOfEachMember?: IndexSetSupport['isOfEachMember']
 }
 
-export function packagesOf(record: RepositoryRecord, { metadata, members, merges }: PackagesParts): PackageSource {
+export function packagesOf(record: RepositoryRecord, parts: PackagesParts): PackageSource {
+  const { metadata, members, merges, isOfEachMember } = parts
   const repositories = members.map(({ repository }) => repository)
   const single = record.type === 'virtual' ? undefined : repositories[0]
   const repository: Repository = single ?? new VirtualRepository(record, { members: repositories, hidden: [], merges })
+  const versionsOf = async (name: string): Promise<VersionRecord[]> => {
+    const sources = isOfEachMember?.(name) ? repositories.filter((one) => one.record.type === 'local') : [repository]
+    return (await Promise.all(sources.map((one) => usableVersions(one, name)))).flat()
+  }
   return {
-    versions: (name) => usableVersions(repository, name),
+    versions: versionsOf,
     sets: () => recordedSets(metadata, record),
     async *all() {
       const seen = new Set<string>()
@@ -42,7 +48,7 @@ export function packagesOf(record: RepositoryRecord, { metadata, members, merges
           if (isIndexSet(name)) continue
           const allowed = versions.filter((version) => !member.repository.judge?.(version))
           // Members that have a package of the same name are merged by the repository itself.
-          yield { name, versions: seen.has(name) ? await usableVersions(repository, name) : allowed }
+          yield { name, versions: seen.has(name) ? await versionsOf(name) : allowed }
           seen.add(name)
         }
     },

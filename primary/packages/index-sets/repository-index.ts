@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import {
+  type DerivedFile,
   type IndexFile,
   type IndexSetParts,
   type IndexSetSupport,
@@ -22,7 +23,7 @@ import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Keyring } from '../openpgp/keyring.js'
 import { listsFormerMember, removeSets } from './former-members.js'
 import { BY, type GenerationNotes, isMadeFrom, newestFiles, nextGeneration, notesOf } from './generation.js'
-import { enclosedList, entryBytes, ListText, PlainText } from './list-text.js'
+import { compressedText, enclosedList, entryBytes, ListText, PlainText } from './list-text.js'
 import { IndexMerging, type IndexMergingParts } from './merging.js'
 import type { PackageSource } from './packages.js'
 
@@ -65,6 +66,7 @@ export class RepositoryIndex {
   readonly #recorded = new Set<string>()
   /** Names of the sets that the newest change may concern. */
   readonly #due = new Set<string>()
+  readonly #derived = new Map<string, DerivedFile & { inputs: string }>()
   readonly #turn = new SerialQueue()
   #isComplete = false
   /** A change of members makes a new index, so only its first build can meet sets that list former members. */
@@ -249,7 +251,10 @@ export class RepositoryIndex {
     const { upstreams } = contents
     const enclose: IndexSetParts['enclose'] = async (head, { blob }, tail) =>
       enclosedList(head, await this.#parts.blobs.open(blob, record.scope), tail)
-    const files = await support.files(lists, { record, set, at, signer: keys.signer(at), upstreams, enclose })
+    const open: IndexSetParts['open'] = (blob) => this.#parts.blobs.open(blob, record.scope)
+    const derive: IndexSetParts['derive'] = (name, inputs, make) => this.#derive(name, inputs, make)
+    const signer = keys.signer(at)
+    const files = await support.files(lists, { record, set, at, signer, upstreams, enclose, open, derive })
     const held: RecordedFile[] = []
     for (const file of files) held.push(await this.#hold(file))
     const named = files.flatMap(({ path, isNamedByDigest }) => (isNamedByDigest ? [path] : []))
@@ -309,6 +314,16 @@ export class RepositoryIndex {
     const blob = await this.#write(text.read(frame, plain))
     list.stored = { path, entries: text.entries, plain: plain.end(), text: plain.text, blob }
     return list.stored
+  }
+
+  async #derive(name: string, inputs: string, make: () => AsyncIterable<Uint8Array>): Promise<DerivedFile> {
+    const known = this.#derived.get(name)
+    if (known?.inputs === inputs && (await this.#parts.blobs.has(known.blob.digest))) return known
+    const plain = new PlainText()
+    const blob = await this.#write(compressedText(make(), plain))
+    const derived = { inputs, blob, plain: plain.end() }
+    this.#derived.set(name, derived)
+    return derived
   }
 
   async #hold({ path, content }: IndexFile): Promise<RecordedFile> {

@@ -1,6 +1,5 @@
 /** Reads the index sets that remote members of a virtual repository have recorded. Only whole generations are recorded. */
 
-import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import {
   isListOfFiles,
@@ -22,8 +21,6 @@ export interface RecordedSet extends UpstreamSet {
   isUsed(path: string): boolean
   /** Whether the upstream has delivered one of its lists of packages. */
   hasDelivered: boolean
-  /** Fetches the list if necessary. Throws `missing` only if the upstream delivers other lists of packages. */
-  open(path: string): Promise<Bytes>
 }
 
 export interface UpstreamSetsParts {

@@ -242,6 +242,45 @@ describe('a virtual RPM repository over an upstream', () => {
     await untilDespiteErrors(async () => (await listed()) === '1.0,2.0')
   })
 
+  it('has the advisories and the module streams of all members, and reads those of the upstream once', async () => {
+    await using w = await world('rpm')
+    const updates = (id: string) => `<update type="security"><id>${id}</id>${' '.repeat(40_000)}</update>`
+    const stream = (name: string) => `document: modulemd\ndata: {name: ${name}}`
+    const files = {
+      'primary.xml.gz': gzipSync('<x packages="0">\n</x>\n'),
+      'updateinfo.xml.gz': gzipSync(`<?xml version="1.0"?>\n<updates from="far">${updates('FAR-1')}</updates>\n`),
+      'modules.yaml.gz': gzipSync(`# streams\n---\n${stream('far')}\n...`),
+    }
+    const data = Object.entries(files).map(([name, content]) => {
+      const href = `repodata/${sha256(content)}-${name}`
+      w.upstream.answer(`/${href}`, bytes(content))
+      return `<data type="${name.split('.')[0]}"><checksum type="sha256">${sha256(content)}</checksum><location href="${href}"/></data>`
+    })
+    w.upstream.answer('/repodata/repomd.xml', bytes(Buffer.from(`<repomd>${data.join('')}</repomd>`)))
+    for (const key of ['second', 'third']) await w.fleet.repository(key, 'rpm')
+    await w.fleet.repository('all', 'rpm', { ...VIRTUAL, members: ['own', 'second', 'third', 'far'] })
+    const ann = w.fleet.client('primary', await w.token())
+    const upload = async (key: string, name: string, body: string) => {
+      assert.ok((await ann(`/repository/${key}/repodata/${name}`, { method: 'PUT', body })).ok)
+      await w.fleet.indexer.settled()
+    }
+    const joined = async (name: string) => {
+      const repomd = await w.text('repodata/repomd.xml', 'node')
+      const [href = '', ...others] = repomd.match(new RegExp(`repodata/[^"]+${name}[^"]*`, 'g')) ?? []
+      const text = gunzipSync(await w.get(href, 'node'))
+      assert.deepEqual([others, repomd.includes(sha256(text))], [[], true])
+      return String(text)
+    }
+    await upload('own', 'updateinfo.xml', `<updates>${updates('OWN-1')}</updates>`)
+    await upload('own', 'modules.yaml', stream('own'))
+    assert.equal(await joined('modules'), `# streams\n---\n${stream('far')}\n...\n---\n${stream('own')}\n`)
+    await upload('second', 'updateinfo.xml', `<updates>${updates('OWN-2')}</updates>`)
+    await upload('third', 'updateinfo.xml', '<updates/>')
+    const all = ['OWN-1', 'OWN-2', 'FAR-1'].map(updates).join('')
+    assert.equal(await joined('updateinfo'), `<?xml version="1.0" encoding="UTF-8"?>\n<updates>${all}</updates>\n`)
+    assert.equal(w.upstream.asked.filter(({ path }) => path.includes('updateinfo')).length, 1)
+  })
+
   async function listsAll(sum: string, digest: (content: Buffer) => string): Promise<void> {
     await using w = await world('rpm')
     const packages = [entryOf('moss', '1.0'), entryOf('leaf', '0.5')]
