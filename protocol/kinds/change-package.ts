@@ -27,6 +27,8 @@ export interface PackageChange {
 
 export interface PackageReading {
   package: Package | undefined
+  /** If these steps are refused too, the caller gets an error. */
+  isLastAttempt: boolean
 }
 
 /**
@@ -40,9 +42,10 @@ export async function changePackage(
   alsoRead: readonly string[] = [],
 ): Promise<Position | undefined> {
   const read = () => Promise.all([name, ...alsoRead].map((each) => call.repository.package(each)))
+  let attempts = 0
   const attempt = async (): Promise<Position | undefined | typeof OVERTAKEN> => {
     const before = await read()
-    const change = await decide({ package: before[0] })
+    const change = await decide({ package: before[0], isLastAttempt: ++attempts === ATTEMPTS })
     if (!change) return undefined
     const { steps, isLocked = true, present } = change
     const lock = isLocked ? { package: name, last: before[0]?.last ?? 0 } : undefined
@@ -57,7 +60,7 @@ export async function changePackage(
   }
   const key = lineOf({ scope: call.repository.record.scope, package: name })
   let result = await lines.first(key, attempt)
-  for (let attempts = 1; result === OVERTAKEN; attempts++) {
+  while (result === OVERTAKEN) {
     if (attempts === ATTEMPTS)
       throw new RegistryError('unavailable', `Others keep changing ${name}; try again`, { retryAfter: 1, code: 'busy' })
     result = await lines.again(key, attempt)
