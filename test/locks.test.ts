@@ -172,22 +172,27 @@ describe('cairn prefetch and cairn ready', missing(NPM.client), () => {
     assert.deepEqual(summary(await run(['ready', 'many.json', ...flags, '--node', 'node-1'], admin)), summary(itself))
   })
 
-  it('a primary that is too old to ask its nodes is named as the cause, and no node is called offline', async (t) => {
+  it('the command asks the nodes itself if the primary is too old to do that, and revokes their token', async (t) => {
     const old = await scripted()
     t.after(() => old.close())
-    const replies: Record<string, object> = {
+    const token = await fleet.api('POST', '/api/v1/auth/tokens', { name: 'temporary', scopes: ['read'] })
+    const replies: Record<string, unknown> = {
       '/api/v1/repositories/all': { format: 'npm' },
-      '/api/v1/edge-nodes?limit=1000': { items: [{ id: '1', name: 'ship', status: 'online' }] },
+      '/api/v1/edge-nodes?limit=1000': { items: [{ id: '1', name: 'ship', status: 'online', url: fleet.nodeUrls[0] }] },
+      '/api/v1/auth/tokens': { ...Object(token), id: 'temporary' },
+      '/api/v1/auth/tokens/temporary': {},
     }
     old.intercept = ({ url = '' }, reply) => {
       const unknown = { detail: 'There is nothing at this address', code: 'missing' }
       reply.writeHead(replies[url] ? 200 : 404).end(JSON.stringify(replies[url] ?? unknown))
       return true
     }
-    for (const flags of [['--all'], ['--node', 'ship']]) {
-      const { code, err } = await run(['ready', 'package-lock.json', '--repository', 'all', ...flags], { url: old.url })
-      assert.equal(code, 1)
-      assert.match(err, /^cairn: The primary is too old .* with --url/)
+    for (const line of ['prefetch --all', 'ready --node ship']) {
+      const { code, out } = await run([...line.split(' '), 'package-lock.json', '--repository', 'all'], {
+        url: old.url,
+      })
+      assert.deepEqual([code, /^ship holds 100 %/.test(out)], [0, true])
+      assert.equal(old.seen.at(-1)?.method, 'DELETE')
     }
   })
 

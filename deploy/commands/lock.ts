@@ -7,6 +7,7 @@ import { type LockedVersion, versionKey } from '../../protocol/lock-files/lock-f
 import { isWhole, type LockVerdict, sentenceOf, verdictOf } from '../../protocol/lock-files/verdict.js'
 import { type Client, PRIMARY_TOO_OLD, record } from '../client.js'
 import { loadClientFormats } from '../format-modules/setting.js'
+import { askDirectly } from '../lock/direct.js'
 import { Holder } from '../lock/holder.js'
 import { readLockFile } from '../lock/lock-file.js'
 import { type ClientFlags, connect, print, size, type Terminal } from '../terminal.js'
@@ -84,13 +85,13 @@ async function judge(
   const options = { format: String(format), name: flags.as, platform }
   const { locked, elsewhere, unchecked } = await readLockFile(resolve(terminal.folder, file), options)
   const ignored = unchecked.map((entry) => ({ ...entry, files: [] }))
-  const use = async (name: string, node?: string): Promise<Judged> => {
-    const { found, ...done } = await of(new Holder(name, client, { repository, platform, node }), locked)
+  const use = async (name: string, asked: Client, node?: string): Promise<Judged> => {
+    const { found, ...done } = await of(new Holder(name, asked, { repository, platform, node }), locked)
     return { name, ...verdictOf([...ignored, ...found], flags.any === true), ...done }
   }
   const isOne = flags.node === undefined && !flags.all
   const { results, away } = isOne
-    ? { results: [await use(client.url)], away: [] }
+    ? { results: [await use(client.url, client)], away: [] }
     : await judgeNodes(client, flags.node, use)
   print(terminal, flags, { holders: results, elsewhere, away: away.map(({ name }) => name) }, () =>
     [...results.map(inWords), ...elsewhere.map((one) => `Not from a registry: ${one}`)].join('\n'),
@@ -102,7 +103,7 @@ async function judge(
 async function judgeNodes(
   primary: Client,
   only: string | undefined,
-  use: (name: string, id: string) => Promise<Judged>,
+  use: (name: string, asked: Client, id?: string) => Promise<Judged>,
 ): Promise<{ results: Judged[]; away: NodeAway[] }> {
   const nodes = (await primary.all('/api/v1/edge-nodes?limit=1000')).filter(({ status }) => status !== 'revoked')
   const wanted = nodes.filter(({ id, name }) => only === undefined || id === only || name === only)
@@ -112,11 +113,15 @@ async function judgeNodes(
   const away: NodeAway[] = []
   for (const node of wanted) {
     const name = String(node.name)
+    const directly = (error: unknown) => {
+      if (!(error instanceof RegistryError) || error.code !== PRIMARY_TOO_OLD) throw error
+      return askDirectly(primary, String(node.url), (asked) => use(name, asked))
+    }
     try {
-      if (node.status === 'online') results.push(await use(name, String(node.id)))
+      if (node.status === 'online') results.push(await use(name, primary, String(node.id)).catch(directly))
       else away.push({ name, reason: undefined })
     } catch (error) {
-      if (only !== undefined || !(error instanceof RegistryError) || error.code === PRIMARY_TOO_OLD) throw error
+      if (only !== undefined || !(error instanceof RegistryError)) throw error
       away.push({ name, reason: error.message })
     }
   }

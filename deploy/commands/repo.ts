@@ -1,7 +1,7 @@
 /** `cairn repo …`: manages repositories, and the members of virtual ones. */
 
 import { type Command, Option } from 'commander'
-import { FORMER_RULE_NAMES, withCurrentNames } from '../../protocol/api/former-names.js'
+import { FORMER_RULE_NAMES, withCurrentNames, withFormerFields } from '../../protocol/api/former-names.js'
 import { record } from '../client.js'
 import { type ClientFlags, connect, fieldTable, print, type Terminal, tableOf } from '../terminal.js'
 import { readJsonObject, readKeyFile } from './input-file.js'
@@ -112,7 +112,10 @@ export function repoCommand(terminal: Terminal): Command {
     }),
     rest('show <key>', 'GET /repositories/{key}', {
       summary: 'show a repository',
-      says: (repository) => fieldTable(withCurrentNames(FORMER_RULE_NAMES, repository)),
+      says: (repository) => {
+        const fields = withCurrentNames(FORMER_RULE_NAMES, repository)
+        return fieldTable(withFormerFields(FORMER_RULE_NAMES, fields))
+      },
     }),
     rest('delete <key>', 'DELETE /repositories/{key}', {
       summary: 'remove a repository and everything in it',

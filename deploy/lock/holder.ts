@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { FileAvailability, LockedFileState, LockedVersionState } from '../../protocol/lock-files/holding.js'
 import type { LockedVersion } from '../../protocol/lock-files/lock-file.js'
 import { MAX_NAMED } from '../../protocol/wire/lock-survey.js'
-import { bodyBytes, type Client, PRIMARY_TOO_OLD, printable, record } from '../client.js'
+import { bodyBytes, type Client, printable, record } from '../client.js'
 
 /** Sent with each request, besides the versions. */
 export interface LockContext {
@@ -52,17 +52,8 @@ export class Holder {
     locked: readonly LockedVersion[],
     fetch: boolean,
   ): AsyncGenerator<LockedVersionState, void, undefined> {
-    try {
-      for (const page of pagesOf(locked, MAX_NAMED))
-        yield* this.#stream('lock-surveys/node', { ...this.#body(page), node: this.#about.node, fetch })
-    } catch (cause) {
-      if (!(cause instanceof RegistryError) || cause.code !== PRIMARY_TOO_OLD) throw cause
-      const advice = 'Upgrade it, or give the address of a node with --url instead of --node or --all'
-      throw new RegistryError('unsupported', `The primary is too old to ask its nodes for this command. ${advice}`, {
-        cause,
-        code: PRIMARY_TOO_OLD,
-      })
-    }
+    for (const page of pagesOf(locked, MAX_NAMED))
+      yield* this.#stream('lock-surveys/node', { ...this.#body(page), node: this.#about.node, fetch })
   }
 
   async *#stream(verb: string, body: object): AsyncGenerator<LockedVersionState, void, undefined> {

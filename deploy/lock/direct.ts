@@ -1,0 +1,37 @@
+/**
+ * Asks a node at the URL that the primary lists, because the primary is too old to pass questions on. The node gets a temporary token that
+ * can only read and is revoked afterwards, so that the user's own token is not sent to every address that a node reports.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { RegistryError } from '../../protocol/errors.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
+import { Client, record } from '../client.js'
+
+const KNOWN_MS = 10_000
+const AGAIN_MS = 100
+
+export async function askDirectly<T>(primary: Client, url: string, ask: (node: Client) => Promise<T>): Promise<T> {
+  const draft = { name: 'cairn prefetch', scopes: ['read'], expires_in_days: 1 }
+  const { id, value } = record(await primary.json('POST', '/api/v1/auth/tokens', draft))
+  try {
+    const node = new Client({ url, token: String(value) })
+    await waitUntilTokenIsKnown(node)
+    return await ask(node)
+  } finally {
+    await primary.json('DELETE', `/api/v1/auth/tokens/${encodeURIComponent(String(id))}`)
+  }
+}
+
+/** A new token reaches the node with the log, a moment later. */
+async function waitUntilTokenIsKnown(client: Client): Promise<void> {
+  const late = deadline(KNOWN_MS)
+  for (;;) {
+    try {
+      await client.json('GET', '/api/v1/auth/me')
+      return
+    } catch (error) {
+      if (!(error instanceof RegistryError) || error.kind !== 'unauthenticated' || late.aborted) throw error
+      await delay(AGAIN_MS)
+    }
+  }
+}
