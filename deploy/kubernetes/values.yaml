@@ -1,5 +1,5 @@
 # The image that was built from deploy/Dockerfile. Changing it upgrades one pod after the other.
-image: registry.example/cairn:0.1.0
+image: registry.example/cairn:0.2.0
 
 # An existing Secret with these keys:
 #   database-url                         postgres://USER:PASSWORD@HOST/DATABASE

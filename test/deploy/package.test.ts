@@ -12,6 +12,7 @@ import { join, relative } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { promisify } from 'node:util'
 import { packageRoot } from '../../deploy/root.js'
+import { programVersion } from '../../deploy/version.js'
 import { isRunning } from '../../primary/database/postgres/process.js'
 import { missing, newHome, program as onPath, succeeds } from '../clients/client.js'
 import { buildR, installR, R } from '../clients/r.js'
@@ -96,7 +97,7 @@ it('npm pack fails when the build tools cannot be installed, and npm ci when it 
   const clone = await freshClone()
   const empty = { npm_config_offline: 'true', npm_config_cache: join(clone, 'cache') }
   await assert.rejects(paste(manual.inClone, clone, empty), /The dependencies could not be installed/)
-  assert.ok(!existsSync(join(clone, 'cairn-0.1.0.tgz')))
+  assert.ok(!existsSync(join(clone, `cairn-${programVersion()}.tgz`)))
   const install = 'npm ci --ignore-scripts=false --omit=dev --omit=optional'
   await assert.rejects(paste(install, clone), /cannot be built without its development dependencies/)
 })
