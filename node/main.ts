@@ -150,7 +150,7 @@ async function compose(
   const { state } = replica
   const removal = await NodeRemoval.open(settings.data, self.node, state)
   const prover = new Prover({ log: replica.heldLog, metadata: state, keys: replica.keys })
-  const logTime = () => new Date(replica.highest?.time ?? 0)
+  const logTime = () => replica.logTime
   const keyring: Keyring = {
     fleet: self.fleet,
     get keys() {

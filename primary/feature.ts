@@ -20,6 +20,7 @@ import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import type { DeclaredState } from './database/declared-state.js'
 import type { FeatureState } from './database/feature-state.js'
+import type { PrimaryClock } from './database/log/clock.js'
 
 /** The parts that exist before any feature is opened. */
 export interface ProcessParts {
@@ -32,8 +33,10 @@ export interface ProcessParts {
   startedAtMs: number
   log: Logger
   life: Lifetime
-  /** ISO 8601. */
+  clock: PrimaryClock
+  /** The clock's `dateMs` in ISO 8601. */
   now: () => string
+  /** The clock's `nowMs`. */
   nowMs: () => number
 }
 

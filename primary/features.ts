@@ -4,7 +4,7 @@ import type { Format } from '../protocol/format.js'
 import { backupsFeature } from './backups/feature.js'
 import { rescueFeature } from './backups/rescue/feature.js'
 import type { DeclaredState } from './database/declared-state.js'
-import { baselinesFeature } from './database/log/feature.js'
+import { logFeature } from './database/log/feature.js'
 import { buildsFeature } from './delivery/builds/feature.js'
 import { releasesFeature } from './delivery/releases/feature.js'
 import type { ProcessParts } from './feature.js'
@@ -41,7 +41,7 @@ import { storageFeature } from './storage/feature.js'
 import type { OpenStorageParts } from './storage/open.js'
 import { usageFeature } from './storage/usage/feature.js'
 
-export interface GivenParts extends ProcessParts, OpenStorageParts {
+export interface GivenParts extends ProcessParts, Omit<OpenStorageParts, 'clock'> {
   formats: readonly Format[]
   /** This list itself. */
   features: ConfigurableFeatures
@@ -55,7 +55,7 @@ export const FEATURES = new FeatureList<GivenParts>()
   .add(storageFeature)
   .add(jobsFeature)
   .add(contentFeature)
-  .add(baselinesFeature)
+  .add(logFeature)
   .add(peopleFeature)
   .add(identityFeature)
   .add(ciFeature)

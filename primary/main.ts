@@ -9,6 +9,7 @@ import { openTracing } from '../protocol/observe/open-tracing.js'
 import { observePart } from '../protocol/observe/part-metrics.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
+import { PrimaryClock } from './database/log/clock.js'
 import type { PrimaryParts } from './features.js'
 import { DECLARED, FEATURES } from './features.js'
 import { openInterfaces } from './interfaces.js'
@@ -30,13 +31,14 @@ export async function startPrimary(settings: PrimarySettings, program: PrimaryPr
 
 async function compose(
   settings: PrimarySettings,
-  { root, version, passwordCost }: PrimaryProgram,
+  { root, version, passwordCost, clocks }: PrimaryProgram,
   log: Logger,
   life: Lifetime,
   role?: ActiveRole,
 ): Promise<PrimaryRunning> {
   const startedAtMs = Date.now()
-  const now = () => new Date().toISOString()
+  const clock = new PrimaryClock(clocks)
+  const now = () => new Date(clock.dateMs()).toISOString()
   const allowed = guard(settings.upstreamAllow)
   const tracing = await openTracing(
     { part: 'primary', version, isInHouse: (host) => isInHouse(allowed, host) },
@@ -53,8 +55,9 @@ async function compose(
     startedAtMs,
     log,
     life,
+    clock,
     now,
-    nowMs: Date.now,
+    nowMs: clock.nowMs,
     role,
     tracing,
     formats,

@@ -3,6 +3,7 @@
 import type { DestinationStream } from '../protocol/observe/log.js'
 import type { RunningPart } from '../protocol/settings.js'
 import type { BlobRecovery } from './backups/rescue/missing.js'
+import type { MachineClocks } from './database/log/clock.js'
 
 export interface PrimaryProgram {
   /** The package's folder, which holds the migrations. */
@@ -12,6 +13,8 @@ export interface PrimaryProgram {
   logTo?: DestinationStream
   /** scrypt's N for new password hashes. Only tests lower it: the program `cairn` has no setting for it. */
   passwordCost?: number
+  /** Default: those of the machine. */
+  clocks?: MachineClocks
 }
 
 export interface PrimaryRunning extends RunningPart {

@@ -18,6 +18,7 @@ import { parseRange, type VersionRange } from './rules/range.js'
 import { parseTagRange, type TagRange } from './rules/tag-range.js'
 import { matches, matchesAny } from './runtime/glob.js'
 
+const AHEAD_MS = 600_000
 const DAY_MS = 86_400_000
 
 export const keepWhole: KeepRecord = (record) => record
@@ -172,7 +173,9 @@ export class Retention {
     // A package with a single, unnamed version is a plain file: it has no newer ones, and only time can decide about it.
     const isFile = versions.every(({ record }) => record.version === '')
     const isLasting = isFile && rule.days === undefined && rule.unusedDays === undefined
-    const matching = versions.filter(
+    // A version that was published while the clock was ahead stays, and must not take the place of the newest one.
+    const dated = versions.filter(({ record }) => !(Date.parse(record.publishedAt) > nowMs + AHEAD_MS))
+    const matching = dated.filter(
       ({ record, tags }) => !isLasting && concerns(this.#label(record), tags) && !(rule.untagged && tags.length > 0),
     )
     // A version that was published or tagged later than it would have to be downloaded has not had the chance to be used.

@@ -1,12 +1,13 @@
 /** The area Protection does not promise that nobody gets a blocked version while a node has not received the block. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { doctorShape } from '../protocol/api/shapes/doctor.js'
 import { guardList } from '../protocol/api/shapes/protection.js'
 import { StagedFleet } from './releases/staged-fleet.js'
 import { until } from './support/fleet.js'
 import { testDatabase } from './support/postgres.js'
 
-it('the overview names a node that lacks a new block or rejects the log, until the node is back', async (t) => {
+it('the overview names a node that lacks a new block, rejects the log or is too old for a rule, until the node is back', async (t) => {
   const database = await testDatabase()
   const { fleet, admin } = await StagedFleet.open({ nodes: 1, primary: { databaseUrl: database.url } })
   t.after(async () => {
@@ -38,6 +39,28 @@ it('the overview names a node that lacks a new block or rejects the log, until t
     { contradiction },
   ])
   assert.equal(await guardsWithGap('', 'Nodes that reject'), 'blocks')
+
+  // The heartbeat of a node of 0.1.0 has no capability.
+  await database.pool.query(
+    `update node_status set status = status::jsonb - '{capability,contradiction,traffic}'::text[] || '{"version":"0.1.0"}'`,
+  )
+  const unenforced = async (): Promise<string> => (await admin.json('node list'))[0].cannot_enforce.join()
+  assert.doesNotMatch(await unenforced(), /licences/)
+  await fleet.api('POST', '/api/v1/rules/blocks', {
+    format: 'npm',
+    licence: 'AGPL*',
+    reason: 'It is not ours to share',
+  })
+  assert.match(await unenforced(), /blocks of licences/)
+  const outdated = 'Nodes that are not upgraded cannot enforce blocks of licences'
+  assert.equal(await guardsWithGap('', outdated), 'blocks')
+  assert.equal(await guardsWithGap(' --repository other', outdated), '')
+  const { findings } = doctorShape.parse(await fleet.api('GET', '/api/v1/doctor'))
+  const upgrade = findings.find(({ remedy }) => remedy === 'Finish the upgrade')
+  assert.match(
+    `${upgrade?.state} ${upgrade?.text}`,
+    /^warning Node node-1 runs 0\.1\.0.* cannot enforce blocks of licences/,
+  )
 
   await fleet.startNode(0)
   await until(async () => (await guardsWithGap('', '')) === '')

@@ -17,6 +17,8 @@ export const NODE_COLUMNS: Columns = {
   CACHE: (node) => `${size(node.cache_used_bytes)} of ${size(node.cache_limit_bytes)}`,
   'LAST SEEN': (node) => node.last_heartbeat ?? 'never',
   URL: 'url',
+  VERSION: 'version',
+  'CANNOT ENFORCE': ({ cannot_enforce: rules }) => (Array.isArray(rules) && rules.join('; ')) || undefined,
 }
 
 export function nodeCommand(terminal: Terminal): Command {

@@ -51,6 +51,7 @@ tests:
       - { series: 'cairn_primary_active{instance="p", part="primary"}', values: 0+0x400 }
       - { series: 'cairn_database_up', values: 0+0x400 }
       - { series: 'cairn_database_behind', values: 1+0x400 }
+      - { series: 'cairn_clock_leap_seconds', values: 3600+0x400 }
       - { series: 'cairn_content_store_up', values: 0+0x400 }
       - { series: 'http_request_duration_seconds_count{instance="n", part="node", status="200"}', values: 0+100x400 }
       - { series: 'http_request_duration_seconds_count{instance="n", part="node", status="503"}', values: 0+25x400 }
@@ -95,6 +96,7 @@ tests:
           - { labels: '{alertname="CairnNoActivePrimary"}', value: 1 }
           - { labels: '{alertname="CairnDatabaseDown"}', value: 1 }
           - { labels: '{alertname="CairnDatabaseBehind"}', value: 1 }
+          - { labels: '{alertname="CairnClockLeapt"}', value: 1 }
           - { labels: '{alertname="CairnBucketDown"}', value: 1 }
           - { labels: '{alertname="CairnServerErrors"}', value: 1 }
           - { labels: '{alertname="CairnDiskAlmostFull"}', value: 1 }

@@ -50,6 +50,13 @@ groups:
         annotations:
           summary: The database lacks committed changes, so nothing can be written
           description: Return to the Postgres that has all changes, or stop the primary and run `cairn rescue --restored`.
+      - alert: CairnClockLeapt
+        expr: cairn_clock_leap_seconds != 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The clock of {{ $labels.instance }} has leapt
+          description: Set the clock. If it is right, run `cairn log confirm-clock`. Until then, nothing is deleted by age.
       - alert: CairnBucketDown
         expr: cairn_content_store_up == 0
         for: 2m

@@ -7,7 +7,6 @@ import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/for
 import { encodePath } from '../../protocol/http/path.js'
 import { indexReader, keyOf, readBuild } from './index-reader.js'
 import { parseEnding, SUBDIRS } from './name.js'
-import { entryOf, withSourceRecord } from './source-records.js'
 
 const GENERATED = /\.(?:json(?:\.bz2|\.zst|\.gz)?|msgpack\.zst|jlap|html)$/
 
@@ -17,8 +16,6 @@ export const imports: ImportSupport = {
     const parsed = parseEnding(file.item.path)
     return parsed && onlyRequest(sendWhole('PUT', `/${encodePath(parsed.path)}`, file))
   },
-  followEntry: (meta, { path }, entry) => withSourceRecord(meta, path, entry),
-  inventoryFolder: ({ path }) => (parseEnding(path) ? path.split('/').slice(0, -2).concat('').join('/') : undefined),
   remove: ({ path }) => sendText('DELETE', `/${encodePath(path)}`),
 }
 
@@ -41,7 +38,7 @@ export const inventory: Inventory = {
 
 /** Some servers answer every path with a web page. */
 async function hasIndex(registry: OtherRegistry, subdir: string): Promise<boolean> {
-  const head = await registry.document(`${subdir}/repodata.json`, { method: 'HEAD', isProbe: true })
+  const head = await registry.document(`${subdir}/repodata.json`, { method: 'HEAD' })
   return head !== undefined && !head.headers.get('content-type')?.includes('html')
 }
 
@@ -62,7 +59,6 @@ async function* filesIn(registry: OtherRegistry, subdir: string): AsyncGenerator
           location: new URL(file, folder).href,
           size,
           digests: promised,
-          entry: entryOf(build),
           publishedAt: publishedAt || undefined,
         }
       }

@@ -17,6 +17,7 @@ import type { TrafficTally } from '../../protocol/observe/traffic.js'
 import type { Position } from '../../protocol/records/changes.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
+import { CAPABILITY } from '../../protocol/wire/capability.js'
 import { NODE_REVOKED } from '../../protocol/wire/identity.js'
 import type { RecentTraffic } from '../../protocol/wire/node-traffic.js'
 import { ifRefused } from '../disk/disk-refusal.js'
@@ -181,6 +182,8 @@ export class HeartbeatSender {
     try {
       const message = {
         ...status(),
+        capability: CAPABILITY,
+        clockMs: Date.now(),
         start: this.#start,
         peersTag,
         downloads: counts.filter(({ count }) => count > 0),

@@ -30,7 +30,7 @@ import type { GivenRows } from './rows-in-memory.js'
 
 export interface NodeBaselinesOptions {
   fleet: string
-  replica: Pick<Replica, 'head' | 'highest' | 'keys' | 'adopt'>
+  replica: Pick<Replica, 'head' | 'highest' | 'logTime' | 'keys' | 'adopt'>
   /** The primary comes last. */
   sources: () => LogSource[]
   blobs: Pick<Blobs, 'open'>
@@ -117,7 +117,7 @@ export class NodeBaselines {
   ): Promise<FoundBaseline | undefined> {
     if (!baseline) return undefined
     const { fleet, replica } = this.#options
-    const keys = replica.keys.at(new Date(replica.highest?.time ?? 0))
+    const keys = replica.keys.at(replica.logTime)
     const answer = await collect(baseline(deadline(DEADLINE_MS, signal)), MAX_PARTS_BYTES)
     const opened: { part: BaselinePart; signed: SignedJson }[] = []
     // Verifying the signatures of thousands of parts takes a second, and clients may be waiting.

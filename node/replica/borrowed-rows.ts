@@ -36,7 +36,7 @@ export interface BorrowedRowsParts {
   fleet: string
   link: Pick<PrimaryLink, 'request'>
   /** A function, because the replica is opened with these rows. */
-  replica: () => Pick<Replica, 'head' | 'highest' | 'keys' | 'state' | 'reached' | 'receive' | 'borrow'>
+  replica: () => Pick<Replica, 'head' | 'logTime' | 'keys' | 'state' | 'reached' | 'receive' | 'borrow'>
 }
 
 interface WaitingQuestion {
@@ -208,8 +208,8 @@ export class BorrowedRows implements RepositoryRows {
       throw new RegistryError(reply.status === 404 ? 'missing' : 'unavailable', `The primary answered ${reply.status}`)
     }
     const bytes = await collect(reply.body, MAX_REPLY_BYTES)
-    const { keys, highest } = this.#parts.replica()
-    return openReply(bytes, shape, { fleet, keys: keys.at(new Date(highest?.time ?? 0)) })
+    const { keys, logTime } = this.#parts.replica()
+    return openReply(bytes, shape, { fleet, keys: keys.at(logTime) })
   }
 }
 

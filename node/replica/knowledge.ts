@@ -7,7 +7,9 @@
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
+import { realMs } from '../../protocol/log/signed-time.js'
 import type { Position } from '../../protocol/records/changes.js'
+import type { ClockCorrectionRecord } from '../../protocol/records/fleet.js'
 import type { TimerClock as Timers } from '../../protocol/runtime/clock.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
@@ -34,6 +36,8 @@ export interface KnowledgeOptions {
 interface Known {
   position: Position
   signedMs: number
+  /** How far `signedMs` is ahead of the time at which the checkpoint was really signed (log/signed-time.ts). */
+  aheadMs: number
   /** The age at the moment given by `wallMs` and `steadyMs`. */
   ageMs: number
   wallMs: number
@@ -55,6 +59,7 @@ const saved = z.object({
   epoch: z.int(),
   number: z.int(),
   signedMs: z.number(),
+  aheadMs: z.number().default(0),
   ageMs: z.number().nonnegative(),
   wallMs: z.number(),
 })
@@ -108,15 +113,16 @@ export class Knowledge {
    * a peer passed it on, its age follows from its time and the time known here. The primary's first report is due to be saved at once: a
    * node that is killed before that would not know the time at its next start.
    */
-  update({ epoch, number, time }: Checkpoint, live: boolean): void {
+  update({ epoch, number, time }: Checkpoint, live: boolean, correction?: ClockCorrectionRecord): void {
     const signedMs = Date.parse(time)
+    const aheadMs = signedMs - realMs(time, correction)
     const known = this.#known
     const isNews = live ? !known?.live || signedMs !== known.signedMs : known === undefined || signedMs > known.signedMs
     if (!isNews) return
-    const ageMs = live ? 0 : this.isTimeKnown ? Math.max(0, this.nowMs - signedMs) : FOREVER_MS
+    const ageMs = live ? 0 : this.isTimeKnown ? Math.max(0, this.nowMs - (signedMs - aheadMs)) : FOREVER_MS
     if (live && !known?.live) this.#savedMs = undefined
     const { wallMs, steadyMs } = read(this.#clock)
-    this.#known = { position: { epoch, number }, signedMs, ageMs, wallMs, steadyMs, live }
+    this.#known = { position: { epoch, number }, signedMs, aheadMs, ageMs, wallMs, steadyMs, live }
   }
 
   /** `head`: the last applied position. If less is applied than was once known, revocations may be missing, and the age is unlimited. */
@@ -141,14 +147,14 @@ export class Knowledge {
    * later.
    */
   get nowMs(): number {
-    const { signedMs = 0 } = this.#known ?? {}
-    if (this.#known && this.isTimeKnown) return signedMs + this.#aged(this.#known)
-    return Math.max(signedMs, this.#clock.wallMs())
+    const { signedMs = 0, aheadMs = 0 } = this.#known ?? {}
+    if (this.#known && this.isTimeKnown) return signedMs - aheadMs + this.#aged(this.#known)
+    return Math.max(signedMs - aheadMs, this.#clock.wallMs())
   }
 
   /** ISO 8601, or 'ever'. */
   get asOf(): string {
-    return this.#known ? new Date(this.#known.signedMs).toISOString() : 'ever'
+    return this.#known ? new Date(this.#known.signedMs - this.#known.aheadMs).toISOString() : 'ever'
   }
 
   async saveIfDue(): Promise<void> {
@@ -157,11 +163,11 @@ export class Knowledge {
 
   async save(): Promise<void> {
     if (!this.#known) return
-    const { position, signedMs } = this.#known
+    const { position, signedMs, aheadMs } = this.#known
     const { wallMs, steadyMs } = read(this.#clock)
     const ageMs = this.#aged(this.#known)
     this.#savedMs = steadyMs
-    const text = JSON.stringify({ fleet: this.#fleet, ...position, signedMs, ageMs, wallMs })
+    const text = JSON.stringify({ fleet: this.#fleet, ...position, signedMs, aheadMs, ageMs, wallMs })
     await this.#writing.run(() => writeSealed(this.#path, text, this.#disk))
   }
 
@@ -181,16 +187,16 @@ async function remembered(
   const found = parsed?.data?.fleet === fleet ? parsed.data : undefined
   const now = read(clock)
   if (found) {
-    const { epoch, number, signedMs } = found
+    const { epoch, number, signedMs, aheadMs } = found
     const offMs = now.wallMs - found.wallMs
     // Older releases stored an unknown age with some days less.
     const isUnknown = offMs < -TOLERANCE_MS || found.ageMs > FOREVER_MS / 2
     const ageMs = isUnknown ? FOREVER_MS : found.ageMs + Math.max(0, offMs)
-    return { position: { epoch, number }, signedMs, ageMs, ...now, live: false }
+    return { position: { epoch, number }, signedMs, aheadMs, ageMs, ...now, live: false }
   }
   if (!highest) return undefined
   const { epoch, number, time } = highest
-  return { position: { epoch, number }, signedMs: Date.parse(time), ageMs: FOREVER_MS, ...now, live: false }
+  return { position: { epoch, number }, signedMs: Date.parse(time), aheadMs: 0, ageMs: FOREVER_MS, ...now, live: false }
 }
 
 function read(clock: SystemClock): { wallMs: number; steadyMs: number } {

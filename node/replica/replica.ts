@@ -15,6 +15,7 @@ import type { Frontier } from '../../protocol/log/merkle.js'
 import type { ProvableLog } from '../../protocol/log/prover.js'
 import type { ProvedRange } from '../../protocol/log/range.js'
 import type { RangeLog } from '../../protocol/log/ranges.js'
+import { realMs } from '../../protocol/log/signed-time.js'
 import type { Rows } from '../../protocol/metadata/rows.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import type { Position } from '../../protocol/records/changes.js'
@@ -102,9 +103,15 @@ export class Replica {
     return this.#records.head
   }
 
-  /** The newest checkpoint ever accepted. Its time is the newest signed time that this node has seen. */
+  /** The newest checkpoint ever accepted. */
   get highest(): Checkpoint | undefined {
     return this.target?.checkpoint
+  }
+
+  /** When that checkpoint was signed. Certificates and replaced keys expire by this time. */
+  get logTime(): Date {
+    const { highest } = this
+    return new Date(highest ? realMs(highest.time, this.state.access('clock', 'correction')) : 0)
   }
 
   /** The goal of catching up: the newest checkpoint ever accepted, with its note. */
@@ -481,7 +488,7 @@ export class Replica {
 
   async #arrive(signed: SignedCheckpoint, live: boolean): Promise<void> {
     await this.#belief.remember(signed)
-    this.#belief.knowledge.update(signed.checkpoint, live)
+    this.#belief.knowledge.update(signed.checkpoint, live, this.state.access('clock', 'correction'))
     await this.#belief.knowledge.saveIfDue()
     this.#wake()
   }

@@ -5,19 +5,19 @@ import type { PrimaryLink } from '../link/link.js'
 import type { Replica } from '../replica/replica.js'
 
 export class FreshnessHeaders {
-  readonly #replica: Pick<Replica, 'highest'>
+  readonly #replica: Pick<Replica, 'highest' | 'logTime'>
   readonly #link: Pick<PrimaryLink, 'reachable'>
   /** Caches the extended headers of frozen replies, so that a node without its primary is as fast as before. */
   readonly #known = new WeakMap<Reply['headers'], { asOf: string; headers: Reply['headers'] }>()
 
-  constructor(replica: Pick<Replica, 'highest'>, link: Pick<PrimaryLink, 'reachable'>) {
+  constructor(replica: Pick<Replica, 'highest' | 'logTime'>, link: Pick<PrimaryLink, 'reachable'>) {
     this.#replica = replica
     this.#link = link
   }
 
   addTo(reply: Reply): Reply {
     if (this.#link.reachable) return reply
-    const asOf = this.#replica.highest?.time ?? 'never'
+    const asOf = this.#replica.highest ? this.#replica.logTime.toISOString() : 'never'
     const before = this.#known.get(reply.headers)
     if (before?.asOf === asOf) return { ...reply, headers: before.headers }
     const headers = { ...reply.headers, 'x-cairn-cut-off': 'true', 'x-cairn-as-of': asOf }

@@ -15,7 +15,7 @@ import { timeOf, type Vault, type VaultBackup } from './vault.js'
 
 export interface VaultJobsParts {
   declared: DeclaredState
-  storage: Pick<PrimaryStorage, 'pool'>
+  storage: Pick<PrimaryStorage, 'pool' | 'clock'>
   jobs: Jobs
   version: string
   nowMs: () => number
@@ -80,9 +80,9 @@ export class BackupWatch {
     return this.#newestMs === undefined ? null : new Date(this.#newestMs).toISOString()
   }
 
-  /** Seconds since the newest backup. Without one, the time since this process began to use the place counts. */
+  /** Seconds since the newest backup. Without one, the time since this process began to use the place counts. A date in the future is no proof of a recent backup. */
   get ageSeconds(): number {
-    return Math.max(0, Math.round((this.#nowMs() - (this.#newestMs ?? this.#sinceMs)) / 1000))
+    return Math.abs(Math.round((this.#nowMs() - (this.#newestMs ?? this.#sinceMs)) / 1000))
   }
 
   /** A place without any backup gets an hour for the first one. */
@@ -189,7 +189,8 @@ export function defineVaultJobs(
           for (const digest of damaged.slice(0, SHOWN)) job.log(`${digest} is damaged here and was left out`)
           for (const { repository, path } of lost.slice(0, SHOWN))
             job.log(`${repository}/${path} is lost here and was left out`)
-          const { removed } = await run(vault, { kind: 'prune', keep }, job)
+          // By a wrong date, this backup would make others look old.
+          const { removed } = storage.clock.mayDelete ? await run(vault, { kind: 'prune', keep }, job) : { removed: [] }
           return { ...report, damaged: damaged.length, lost: lost.length, removed: removed.length }
         }),
     }),

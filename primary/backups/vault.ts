@@ -51,6 +51,8 @@ export interface AddedRows {
   bytes: number
 }
 
+/** The clocks of two machines that use one place may differ by this much. */
+const AHEAD_MS = 600_000
 const BACKUPS = 'backups'
 const EPOCHS = 'epochs'
 const LISTS = 'lists'
@@ -93,7 +95,7 @@ export class Vault {
       if (id !== undefined) ids.push(id)
     }
     if (ids.length === 0) return (await this.#copy()).map(({ id }) => id)
-    return ids.sort(byTime).reverse()
+    return newestFirst(ids, Date.now())
   }
 
   /** An unencrypted copy counts until there is another backup. */
@@ -276,6 +278,17 @@ function idOf({ at, number }: VaultManifest): string {
 /** The time in an id, as ISO 8601. */
 export function timeOf(id: string): string {
   return id.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z.*$/, '$1-$2-$3T$4:$5:$6Z')
+}
+
+/** A backup that was made while the clock was ahead is placed by its position in the log, or it would count as the newest until its date. */
+export function newestFirst(ids: readonly string[], nowMs: number): string[] {
+  const numberOf = (id: string) => Number(id.split('-')[1])
+  const isAhead = (id: string) => Date.parse(timeOf(id)) > nowMs + AHEAD_MS
+  const sorted = ids.toSorted(byTime)
+  const placed = sorted.filter((id) => !isAhead(id))
+  for (const id of sorted.filter(isAhead))
+    placed.splice(placed.findLastIndex((other) => isAhead(other) || numberOf(other) < numberOf(id)) + 1, 0, id)
+  return placed.reverse()
 }
 
 /** Two backups of one second are in the order of their positions. */

@@ -15,6 +15,7 @@ import { CONTRADICTION } from '../../protocol/doctor/node-health.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { pinned } from '../../protocol/trust/pinned.js'
+import { CAPABILITY, capabilityOf } from '../../protocol/wire/capability.js'
 import { fleetAddress } from './address.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
@@ -35,7 +36,7 @@ const NAME_THE_MACHINE = 'Set CAIRN_FLEET_URL to the name under which nodes reac
 export async function checkNodes({ nodes: members, version }: MemberParts): Promise<Diagnosis[]> {
   const nodes = await members.list()
   const online = nodes.filter(({ state }) => state === 'online').length
-  const problems = nodes.flatMap((node) => problemOf(node, version, online) ?? [])
+  const problems = nodes.flatMap((node) => [problemOf(node, online) ?? [], upgradeOf(node, version) ?? []].flat())
   return orOk(problems, online === 0 ? 'No node has joined to stay' : `Nodes online and up to date: ${online}`)
 }
 
@@ -63,7 +64,7 @@ export async function checkFleetAddress(settings: PrimarySettings, pin: string):
   }
 }
 
-function problemOf(node: NodeView, version: string, online: number): Diagnosis | undefined {
+function problemOf(node: NodeView, online: number): Diagnosis | undefined {
   const { id, state, alarm, heardAt, heartbeat, lag = 0 } = node
   const [name, page] = [`Node ${node.name || id}`, `/admin/nodes/${id}`]
   if (alarm !== undefined)
@@ -84,8 +85,6 @@ function problemOf(node: NodeView, version: string, online: number): Diagnosis |
       page,
     )
   if (lag > MAX_LAG) return warning(`${name} is ${lag} changes behind`, 'Check its disk and its bandwidth', page)
-  if (heartbeat.version !== version)
-    return advice(`${name} runs ${heartbeat.version}, and the primary ${version}`, 'Finish the upgrade', page)
   if (heartbeat.peers === 0 && online > 1)
     return advice(
       `${name} has no peer`,
@@ -93,4 +92,21 @@ function problemOf(node: NodeView, version: string, online: number): Diagnosis |
       page,
     )
   return undefined
+}
+
+/** A node that is offline here may still serve its office, so the rules that it ignores are named for it too. */
+function upgradeOf({ id, name, state, heartbeat, unenforced }: NodeView, version: string): Diagnosis | undefined {
+  if (!heartbeat || (state !== 'online' && unenforced.length === 0)) return undefined
+  if (heartbeat.version === version && capabilityOf(heartbeat) === CAPABILITY) return undefined
+  const runs =
+    heartbeat.version === version
+      ? `another build of ${version} than the primary`
+      : `${heartbeat.version}, and the primary ${version}`
+  const [text, page] = [`Node ${name || id} runs ${runs}`, `/admin/nodes/${id}`]
+  if (unenforced.length === 0) return advice(text, 'Finish the upgrade', page)
+  return warning(
+    `${text}. It cannot enforce ${unenforced.map(({ what }) => what).join('; ')}`,
+    'Finish the upgrade',
+    page,
+  )
 }

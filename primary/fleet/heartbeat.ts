@@ -36,6 +36,10 @@ export const heartbeatSchema = z.object({
   cache: z.object({ used: z.number().nonnegative(), limit: z.number().nonnegative() }),
   peers: z.number().int().nonnegative(),
   version: z.string().max(64),
+  /** What the node can do. Read it with `capabilityOf` (wire/capability.ts). */
+  capability: z.int().positive().optional(),
+  /** The time of the node's own clock, in milliseconds since 1970. It helps to judge a leap of the primary's. */
+  clockMs: z.number().optional(),
   region: z.string().max(256).optional(),
   /** Whether the node is a hub of its region. */
   hub: z.boolean().optional(),

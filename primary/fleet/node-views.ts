@@ -2,7 +2,9 @@
 import type pg from 'pg'
 import type { Metadata } from '../../protocol/ports.js'
 import type { Position } from '../../protocol/records/changes.js'
+import { capabilityOf } from '../../protocol/wire/capability.js'
 import type { Heartbeat, SyncPolicy } from './heartbeat.js'
+import { type RuleRecords, type UnenforcedRule, unenforcedRules } from './unenforced.js'
 
 /** `key`: not a node, but a join key for ephemeral nodes. */
 export type NodeState = 'pending' | 'online' | 'offline' | 'revoked' | 'key'
@@ -28,13 +30,15 @@ export interface NodeView {
   syncRequestedAt: string | undefined
   /** Sentence about a problem with this node, or with the log that this primary signs. */
   alarm: string | undefined
+  /** Rules in use that the node is too old for. It is empty for a node that was removed or replaced. */
+  unenforced: UnenforcedRule[]
   /** Set for a join key: how often it was used, and how often it may be. */
   ephemeral: { used: number; uses: number | undefined; expiresAt: string } | undefined
 }
 
 export interface NodeViewSource {
   pool: pg.Pool
-  metadata: Pick<Metadata, 'access' | 'head'>
+  metadata: RuleRecords & Pick<Metadata, 'head'>
   /** Sentences by node id. */
   alarms: ReadonlyMap<string, string>
   /** Time between two heartbeats of a node. */
@@ -89,12 +93,15 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
   // A node that reports on time is compared with the log as it was at its last heartbeat, since it gets newer changes within moments.
   const head = (silentMs < 2 * everyMs && heartbeat?.log) || metadata.head
   const state = stateOf(row, record !== undefined, online)
+  const replacedBy = state === 'offline' ? successorOf(row) : undefined
+  const repositories = record?.repositories ?? row.repositories
+  const mayServe = heartbeat !== undefined && state !== 'revoked' && replacedBy === undefined
   return {
     id: row.id,
     name: record?.name ?? row.name,
     state,
-    replacedBy: state === 'offline' ? successorOf(row) : undefined,
-    repositories: record?.repositories ?? row.repositories,
+    replacedBy,
+    repositories,
     witness: record?.witness === true,
     policies: JSON.parse(row.policies ?? '[]') as SyncPolicy[],
     createdAt: row.created_at.toISOString(),
@@ -104,6 +111,7 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
     lag: heartbeat && missingChanges(heartbeat.position, head),
     syncRequestedAt: row.sync_requested_at?.toISOString(),
     alarm: alarms.get(row.id),
+    unenforced: mayServe ? unenforcedRules(capabilityOf(heartbeat), repositories, metadata) : [],
     ephemeral: row.ephemeral
       ? { used: row.used, uses: row.uses ?? undefined, expiresAt: row.expires_at.toISOString() }
       : undefined,

@@ -7,6 +7,7 @@ import { API } from '../../protocol/api/reads.js'
 import { whereaboutsShape } from '../../protocol/api/shapes/mesh.js'
 import { joinTokenShape, nodeList, nodeShape, status } from '../../protocol/api/shapes/nodes.js'
 import { time } from '../../protocol/api/shapes.js'
+import { capabilityOf } from '../../protocol/wire/capability.js'
 import type { RecentTraffic } from '../../protocol/wire/node-traffic.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
@@ -187,6 +188,8 @@ export function nodeJson(node: NodeView): z.input<typeof nodeShape> {
     is_hub: heartbeat?.hub === true,
     url: heartbeat?.url ?? null,
     version: heartbeat?.version ?? null,
+    capability: heartbeat ? capabilityOf(heartbeat) : null,
+    cannot_enforce: node.unenforced.map(({ what }) => what),
     sync_requested_at: node.syncRequestedAt ?? null,
     alarm: node.alarm ?? null,
     join_key: node.ephemeral

@@ -36,6 +36,8 @@ export interface NodesOptions {
   /** The address and keys that join tokens pin; both keys in base64url. */
   primary: { readonly url: string; readonly logKey: string; readonly tlsPin: string }
   /** Called once for each alarm. */
+  /** Called with the time of a node's own clock. Ephemeral nodes are not asked. */
+  onClock?: (node: string, clockMs: number) => void
   onAlarm?: (node: NodeRecord, sentence: string) => void
   nowMs?: () => number
 }
@@ -151,7 +153,8 @@ export class Nodes implements FleetMembers {
   }
 
   async heartbeat(node: NodeRecord, status: Heartbeat, { remote }: { remote: string }): Promise<void> {
-    const { downloads, confirmed, refused = [], served, tokenUses, ...kept } = status
+    const { downloads, confirmed, refused = [], served, tokenUses, clockMs, ...kept } = status
+    if (clockMs !== undefined && !node.ephemeral) this.#options.onClock?.(node.id, clockMs)
     this.#options.traffic?.report(served)
     this.#options.lastUses?.merge(tokenUses, this.#nowMs())
     this.#watch(node, alarmOf(status, this.#options.metadata.head) ?? this.#doubled(node, status, remote))

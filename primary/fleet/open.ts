@@ -73,7 +73,7 @@ export interface OpenFleetParts
 
 export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts): Promise<OpenFleet> {
   const { storage, access, upstreams, baselines, webhooks, log, life } = parts
-  const { pool, state, rows, ledger, blobs, keys, signing, signer, pieceRequests } = storage
+  const { pool, state, rows, ledger, blobs, keys, signing, signer, pieceRequests, clock } = storage
   const { accounts, gate } = access
   const { registry, downloads, traffic, indexer, admission } = parts
 
@@ -93,6 +93,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     traffic,
     lastUses: accounts.lastUses,
     primary,
+    onClock: (node, clockMs) => clock.hear(node, clockMs),
     onAlarm: ({ id, name }, sentence) => {
       log.error({ alarm: true, node: name }, sentence)
       webhooks.reportNew({ type: 'node.alarm', subject: name, data: { node: id, name, alarm: sentence } })
@@ -102,14 +103,14 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   const selfJoined =
     secret === undefined
       ? undefined
-      : await openSelfJoined({ secret, primary, nodes, pool, ledger, metadata: state, nowMs: Date.now }, log, life)
+      : await openSelfJoined({ secret, primary, nodes, pool, ledger, metadata: state, nowMs: Date.now }, parts)
   const leases = new Leases({
     metadata: state,
     ledger,
     grammar: (format) => formats.find(({ name }) => name === format)?.grammar,
     forbidden: (record) => admission.forbidsLeases(record),
     turn: accounts.directory.turn,
-    nowMs: Date.now,
+    nowMs: clock.nowMs,
   })
   admission.onStricter(() => leases.endForbidden('admission'))
   const leaseReturns = new LeaseReturns({
@@ -120,7 +121,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     leases,
     blobs,
     maxUploadBytes: settings.maxUploadBytes,
-    nowMs: Date.now,
+    nowMs: clock.nowMs,
   })
   const holdings = new HoldingsSurvey()
   const lockSurveys = new LockSurveys()
@@ -155,7 +156,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     buildIndexes: (record, set) => indexer.include(record, set),
     passes: (scope, digest, sees) => registry.passes(scope, digest, (member) => sees(member.scope)),
     leaseReturns,
-    issue: (node) => certificateFor(node, signing),
+    issue: (node) => certificateFor(node, signing, clock.dateMs()),
     authenticate: async (authorization, remote) => (await gate.authenticate(authorization, remote)).name,
     onBlobBytes: (bytes) => {
       blobBytes += bytes
@@ -184,9 +185,14 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   }
 }
 
-async function openSelfJoined(options: SelfJoinedOptions, log: Logger, life: Lifetime): Promise<SelfJoinedNodes> {
+async function openSelfJoined(
+  options: SelfJoinedOptions,
+  { storage, log, life }: OpenFleetParts,
+): Promise<SelfJoinedNodes> {
   const nodes = new (await import('./self-joined.js')).SelfJoinedNodes(options)
   const forgetGone = async () => {
+    // Just after a leap of the clock, every node seems to have been silent for long.
+    if (storage.clock.leapMs !== 0) return
     for (const node of await nodes.forgetGone()) log.info({ node }, 'a node is gone, and has left the list')
   }
   life.regularly(forgetGone, GONE_NODES_MS, 'nodes that are gone were not taken off the list')
@@ -194,8 +200,8 @@ async function openSelfJoined(options: SelfJoinedOptions, log: Logger, life: Lif
 }
 
 /** Peers judge a node by this certificate. Only that of an ephemeral node names the key, since its record is shared. */
-function certificateFor(node: NodeRecord, signing: SigningKeys): Promise<string> {
-  const iat = Math.floor(Date.now() / 1000)
+function certificateFor(node: NodeRecord, signing: SigningKeys, nowMs: number): Promise<string> {
+  const iat = Math.floor(nowMs / 1000)
   const exp = iat + CERTIFICATE_SECONDS
   return issueCertificate(signing.lasting(new Date(exp * 1000)), {
     fleet: signing.publicKeys.fleet,

@@ -12,7 +12,9 @@ import { planSchedules, UNPLANNED } from './rescued-schedules.js'
 const JOBS = { is: 'lost', as: 'waiting jobs, and the logs of jobs and plugins' } as const
 
 export const jobsFeature = feature({
-  open: ({ pool, log, nowMs }: ProcessParts & { pool: pg.Pool }) => ({ jobs: new Jobs({ pool, log, nowMs }) }),
+  open: ({ pool, log, clock }: ProcessParts & { pool: pg.Pool }) => ({
+    jobs: new Jobs({ pool, log, nowMs: clock.dateMs, clock }),
+  }),
   start: ({ jobs, life }) => {
     jobs.start()
     life.onClose(() => jobs.close())

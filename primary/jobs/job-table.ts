@@ -196,6 +196,16 @@ export class JobTable {
     return changed[0]
   }
 
+  /** Moves the times of jobs that were added or taken while the clock was ahead back to the present. */
+  async bringBack(at: string): Promise<void> {
+    await this.#db.query(
+      `update job set due_at = due_at - greatest(created_at - $1, interval '0'), created_at = least(created_at, $1),
+         alive_until = case when alive_until is not null then $1::timestamptz + interval '1 minute' end
+       where state in ('waiting', 'running') and greatest(created_at, alive_until) > $1::timestamptz + interval '10 minutes'`,
+      [at],
+    )
+  }
+
   /** Lets others take the jobs of processes that have been silent for too long. */
   async release(at: string): Promise<void> {
     await this.#db.query(

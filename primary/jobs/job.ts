@@ -17,6 +17,8 @@ export interface JobKind<I extends z.ZodObject = z.ZodObject> {
   readonly input: I
   /** Initial schedule. An administrator may have changed it since. Default: only runs when somebody asks for it. */
   readonly schedule?: JobTiming & { firstSeconds?: number }
+  /** The job deletes things that are old, so its scheduled runs are left out while the clock is in doubt. */
+  readonly deletesByAge?: true
   /**
    * The result is shown to administrators, as are the messages of `RegistryError`s. A job that throws `unavailable` runs again soon, a few
    * times.

@@ -16,6 +16,8 @@ export interface JobsOptions {
   pool: Pick<pg.Pool, 'query'>
   log: Pick<Logger, 'info' | 'warn'>
   nowMs: () => number
+  /** Default: the clock is never in doubt. */
+  clock?: { readonly mayDelete: boolean }
 }
 
 const DAY_MS = 86_400_000
@@ -26,6 +28,7 @@ const LOOK_MS = 30_000
 const SOONEST_MS = 50
 const MAX_LINES = 10_000
 const CLOSE_MS = 10_000
+const IN_DOUBT = 'This run was left out, because the clock may be wrong. `cairn doctor` says more'
 
 export class Jobs {
   readonly #options: JobsOptions
@@ -204,16 +207,20 @@ export class Jobs {
   async #enqueueDue(): Promise<void> {
     const at = this.#now()
     for (const schedule of await this.#table.schedules()) {
-      const { kind, input, isPaused, nextAt } = schedule
+      const { kind, input, isPaused, nextAt, everySeconds } = schedule
+      // Such a run was planned while the clock was ahead.
+      if (Date.parse(nextAt) > Date.parse(at) + everySeconds * 1000 + DAY_MS)
+        await this.#table.advance(schedule, iso(nextRun(schedule, Date.parse(at))))
       if (isPaused || nextAt > at || !this.#kinds.has(kind)) continue
       // The job is added first: if the process ends in between, the job exists already and is not added twice.
       await this.#table.add({ kind, input, by: 'schedule', dueAt: at, at })
       await this.#table.advance(schedule, iso(nextRun(schedule, this.#options.nowMs())))
-      await this.#table.forget(iso(this.#options.nowMs() - KEPT_MS))
+      if (this.#mayDelete) await this.#table.forget(iso(this.#options.nowMs() - KEPT_MS))
     }
   }
 
   async #takeDue(): Promise<void> {
+    await this.#table.bringBack(this.#now())
     await this.#table.release(this.#now())
     const kinds = [...this.#kinds.keys()]
     while (this.#isOpen) {
@@ -221,6 +228,10 @@ export class Jobs {
       const job = await this.#table.take(kinds, this.#runner, iso(nowMs), iso(nowMs + Execution.CLAIM_MS))
       const kind = job && this.#kinds.get(job.kind)
       if (!job || !kind) return
+      if (kind.deletesByAge && job.createdBy === 'schedule' && !this.#mayDelete) {
+        await this.#table.end(job.id, this.#runner, { state: 'cancelled', at: iso(nowMs), error: IN_DOUBT })
+        continue
+      }
       const { log, nowMs: clock } = this.#options
       const execution = new Execution(job, kind, { table: this.#table, runner: this.#runner, log, nowMs: clock })
       this.#running.set(job.id, execution)
@@ -229,6 +240,10 @@ export class Jobs {
         this.wake()
       })
     }
+  }
+
+  get #mayDelete(): boolean {
+    return this.#options.clock?.mayDelete !== false
   }
 
   #checked(name: string, input: unknown): JobData {

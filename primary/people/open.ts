@@ -71,7 +71,7 @@ export async function openAccessControl(
   settings: PrimarySettings,
   { storage, declared, outside, passwordCost, log, life }: AccessControlParts,
 ): Promise<AccessControl> {
-  const { pool, ledger, state, keysDir, sealingKey } = storage
+  const { pool, ledger, state, keysDir, sealingKey, clock } = storage
   const audit = auditTrail(settings, storage, log, life)
   const accounts: PrimaryAccounts = new PrimaryAccounts({
     pool,
@@ -79,6 +79,8 @@ export async function openAccessControl(
     ledger,
     metadata: state,
     hashes: new PasswordHashes(passwordCost),
+    nowMs: clock.nowMs,
+    wallMs: Date.now,
     checkWithProviders: (user, password) => providers.password(user, password),
     exchange: (token, { id, origin, remote }) => exchange.exchange({ token, origin, remote, requestId: id }),
     key: await credentialKey(join(keysDir, 'accounts.key')),
@@ -92,16 +94,25 @@ export async function openAccessControl(
   })
   const gate = new Gate(state, accounts, {
     anonymousReads: settings.anonymous,
+    nowMs: clock.nowMs,
     uses: accounts.lastUses.pending,
     formats,
   })
   const adminPassword = await accounts.createFirstAdministrator(settings.adminPassword)
   await writeLocalToken(settings.data, accounts, state)
   life.regularly(() => accounts.lastUses.flush(), USES_FLUSH_MS, 'the last uses of tokens were not written')
-  life.regularly(() => accounts.sweep(), SWEEP_MS, 'expired sessions were not removed')
+  life.regularly(
+    clock.whenSure(() => accounts.sweep()),
+    SWEEP_MS,
+    'expired sessions were not removed',
+  )
 
   const once = new OneTimeValues(pool)
-  life.regularly(() => once.sweep(Date.now()), SWEEP_MS, 'expired one-time values were not removed')
+  life.regularly(
+    clock.whenSure(() => once.sweep(Date.now())),
+    SWEEP_MS,
+    'expired one-time values were not removed',
+  )
   const federation: Federation = new Federation({
     pool,
     directory: accounts.directory,

@@ -6,12 +6,15 @@ import { formats } from '../../formats/index.js'
 import type { ContentStore } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { parseNote } from '../../protocol/log/checkpoint.js'
+import { realMs } from '../../protocol/log/signed-time.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { Tracing } from '../../protocol/observe/tracing.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import type { DeclaredState } from '../database/declared-state.js'
+import { PrimaryClock } from '../database/log/clock.js'
+import { LEAP_REMEDY, leapSentence } from '../database/log/clock-checks.js'
 import { loadKeys, type PrimaryKeys } from '../database/log/keys.js'
 import { restoreLog } from '../database/log/restore.js'
 import { Signer } from '../database/log/signer.js'
@@ -61,6 +64,7 @@ export interface PrimaryStorage {
   content: OpenedContent
   signing: SigningKeys
   signer: Signer
+  clock: PrimaryClock
 }
 
 /** What differs when several primaries share a database. */
@@ -73,6 +77,8 @@ export interface OpenStorageParts {
   declared: DeclaredState
   log: Logger
   life: Lifetime
+  /** Default: a new one. */
+  clock?: PrimaryClock
   now: () => string
   role: SharedDatabase | undefined
   tracing?: Tracing | undefined
@@ -82,7 +88,7 @@ export interface OpenStorageParts {
 export async function openStorage(
   settings: PrimarySettings,
   root: string,
-  { declared, log, life, now, role, tracing }: OpenStorageParts,
+  { declared, log, life, clock = new PrimaryClock(), now, role, tracing }: OpenStorageParts,
 ): Promise<PrimaryStorage> {
   const keysDir = join(settings.data, 'keys')
   const keys = await (role?.shareKeys() ?? loadKeys(keysDir, new Date()))
@@ -93,7 +99,11 @@ export async function openStorage(
   // The signer would notice wrong keys only after a bucket has been claimed with them.
   const signed = parseNote(await newestCheckpoint(pool))
   if (signed && signed.fleet !== keys.fleet) throw foreignKeysError(keysDir)
-  life.regularly(() => dropOldCopy(pool, Date.now()), OLD_COPY_MS, 'the backup of the last upgrade was not removed')
+  life.regularly(
+    clock.whenSure(() => dropOldCopy(pool, clock.nowMs())),
+    OLD_COPY_MS,
+    'the backup of the last upgrade was not removed',
+  )
   const recent = new RecentRows()
   const rows = new PostgresRows(pool, recent)
   const state = await MetadataState.open(rows, await readHead(pool))
@@ -105,6 +115,13 @@ export async function openStorage(
     onNewKey: role?.shareKeys,
   })
   const tail = await LogTail.open(join(settings.data, 'log'), keys.fleet)
+  await clock.resume({
+    file: join(settings.data, 'log', 'clock.json'),
+    lastMs: signed && realMs(signed.time, state.access('clock', 'correction')),
+    onLeap: (leapMs) => log.error({ alarm: true }, `${leapSentence(leapMs)}. ${LEAP_REMEDY}`),
+    onError: (error) => log.warn(errorFields(error), 'the time that the clock has skipped was not written down'),
+  })
+  life.onClose(() => clock.close())
   const logReader = new LogReader({
     pool,
     metadata: state,
@@ -116,7 +133,7 @@ export async function openStorage(
   life.onClose(() => logReader.close())
   life.following(() => logReader.idle())
   followTiles(logReader)
-  const usage = new StoredUsage({ pool, logReader, metadata: state, packageOf: packagesOf(state), nowMs: Date.now })
+  const usage = new StoredUsage({ pool, logReader, metadata: state, packageOf: packagesOf(state), nowMs: clock.nowMs })
   const kept = {
     end: () => tail.end?.checkpoint,
     restore: async () => {
@@ -146,6 +163,7 @@ export async function openStorage(
     pool,
     keys: signing,
     tail,
+    metadata: state,
     now,
     onError: (error) => log.error(errorFields(error), 'signing failed'),
   })
@@ -172,6 +190,7 @@ export async function openStorage(
     content,
     signing,
     signer,
+    clock,
   }
 }
 

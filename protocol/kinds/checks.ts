@@ -153,10 +153,13 @@ export class OriginChecks {
   }
 
   get #isInTrouble(): boolean {
-    return this.#now < this.#troubleUntilMs || this.#options.isUnreachable?.() === true
+    const leftMs = this.#troubleUntilMs - this.#now
+    return (leftMs > 0 && leftMs <= TROUBLE_MS) || this.#options.isUnreachable?.() === true
   }
 
   #isDue({ untilMs, askedMs }: Check, revalidating: boolean): boolean {
+    // If the clock was set back, nobody knows how old the answer is.
+    if (this.#now < askedMs - AGAIN_MS && Number.isFinite(untilMs)) return true
     return this.#now >= (revalidating ? Math.min(untilMs, askedMs + AGAIN_MS) : untilMs)
   }
 

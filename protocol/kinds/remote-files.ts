@@ -60,7 +60,9 @@ export class RemoteFiles {
       await this.#index.refreshIfOld(document.name, document.reference)
       return this.#recorded(path)
     }
-    if ((this.#absent.get(path) ?? 0) > this.#parts.nowMs()) return undefined
+    const leftMs = (this.#absent.get(path) ?? 0) - this.#parts.nowMs()
+    // More is left only if the clock was set back.
+    if (leftMs > 0 && leftMs <= (this.#parts.absentMs ?? ABSENT_MS)) return undefined
     const arriving = this.#begin(path, () => this.#fetch(path))
     const arrival = await ((await this.#wasFileAbsent(path)) ? this.#index.checks.unlessAway(arriving) : arriving)
     if (arrival === AWAY)

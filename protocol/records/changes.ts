@@ -4,7 +4,7 @@ import type { AdvisoryRecords, FindingsStep } from '../advisories/records.js'
 import type { ReleaseContentsStep, ReleaseRecords } from '../resources/release-records.js'
 import type { TrustRootRecord } from '../rules/signature-policy.js'
 import type { PackageFile, RecordedFile, StoredBlob } from './files.js'
-import type { LeaseRecord, NodeRecord } from './fleet.js'
+import type { ClockCorrectionRecord, LeaseRecord, NodeRecord } from './fleet.js'
 import type { Manifest, ReviewNote } from './packages.js'
 import type { GrantRecord, GroupRecord, ProjectRecord, RoleRecord, TokenRecord, UserRecord } from './people.js'
 import type { EscrowRecord, RecoveryRecord, SuccessionRecord } from './recovery.js'
@@ -28,6 +28,7 @@ export interface FleetRecords extends AdvisoryRecords, ReleaseRecords {
   safeguards: SafeguardsRecord
   rule: RuleRecord
   trustRoot: TrustRootRecord
+  clock: ClockCorrectionRecord
 }
 export type FleetRecordKind = keyof FleetRecords
 

@@ -54,3 +54,12 @@ export interface VoidedPrefix {
   at: string
   by: string
 }
+
+/** The primary had signed a time in the future, and has set its time back (log/signed-time.ts). */
+export interface ClockCorrectionRecord {
+  /** Always 'correction': a newer correction replaces the one before. */
+  id: 'correction'
+  /** The time in the last checkpoint before the correction, and the real time of the correction. Both ISO 8601. */
+  signed: string
+  real: string
+}

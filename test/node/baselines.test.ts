@@ -79,7 +79,7 @@ describe('a node that is far behind', () => {
     })
     const tail = await LogTail.open(join(dir, 'log'), keys.fleet)
     const onError = (error: unknown) => assert.fail(String(error))
-    signer = new Signer({ pool: database.pool, keys: signing, tail, now, onError })
+    signer = new Signer({ pool: database.pool, keys: signing, tail, metadata: state, now, onError })
     await signer.start(ledger)
     for (const record of [open, closed])
       await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: record.key, record }], by: 'x' })
@@ -229,11 +229,11 @@ describe('a node that is far behind', () => {
   })
 
   it('replays the log instead if it already has most of the rows', async () => {
-    const { highest, keys } = (await node(primary())).replica
+    const { highest, logTime, keys } = (await node(primary())).replica
     const adopting: number[] = []
     for (const number of [100, 250]) {
       const adopt = async () => adopting.push(number) > 0
-      const replica = { head: { epoch: 1, number }, highest, keys, adopt }
+      const replica = { head: { epoch: 1, number }, highest, logTime, keys, adopt }
       await (await node(primary(), { far: 10, replica })).baselines.shorten(signal)
     }
     assert.deepEqual(adopting, [100])

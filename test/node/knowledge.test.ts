@@ -41,6 +41,17 @@ describe('how old knowledge is', () => {
   })
   afterEach(() => rm(dir, { recursive: true }))
 
+  it('the time goes back with a correction in the log, and no checkpoint from before it counts as news', async () => {
+    knowledge.update(signed(100 * DAY), true)
+    const correction = { id: 'correction', signed: signed(100 * DAY).time, real: signed(MINUTE).time } as const
+    knowledge.update(signed(100 * DAY + MINUTE / 100, 6), true, correction)
+    assert.equal(knowledge.nowMs, START + 2 * MINUTE)
+    pass(DAY)
+    await restart(0)
+    for (const old of [signed(100 * DAY), signed(MINUTE)]) knowledge.update(old, false, correction)
+    assert.deepEqual([age(6), knowledge.nowMs], [DAY, START + 2 * MINUTE + DAY])
+  })
+
   it('knowledge is fresh when the primary confirms it, whatever the wall clock says', () => {
     assert.equal(age(), 0)
     assert.equal(knowledge.nowMs, START)

@@ -42,6 +42,28 @@ describe('jobs', () => {
     assert.equal(runs, 3)
   })
 
+  it('schedules and waiting jobs return from the future when the clock is set back', async () => {
+    const kinds = [kindOf('hourly', async () => ({}), { everySeconds: 3600 }), kindOf('asked', async () => ({}))]
+    const ahead = await open(kinds, () => nowMs + 3650 * DAY_MS)
+    await until(async () => (await ahead.schedules()).some(({ kind }) => kind === 'hourly'))
+    await ahead.close()
+    const { id } = await ahead.add('asked', {}, 'admin')
+    const jobs = await open(kinds)
+    await ends(jobs, id, 'done')
+    const hourly = (await jobs.schedules()).find(({ kind }) => kind === 'hourly')
+    await jobs.close()
+    assert.equal(hourly?.nextAt, new Date(nowMs + 3_600_000).toISOString())
+  })
+
+  it('a job that deletes by age runs only on request while the clock is in doubt', async () => {
+    const jobs = new Jobs({ pool: database.pool, log: SILENT, nowMs: () => nowMs, clock: { mayDelete: false } })
+    jobs.define({ ...kindOf('deleting', async () => ({})), deletesByAge: true })
+    jobs.start()
+    await ends(jobs, (await jobs.add('deleting', {}, 'schedule')).id, 'cancelled')
+    await ends(jobs, (await jobs.add('deleting', {}, 'admin')).id, 'done')
+    await jobs.close()
+  })
+
   it('a job that a stopping process interrupts continues from its last position in the next one', async () => {
     const seen: unknown[] = []
     const begun = new EventTarget()

@@ -49,7 +49,7 @@ describe('the signer while packages pour in', () => {
     const { fleet, logPublic } = await loadKeys(join(dir, 'keys'), new Date())
     const keys = SigningKeys.open({ dir: join(dir, 'keys'), fleet, first: logPublic, metadata })
     tail = await LogTail.open(join(dir, 'log'), fleet)
-    signer = new Signer({ pool, keys, tail, now, elapsedMs: () => elapsedMs, onError: assert.ifError })
+    signer = new Signer({ pool, keys, tail, metadata, now, elapsedMs: () => elapsedMs, onError: assert.ifError })
     await signer.start(ledger)
     signer.onBatch(({ items }) => items.length > 0 && announced.push(items.map(({ item }) => item.number)))
     await announcement((await create(record)).number)

@@ -49,6 +49,12 @@ const ROWS: [
   grammar?: Grammar | undefined,
 ][] = [
   [
+    'does not count a version that is dated in the future as the newest',
+    { rules: [rule({ newest: 1 })] },
+    ['1.0.0 40', '1.1.0 -3650', '1.2.0 20'],
+    ['1.0.0'],
+  ],
+  [
     'keeps the newest versions of a package',
     { rules: [rule({ newest: 2 })] },
     ['1.0.0 40', '1.1.0 30', '1.0.1 20', '2.0.0 10'],

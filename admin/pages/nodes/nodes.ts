@@ -117,7 +117,7 @@ ${context.administers && changes(known, context)}`,
 
 export const nodePages: readonly AdminPage[] = [list, one]
 
-/** Names the nodes that are offline, behind or alarmed, whatever the filter of the list says. */
+/** Names the nodes that are offline, behind, outdated or alarmed, whatever the filter of the list says. */
 function summary({ items, next }: z.output<typeof nodeList>): Content {
   const joined = items.filter(({ status }) => status === 'online' || status === 'offline')
   const troubled = joined.filter((node) => troubleOf(node) !== '').toSorted(byTrouble)
@@ -130,14 +130,15 @@ function summary({ items, next }: z.output<typeof nodeList>): Content {
 }
 
 /** Empty for a node that needs no attention. */
-function troubleOf({ status, lag, is_loading, alarm }: Node): string {
+function troubleOf({ status, lag, is_loading, alarm, cannot_enforce }: Node): string {
   if (status !== 'online' && status !== 'offline') return ''
   const states = [
     status === 'offline' && 'offline',
     lag && `${count(lag, 'change')} behind`,
     is_loading && 'still loading its records',
   ].filter(Boolean)
-  return [states.length > 0 && `is ${states.join(' and ')}`, alarm && `reports: ${alarm}`]
+  const unenforced = cannot_enforce.length > 0 && `needs an upgrade to enforce ${cannot_enforce.join('; ')}`
+  return [states.length > 0 && `is ${states.join(' and ')}`, unenforced, alarm && `reports: ${alarm}`]
     .filter(Boolean)
     .join(', and ')
 }
@@ -155,6 +156,8 @@ function nodePart(known: Node, { nowMs }: LiveContext): LivePart {
   return {
     isChanging: known.status === 'pending' || known.status === 'online',
     content: [
+      known.cannot_enforce.length > 0 &&
+        html`<p class="problem">Until it is upgraded, this node cannot enforce ${known.cannot_enforce.join('; ')}.</p>`,
       known.alarm !== null && html`<p class="problem" role="alert">${known.alarm}</p>`,
       known.is_loading === true &&
         html`<p class="notice" role="status">This node has not loaded all records yet, so it cannot serve without the primary.</p>`,

@@ -1,9 +1,10 @@
-/** Baselines: the signed rows from which new nodes start, so that they need not read the whole log. */
+/** The clock whose time the log has, and baselines: the signed rows from which new nodes start, so that they need not read the whole log. */
 
 import type { MetadataState } from '../../../protocol/metadata/state.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import { BaselinePublisher } from './baselines.js'
+import { checkLeaps, leapSentence } from './clock-checks.js'
 
 const REFRESH_MS = 10_000
 
@@ -17,12 +18,20 @@ async function open(
   return { baselines }
 }
 
-export const baselinesFeature = feature({
+export const logFeature = feature({
   open,
-  observe: ({ baselines }, metrics) =>
+  checks: ({ clock, metadata }) => ({ time: () => checkLeaps(clock, metadata) }),
+  impairment: ({ clock }) => (clock.leapMs === 0 ? undefined : leapSentence(clock.leapMs)),
+  observe: ({ baselines, clock }, metrics) => {
+    metrics.gauge(
+      'cairn_clock_leap_seconds',
+      'How far the clock has leapt without being believed; negative if it went back.',
+      () => Math.round((clock.leapMs || clock.disputedMs) / 1000),
+    )
     metrics.gauge(
       'cairn_snapshot_number',
       'Number of the last change in the newest baseline for new nodes.',
       () => baselines.number,
-    ),
+    )
+  },
 })

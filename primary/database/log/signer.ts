@@ -10,9 +10,13 @@
 import type pg from 'pg'
 import type { Checkpoint } from '../../../protocol/log/checkpoint.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
+import { checkpointMs, realMs } from '../../../protocol/log/signed-time.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
+import type { ClockCorrectionRecord } from '../../../protocol/records/fleet.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import type { PostgresLedger } from '../postgres/ledger.js'
+import { CLOCK_TOLERANCE_MS } from './clock.js'
 import { readWholeGroups, type ScopedLogItem } from './entries.js'
 import type { SigningKeys } from './signing.js'
 import { isBefore, type LogTail, type SignedEnd } from './tail.js'
@@ -39,6 +43,7 @@ export class Signer {
   readonly #pool: pg.Pool
   readonly #keys: SigningKeys
   readonly #tail: LogTail
+  readonly #metadata: Pick<Metadata, 'access'>
   readonly #now: () => string
   readonly #elapsedMs: () => number
   readonly #listeners = new Set<(batch: SignedBatch) => void>()
@@ -60,13 +65,14 @@ export class Signer {
   #work: Promise<void> = Promise.resolve()
   #closed = false
   #lastTime = ''
-  #onLoss: () => void = () => undefined
+  #ledger: PostgresLedger | undefined
   #latest: { checkpoint: Checkpoint; note: string } | undefined
 
   constructor(options: {
     pool: pg.Pool
     keys: SigningKeys
     tail: LogTail
+    metadata: Pick<Metadata, 'access'>
     now: () => string
     /** A monotonic clock. */
     elapsedMs?: () => number
@@ -75,6 +81,7 @@ export class Signer {
     this.#pool = options.pool
     this.#keys = options.keys
     this.#tail = options.tail
+    this.#metadata = options.metadata
     this.#now = options.now
     this.#elapsedMs = options.elapsedMs ?? (() => performance.now())
     this.#onError = options.onError
@@ -126,7 +133,7 @@ export class Signer {
       }
       this.#schedule()
     })
-    this.#onLoss = () => void ledger.check().catch(() => undefined)
+    this.#ledger = ledger
     await this.#sign()
     this.#idle = setInterval(() => this.#schedule(), IDLE_MS)
   }
@@ -155,6 +162,7 @@ export class Signer {
 
   /** Signs everything that was committed. */
   async #sign(): Promise<void> {
+    await this.#correctTime().catch(this.#onError)
     for (let isMore = true; isMore; ) {
       const items = await this.#next()
       const end = await this.#signNext(items)
@@ -174,7 +182,8 @@ export class Signer {
       root: frontier.root(),
       time: this.#time(),
     }
-    const end = { checkpoint, note: this.#keys.sign(checkpoint), frontier }
+    const note = this.#keys.sign(checkpoint, new Date(realMs(checkpoint.time, this.#correction)))
+    const end = { checkpoint, note, frontier }
     // Written to the local disk first, so that acknowledged changes are kept even if the database fails at this moment.
     await this.#tail
       .add(end, { items: items.map(({ item }) => item), beginnings: this.#newKeys() })
@@ -201,7 +210,7 @@ export class Signer {
              on conflict (epoch, number) do update set note = excluded.note`,
       values: [checkpoint.epoch, checkpoint.number, note, JSON.stringify(frontier.toJSON())],
     })
-    if (rowCount === 0) this.#onLoss()
+    if (rowCount === 0) void this.#ledger?.check().catch(() => undefined)
     const items = this.#unannounced.splice(0)
     if (items.length > 0) failpoint('before-feed')
     this.#latest = { checkpoint, note }
@@ -216,9 +225,23 @@ export class Signer {
 
   /** Never earlier than in the last checkpoint, even if the clock was set back: a longer log with an earlier time looks like a rollback. */
   #time(): string {
-    const now = this.#now()
-    if (now < this.#lastTime) return this.#lastTime
-    return now
+    const time = new Date(checkpointMs(Date.parse(this.#now()), this.#correction)).toISOString()
+    if (time < this.#lastTime) return this.#lastTime
+    return time
+  }
+
+  get #correction(): ClockCorrectionRecord | undefined {
+    return this.#metadata.access('clock', 'correction')
+  }
+
+  /** Writes a correction into the log if the time has gone back, and removes it when the time has overtaken the checkpoints again. */
+  async #correctTime(): Promise<void> {
+    const [signed, real, before] = [this.#lastTime, this.#now(), this.#correction]
+    const isSetBack = Date.parse(real) < realMs(signed, before) - CLOCK_TOLERANCE_MS
+    if (!isSetBack && !(before && real >= signed)) return
+    const record = isSetBack ? ({ id: 'correction', signed, real } as const) : null
+    const steps = [{ kind: 'access', subject: 'clock', id: 'correction', record } as const]
+    await this.#ledger?.commit({ scope: FLEET, steps, by: 'cairn' })
   }
 
   /**

@@ -54,10 +54,10 @@ export class SigningKeys {
     return keys
   }
 
-  /** Signs with the newest key, and with replaced ones during their time of transition. */
-  sign(checkpoint: Checkpoint): string {
+  /** Signs with the newest key, and with replaced ones during their time of transition. `at`: the real time of the checkpoint. */
+  sign(checkpoint: Checkpoint, at = new Date(checkpoint.time)): string {
     const { fleet } = checkpoint
-    const [newest, ...older] = this.publicKeys.at(new Date(checkpoint.time)).map((key) => this.#of(key))
+    const [newest, ...older] = this.publicKeys.at(at).map((key) => this.#of(key))
     return older.reduce((note, key) => cosign(note, fleet, key), signCheckpoint(checkpoint, newest ?? this.newest))
   }
 

@@ -15,9 +15,13 @@ export interface OpenBuilds {
 
 const PRUNE_MS = 6 * 3_600_000
 
-export function openBuilds({ pool, state, ledger }: PrimaryStorage, log: Logger, life: Lifetime): OpenBuilds {
-  const table = new BuildTable(pool, Date.now)
-  life.regularly(() => table.prune(), PRUNE_MS, 'old build records were not removed')
+export function openBuilds({ pool, state, ledger, clock }: PrimaryStorage, log: Logger, life: Lifetime): OpenBuilds {
+  const table = new BuildTable(pool, clock.nowMs)
+  life.regularly(
+    clock.whenSure(() => table.prune()),
+    PRUNE_MS,
+    'old build records were not removed',
+  )
   const onError = (error: unknown) => log.warn(errorFields(error), 'a publish was not linked to its build')
   return { table, ledger: linkingPublishes({ metadata: state, formats, ledger, table, onError }) }
 }

@@ -114,6 +114,9 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
   state.onChange((change) => {
     indexer.note(change)
     for (const record of agedBy(change)) indexer.rebuildAfter(record, GATHER_MS)
+    // Indexes that were built while the clock was ahead need a new date.
+    if (change.kind === 'access' && change.subject === 'clock' && change.record)
+      for (const record of state.repositories()) if (indexed.has(record.format)) indexer.rebuildAfter(record, GATHER_MS)
   })
   return indexer
 }

@@ -47,6 +47,8 @@ export interface RepositoryIndexParts {
   now: () => string
 }
 
+/** Generations in quick succession date each other ahead. A date that is further ahead comes from a wrong clock. */
+const AHEAD_MS = 1_800_000
 const LIMIT = 8 * 1024 ** 3
 
 /** The lists of a set, before they are stored. */
@@ -245,9 +247,11 @@ export class RepositoryIndex {
     const notes = contents && { ...contents.notes, signedBy: keys.fingerprints, ...(members && { members }) }
     const hasFormer = recorded && members ? listsFormerMember(recorded.meta, members) : false
     const isCurrent = notes && recorded && !hasFormer && isMadeFrom(recorded, notes) && (await this.#isHeld(recorded))
-    if (!notes || isCurrent) return undefined
+    // Clients refuse an index that is dated in the future.
+    const isMisdated = recorded !== undefined && Date.parse(recorded.publishedAt) > Date.parse(now()) + AHEAD_MS
+    if (!notes || (isCurrent && !isMisdated)) return undefined
     const lists = await contents.store()
-    const at = laterSecond(now(), recorded?.publishedAt)
+    const at = laterSecond(now(), isMisdated ? '' : recorded?.publishedAt)
     const { upstreams } = contents
     const enclose: IndexSetParts['enclose'] = async (head, { blob }, tail) =>
       enclosedList(head, await this.#parts.blobs.open(blob, record.scope), tail)

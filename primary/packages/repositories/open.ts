@@ -81,7 +81,8 @@ export function openRepositories(
   caches: OpenCaches,
 ): OpenRepositories {
   const { storage, access, upstreams, admission, jobs, log, life } = parts
-  const { pool, state, ledger } = storage
+  const { pool, state, ledger, clock } = storage
+  const { nowMs } = clock
   const { accounts, gate } = access
 
   const sums: DownloadSums = {
@@ -89,12 +90,12 @@ export function openRepositories(
     noteUses: (files) =>
       storage.usage.noteUses(files.flatMap((file) => holdersOf(file.scope).map((scope) => ({ ...file, scope })))),
   }
-  const downloaders = new Downloaders({ pool, metadata: state, nowMs: Date.now })
-  const downloads = new Downloads(pool, Date.now, sums, downloaders)
+  const downloaders = new Downloaders({ pool, metadata: state, nowMs })
+  const downloads = new Downloads(pool, nowMs, sums, downloaders)
   life.regularly(() => downloads.flush(), DOWNLOADS_FLUSH_MS, 'download counts were not written')
-  const refusals = new Refusals(pool, state, Date.now)
+  const refusals = new Refusals(pool, state, nowMs)
   life.regularly(() => refusals.flush(), DOWNLOADS_FLUSH_MS, 'refusals were not counted')
-  const traffic = new FleetTraffic(pool)
+  const traffic = new FleetTraffic(pool, nowMs)
   life.regularly(() => traffic.flush(), DOWNLOADS_FLUSH_MS, 'traffic was not recorded')
 
   const repositories = new Repositories({
@@ -131,10 +132,11 @@ export function openRepositories(
     urlKeys: {
       fleet: storage.keys.fleet,
       own: () => ({ key: storage.signing.newest }),
-      primary: () => storage.signing.publicKeys.at(new Date()),
-      logTime: () => new Date(),
-      nowMs: Date.now,
+      primary: () => storage.signing.publicKeys.at(new Date(nowMs())),
+      logTime: () => new Date(nowMs()),
+      nowMs,
     },
+    nowMs,
     formats,
     open,
     count: (record, path, times, by) => downloads.count(record.scope, path, times, by),
@@ -167,7 +169,7 @@ export function openRepositories(
     for (const scope of await signingKeys.deleteEnded())
       await indexer.signAgain(repositoryAfter(state, scope)?.scope ?? scope)
   }
-  life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
+  life.regularly(clock.whenSure(endKeys), ENDED_KEYS_MS, 'replaced signing keys were not deleted')
   const downloadWays = new DownloadWays(pool, state)
   return {
     repositories,
@@ -186,7 +188,7 @@ export function openRepositories(
 /** Opens local and remote repositories. */
 function opener(
   { maxUploadBytes, restoreDays }: PrimarySettings,
-  { storage: { state, blobs }, admission: ledger, upstreams, now, log }: OpenRepositoriesParts,
+  { storage: { state, blobs, clock }, admission: ledger, upstreams, now, log }: OpenRepositoriesParts,
   keys: PostgresSigningKeys,
 ): (record: RepositoryRecord) => SingleRepository {
   const onFault = (error: unknown, { key }: RepositoryRecord, name: string) =>
@@ -200,7 +202,7 @@ function opener(
   return (record) => {
     const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
     if (record.type === 'remote') {
-      const source = upstream && { origin, upstream, listings, absences, licences, nowMs: Date.now, onFault }
+      const source = upstream && { origin, upstream, listings, absences, licences, nowMs: clock.nowMs, onFault }
       return new RemoteRepository(record, state, upstreams.blobs, source)
     }
     if (record.snapshot) return new RecordedRepository(record, state, blobs, grammar?.name)

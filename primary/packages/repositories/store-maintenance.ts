@@ -28,6 +28,7 @@ export interface StoreMaintenanceParts {
   /** Whether a blob is wanted although no record refers to it. */
   keeps: (digest: Digest) => boolean
   declared: DeclaredState
+  nowMs?: () => number
   jobs: Jobs
 }
 
@@ -55,13 +56,14 @@ export function restorableMs(restoreDays: number): number {
 
 function garbageJob(
   { restoreDays, garbageRate }: PrimarySettings,
-  { storage: { pool, blobs, ledger, state }, declared, keeps }: StoreMaintenanceParts,
+  { storage: { pool, blobs, ledger, state }, declared, keeps, nowMs = Date.now }: StoreMaintenanceParts,
 ): JobKind {
   return jobKind({
     name: 'garbage',
     summary: 'Deletes files that nothing refers to, and frees their space',
     input: z.strictObject({}),
     schedule: { everySeconds: HOUR_S },
+    deletesByAge: true,
     run: async (_, job) => {
       // A database that lost its last changes refers to more files once it has the changes back.
       if (ledger.isBehind)
@@ -83,7 +85,7 @@ function garbageJob(
         graceMs: GRACE_MS,
         restoreMs: restorableMs(restoreDays) + GRACE_MS,
         perSecond: garbageRate,
-        nowMs: Date.now,
+        nowMs,
         signal: job.signal,
         onProgress: (now) => {
           const { examined } = now

@@ -29,6 +29,7 @@ export function upkeepJob(options: UpkeepOptions): JobKind {
     summary: 'Removes what the settings of repositories give up, such as old snapshots and layers of abandoned pushes',
     input: z.strictObject({}),
     schedule: { everySeconds: 3600 },
+    deletesByAge: true,
     run: (_, job) => upkeep(options, job),
   })
 }

@@ -14,7 +14,7 @@ import type { VictimsParts } from './victims.js'
 export interface OpenRetentionsParts
   extends Pick<OpenRepositories, 'openSingle' | 'downloads' | 'downloadWays' | 'registry'> {
   declared: DeclaredState
-  storage: Pick<PrimaryStorage, 'pool' | 'state' | 'blobs'>
+  storage: Pick<PrimaryStorage, 'pool' | 'state' | 'blobs' | 'clock'>
   nodes: { list(): Promise<CountingNode[]> }
   jobs: Jobs
   releases: { keptIn: NonNullable<VictimsParts['keptIn']> }
@@ -23,7 +23,7 @@ export interface OpenRetentionsParts
 export function openRetentions(
   { restoreDays }: Pick<PrimarySettings, 'restoreDays'>,
   {
-    storage: { pool, state, blobs },
+    storage: { pool, state, blobs, clock },
     declared,
     openSingle,
     downloads,
@@ -34,7 +34,7 @@ export function openRetentions(
     releases,
   }: OpenRetentionsParts,
 ): Retentions {
-  const nowMs = Date.now
+  const { nowMs } = clock
   const uses = new Uses({ pool, downloads, downloadWays, nodes: () => nodes.list(), nowMs })
   const restoreMs = restorableMs(restoreDays)
   const retentions = new Retentions({

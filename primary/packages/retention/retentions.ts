@@ -92,6 +92,7 @@ export class Retentions {
         summary: 'Removes what the retention rules of repositories and projects do not keep',
         input: z.strictObject({ repository: z.string().optional() }),
         schedule: { everySeconds: DAY_S, atMinute: AT_MINUTE },
+        deletesByAge: true,
         run: ({ repository }, job) => this.#run(repository, job),
       }),
       jobKind({

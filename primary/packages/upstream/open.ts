@@ -61,7 +61,7 @@ export async function openUpstreams(
     metadata: state,
     formats,
     limit: remoteCacheBytes,
-    nowMs: Date.now,
+    nowMs: storage.clock.nowMs,
     onFault: (error) => log.warn(errorFields(error), 'bytes of remote repositories were not evicted'),
   })
   await blobs.start()

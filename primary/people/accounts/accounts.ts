@@ -58,6 +58,8 @@ export interface PrimaryAccountsOptions {
   checkWithProviders?: (user: string, password: string) => Promise<UserRecord | undefined>
   exchange?: Accounts['exchange']
   nowMs?: () => number
+  /** The machine's own clock, with which one-time codes must agree. Default: `nowMs`. */
+  wallMs?: () => number
 }
 
 /** Manages the tokens of one service account. */
@@ -117,7 +119,7 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
     })
     const { directory, consoleSessions } = this
     const codes = new RecoveryCodes(pool)
-    const factor = new SecondFactor(pool, options.key, codes, nowMs)
+    const factor = new SecondFactor(pool, options.key, codes, options.wallMs ?? nowMs)
     this.passkeys = new Passkeys({ pool, directory, console: consoleSessions, codes, key: options.key, nowMs })
     const { passkeys } = this
     const breached = options.breached ?? new BreachedPasswords()

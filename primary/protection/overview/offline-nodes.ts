@@ -1,4 +1,4 @@
-/** Adds a gap to the guards that nodes apply by themselves while a node lacks changes, because it is offline or rejects the log. */
+/** Adds a gap to the guards that nodes apply by themselves while a node is offline, rejects the log, or is too old for a rule. */
 import { isWithinLimits } from '../../../protocol/access/rule.js'
 import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -24,9 +24,10 @@ export async function withOfflineNodes(
   rows: readonly GuardRow[],
   repositories: readonly RepositoryRecord[],
 ): Promise<GuardRow[]> {
-  const behind = (await nodes.list()).filter((node) => isOfflineAndBehind(node) || rejectsLog(node))
+  const all = await nodes.list()
+  const behind = all.filter((node) => isOfflineAndBehind(node) || rejectsLog(node))
   return rows.map((row) => {
-    if (behind.length === 0 || row.state !== 'on' || !APPLIED_BY_NODES.has(row.guard)) return row
+    if (row.state !== 'on' || !APPLIED_BY_NODES.has(row.guard)) return row
     const keys = new Set(row.repositories)
     const guarded = repositories.filter(({ key }) => keys.has(key))
     const serving = behind.filter((node) => guarded.some((record) => isWithinLimits(node.repositories, record)))
@@ -37,8 +38,24 @@ export async function withOfflineNodes(
         (names) => `${who} lack the latest changes, and may still serve what this guard now refuses: ${names}.`,
       )
     const gaps = [...gap(isOfflineAndBehind, 'Offline nodes'), ...gap(rejectsLog, 'Nodes that reject the signed log')]
-    return { ...row, gaps: [...gaps, ...row.gaps] }
+    return { ...row, gaps: [...gaps, ...outdatedGaps(all, row.guard, keys), ...row.gaps] }
   })
+}
+
+/** One gap for each rule of the guard that some nodes cannot enforce in these repositories. */
+function outdatedGaps(
+  nodes: readonly NodeView[],
+  guard: GuardRow['guard'],
+  keys: ReadonlySet<string>,
+): GuardRow['gaps'] {
+  const namesByRule = new Map<string, string[]>()
+  for (const { id, name, unenforced } of nodes)
+    for (const { what, guards, repositories } of unenforced)
+      if (guards.includes(guard) && repositories.some((key) => keys.has(key)))
+        namesByRule.set(what, [...(namesByRule.get(what) ?? []), name || id])
+  return [...namesByRule].flatMap(([what, outdated]) =>
+    gapAbout(outdated, '/admin/nodes', (names) => `Nodes that are not upgraded cannot enforce ${what}: ${names}.`),
+  )
 }
 
 function isOfflineAndBehind({ state, replacedBy, lag }: NodeView): boolean {

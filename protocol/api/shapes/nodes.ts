@@ -66,6 +66,12 @@ export const nodeShape = z
     is_hub: z.boolean(),
     url: z.string().nullable(),
     version: z.string().nullable(),
+    // The console of a node may read these from an older primary.
+    capability: z.number().nullable().default(null).meta({ description: 'A number that rises as nodes learn more' }),
+    cannot_enforce: z
+      .array(z.string())
+      .default([])
+      .meta({ description: 'The rules that are in use, and that the node cannot enforce until it is upgraded' }),
     sync_requested_at: time.nullable(),
     alarm: z
       .string()

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { BackupWatch, defineVaultJobs } from '../../../primary/backups/jobs.js'
+import { PrimaryClock } from '../../../primary/database/log/clock.js'
 import { DECLARED } from '../../../primary/features.js'
 import { Jobs } from '../../../primary/jobs/jobs.js'
 import type { PrimaryStorage } from '../../../primary/storage/open.js'
@@ -24,7 +25,7 @@ function start(backups: PrimarySettings['backups']) {
   const settings = { backups, storage: { allow: [] as string[] } } as unknown as PrimarySettings
   const jobs = new Jobs({ pool: database.pool, log: SILENT, nowMs })
   const watch = new BackupWatch(settings, nowMs)
-  const storage = { pool: database.pool } as PrimaryStorage
+  const storage = { pool: database.pool, clock: new PrimaryClock() } as PrimaryStorage
   defineVaultJobs(settings, watch, { declared: DECLARED, storage, jobs, version: '1', nowMs })
   return { jobs, watch }
 }

@@ -65,6 +65,15 @@ describe('the indexes of a repository', () => {
     assert.equal(await list('lists/b.gz'), '')
   })
 
+  it('are dated again after they were built while the clock was ahead', async () => {
+    let time = '2036-01-01T00:00:00.000Z'
+    const { index, open, read } = await world({}, () => time)
+    await index.build([])
+    time = '2026-01-01T00:00:00.000Z'
+    await open().build([])
+    assert.match(await read('lists/all'), /2026-01-01T00:00:00/)
+  })
+
   it('forget what was proposed with a change that the ledger refuses', async () => {
     const [{ index, publish, read, list }, proposed] = [await world(), await world()]
     await publish('ab', '1')
@@ -273,12 +282,11 @@ function tagged(name: string): Step {
   return { kind: 'tag', package: name, tag: 'latest', version: null }
 }
 
-async function world(more: Partial<RepositoryRecord> = {}) {
+async function world(more: Partial<RepositoryRecord> = {}, now = () => new Date().toISOString()) {
   const ledger = await MemoryLedger.open()
   const blobs = new MemoryBlobs()
   const own = { ...record, ...more }
   await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: own.key, record: own }], by: 'test' })
-  const now = () => new Date().toISOString()
   const parts = { blobs, ledger, now, maxUploadBytes: 1e9, restoreMs: 0 }
   const repository = new HostedRepository(own, ledger.state, parts)
   const members = [{ record: own, repository }]

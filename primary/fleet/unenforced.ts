@@ -1,0 +1,86 @@
+/** The rules that are in use, and that a node is too old to enforce (protocol/wire/capability.ts). */
+import { isWithinLimits } from '../../protocol/access/rule.js'
+import type { GuardRow } from '../../protocol/api/shapes/protection.js'
+import type { Metadata } from '../../protocol/ports.js'
+import type { BlockRule, RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { RuleTerms } from '../../protocol/records/rules.js'
+import { reaches } from '../../protocol/rules/inherited.js'
+
+export type RuleRecords = Pick<Metadata, 'access' | 'accessAll' | 'repositories'>
+
+export interface UnenforcedRule {
+  /** Words that can follow "cannot enforce". */
+  what: string
+  /** The rows of the overview of protection that it weakens. */
+  guards: readonly GuardRow['guard'][]
+  /** Keys of the node's repositories where it is in use. */
+  repositories: string[]
+}
+
+interface NewerRule extends Omit<UnenforcedRule, 'repositories'> {
+  /** The capability that a node needs. */
+  since: number
+  usedIn: (records: RuleRecords) => (repository: RepositoryRecord) => boolean
+}
+
+const NEWER_RULES: readonly NewerRule[] = [
+  {
+    since: 2,
+    what: 'grants that deny',
+    guards: [],
+    usedIn: (records) => everywhereIf(records.accessAll('grant').some(({ effect }) => effect === 'deny')),
+  },
+  { since: 2, what: 'shared rules for a minimum age', guards: ['minimum_age'], usedIn: shared('minimum_age') },
+  { since: 2, what: 'shared rules for advisories', guards: ['vulnerabilities'], usedIn: shared('advisories') },
+  {
+    since: 2,
+    what: 'blocks of an image under other names',
+    guards: ['blocks'],
+    usedIn: blocking(({ isUnderAnyName }) => isUnderAnyName === true),
+  },
+  {
+    since: 2,
+    what: 'blocks of licences',
+    guards: ['blocks'],
+    usedIn: blocking(({ licence }) => licence !== undefined),
+  },
+  {
+    since: 3,
+    what: 'the latest revocations and blocks while catching up, as after a start',
+    guards: ['malware', 'vulnerabilities', 'emergency_stop', 'blocks'],
+    usedIn: () => everywhereIf(true),
+  },
+  {
+    since: 4,
+    what: "the expiry of tokens by the primary's corrected clock",
+    guards: [],
+    usedIn: (records) => everywhereIf(records.access('clock', 'correction') !== undefined),
+  },
+]
+
+/** `limits`: globs for the repositories that the node may hold. */
+export function unenforcedRules(capability: number, limits: string[], records: RuleRecords): UnenforcedRule[] {
+  const lacking = NEWER_RULES.filter(({ since }) => since > capability)
+  if (lacking.length === 0) return []
+  const served = records.repositories().filter((record) => isWithinLimits(limits, record))
+  return lacking.flatMap(({ what, guards, usedIn }) => {
+    const repositories = served.filter(usedIn(records)).map(({ key }) => key)
+    return repositories.length === 0 ? [] : [{ what, guards, repositories }]
+  })
+}
+
+function everywhereIf(isUsed: boolean): () => boolean {
+  return () => isUsed
+}
+
+/** Older nodes get copies of shared blocks and reserved names, but of no other shared rule. */
+function shared(kind: RuleTerms['kind']): NewerRule['usedIn'] {
+  return (records) => {
+    const rules = records.accessAll('rule').filter(({ terms, onlyReports }) => terms.kind === kind && !onlyReports)
+    return (repository) => rules.some((rule) => reaches(rule, repository))
+  }
+}
+
+function blocking(isNewer: (block: BlockRule) => boolean): NewerRule['usedIn'] {
+  return () => (repository) => repository.rules?.blocked.some(isNewer) === true
+}

@@ -1,0 +1,216 @@
+import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
+import { packageRoot } from '../../deploy/root.js'
+import { newestFirst } from '../../primary/backups/vault.js'
+import { PrimaryClock } from '../../primary/database/log/clock.js'
+import { doctorShape } from '../../protocol/api/shapes/doctor.js'
+import { OriginChecks } from '../../protocol/kinds/checks.js'
+import type { PrimarySettings, RunningPart } from '../../protocol/settings.js'
+import { nodeAt, primaryAt, signIn, until } from '../support/fleet.js'
+import { startNode, startPrimary } from '../support/parts.js'
+
+const HOUR = 3_600_000
+const DAY = 24 * HOUR
+const YEARS = 3650 * DAY
+
+describe('the clock of the primary', () => {
+  let dir: string
+  let clock: PrimaryClock
+  let realMs: number
+  let wrongMs: number
+  let alarms: number[]
+  const start = async (lastMs?: number) => {
+    clock = new PrimaryClock({ wallMs: () => realMs + wrongMs, steadyMs: () => realMs })
+    const onLeap = (leapMs: number) => alarms.push(leapMs)
+    await clock.resume({ file: join(dir, 'clock.json'), lastMs, onLeap, onError: assert.ifError })
+  }
+  const restart = async (offMs: number, thenWrongMs: number) => {
+    const lastMs = clock.dateMs()
+    await clock.close()
+    realMs += offMs
+    wrongMs = thenWrongMs
+    await start(lastMs)
+  }
+  const state = () => ({ errorMs: clock.dateMs() - realMs, mayDelete: clock.mayDelete })
+
+  beforeEach(async () => {
+    dir = await mkdtemp(join(tmpdir(), 'cairn-clock-'))
+    realMs = Date.parse('2026-03-01T12:00:00Z')
+    wrongMs = 0
+    alarms = []
+    await start()
+  })
+  afterEach(async () => {
+    await clock.close()
+    await rm(dir, { recursive: true })
+  })
+
+  for (const leapMs of [3 * HOUR, YEARS, -3 * HOUR, -YEARS])
+    it(`a leap of ${leapMs / HOUR} hours raises an alarm, is not followed, and leaves no trace`, () => {
+      wrongMs = leapMs
+      assert.deepEqual(state(), { errorMs: 0, mayDelete: false })
+      assert.ok(clock.nowMs() <= realMs)
+      // The nodes keep the leap from being accepted with time.
+      realMs += 2 * DAY
+      clock.hear('lisbon', realMs)
+      assert.deepEqual(state(), { errorMs: 0, mayDelete: false })
+      wrongMs = 0
+      assert.deepEqual(state(), { errorMs: 0, mayDelete: true })
+      assert.deepEqual(alarms, [leapMs])
+    })
+
+  it('a leap is accepted when most nodes have the new time, and deletions wait for a day', () => {
+    clock.hear('lisbon', realMs)
+    wrongMs = 30 * DAY
+    assert.equal(clock.leapMs, wrongMs)
+    clock.hear('hamburg', realMs + wrongMs)
+    assert.equal(clock.leapMs, wrongMs)
+    clock.hear('lisbon', realMs + wrongMs)
+    assert.deepEqual(state(), { errorMs: wrongMs, mayDelete: false })
+    realMs += DAY
+    assert.equal(clock.mayDelete, true)
+  })
+
+  it('without nodes, an hour settles a leap forwards, and only an administrator a long leap backwards', () => {
+    wrongMs = -YEARS
+    assert.equal(clock.leapMs, -YEARS)
+    realMs += 2 * DAY
+    assert.equal(clock.leapMs, -YEARS)
+    clock.confirm()
+    assert.deepEqual(state(), { errorMs: -YEARS, mayDelete: true })
+    wrongMs = 0
+    assert.equal(clock.leapMs, YEARS)
+    realMs += HOUR
+    assert.equal(state().errorMs, 0)
+  })
+
+  it('a primary that was off for months has the time at once, and deletes after a day, however often it restarts', async () => {
+    await restart(200 * DAY, 0)
+    await restart(HOUR, 0)
+    assert.deepEqual(state(), { errorMs: 0, mayDelete: false })
+    realMs += DAY
+    assert.deepEqual([clock.mayDelete, alarms], [true, []])
+  })
+
+  for (const leapMs of [3 * HOUR, YEARS])
+    it(`a start with the clock ${leapMs / HOUR} hours ahead is taken back by the start with the right time`, async () => {
+      await restart(0, leapMs)
+      await restart(HOUR / 2, leapMs)
+      await restart(0, 0)
+      assert.deepEqual([state(), alarms], [{ errorMs: 0, mayDelete: true }, []])
+    })
+
+  it('nothing is deleted while the nodes dispute the time with which the primary started', async () => {
+    await restart(0, YEARS)
+    realMs += 2 * DAY
+    clock.hear('lisbon', realMs)
+    assert.deepEqual([clock.disputedMs, clock.mayDelete], [YEARS, false])
+    clock.confirm()
+    assert.equal(clock.mayDelete, true)
+  })
+
+  it('a start with the clock far behind goes on from the last signed time', async () => {
+    await restart(0, -YEARS)
+    assert.deepEqual([state(), alarms], [{ errorMs: 0, mayDelete: false }, [-YEARS]])
+  })
+})
+
+describe('dates from a clock that was ahead', () => {
+  it('a backup with such a date is not taken for the newest', () => {
+    const [old, ahead, fresh] = ['20260301T020000Z-10', '20360301T020000Z-20', '20260303T020000Z-30']
+    const nowMs = Date.parse('2026-03-04T00:00:00Z')
+    assert.deepEqual(newestFirst([old, ahead, fresh], nowMs), [fresh, ahead, old])
+    assert.deepEqual(newestFirst([old, ahead], nowMs), [ahead, old])
+    // A clock that is behind must not change the order.
+    assert.deepEqual(newestFirst([old, fresh], 0), [fresh, old])
+  })
+
+  it('an answer of an upstream with such a date is not fresh', async () => {
+    let [nowMs, asked] = [YEARS, 0]
+    const checks = new OriginChecks({ nowMs: () => nowMs, ttlMs: HOUR, absentMs: HOUR, remembered: 10 })
+    checks.heard('name', { known: false, stale: false })
+    const ask = async () => ({ known: ++asked > 0, stale: false })
+    const look = () => checks.known('name', () => ({ ask, kept: async () => 'nothing' }))
+    await look()
+    assert.equal(asked, 0)
+    nowMs = DAY
+    await look()
+    assert.equal(asked, 1)
+  })
+})
+
+describe('a fleet whose primary had a wrong clock', () => {
+  let dir: string
+  let settings: PrimarySettings
+  let primary: RunningPart
+  let node: RunningPart
+  let admin: string
+  let wrongMs = 0
+  const program = { version: 'test', logTo: { write: () => undefined } }
+  const start = async () => {
+    const clocks = { wallMs: () => Date.now() + wrongMs, steadyMs: () => performance.now() }
+    primary = await startPrimary(settings, { ...program, root: packageRoot(), passwordCost: 1024, clocks })
+    admin = await signIn(primary.url)
+  }
+  const api = async (method: string, path: string, body?: object) => {
+    const headers = { authorization: admin, 'content-type': 'application/json' }
+    const reply = await fetch(`${primary.url}/api/v1${path}`, {
+      method,
+      headers,
+      body: body ? JSON.stringify(body) : null,
+    })
+    assert.ok(reply.ok, `${path}: ${reply.status}`)
+    return (await reply.json()) as Record<string, string>
+  }
+  const newToken = async () => (await api('POST', '/auth/tokens', { name: 'new' })).value
+  const statusAtNode = async (token: string | undefined) =>
+    (await fetch(`${node.url}/repository/files/absent`, { headers: { authorization: `Bearer ${token}` } })).status
+  const health = async () => (await (await fetch(`${node.url}/health`)).json()) as { log_time: string; alarm: unknown }
+  const findings = async () =>
+    doctorShape.parse(await api('GET', '/doctor')).findings.filter(({ check }) => check === 'time')
+
+  before(async () => {
+    dir = await mkdtemp(join(tmpdir(), 'cairn-clock-'))
+    settings = await primaryAt(dir)
+    await start()
+    await api('POST', '/repositories', { key: 'files', format: 'generic' })
+    const { join_token = '' } = await api('POST', '/edge-nodes', { name: 'lisbon' })
+    node = await startNode(await nodeAt(dir, 0, join_token), program)
+  })
+  after(async () => {
+    await node.close()
+    await primary.close()
+    await rm(dir, { recursive: true })
+  })
+
+  it('a leap while the primary runs reaches neither tokens nor nodes, and the doctor names the command', async () => {
+    const earlier = await newToken()
+    wrongMs = YEARS
+    const token = await newToken()
+    await until(async () => (await statusAtNode(token)) === 404)
+    assert.equal(await statusAtNode(earlier), 404)
+    const [{ state, remedy } = {}] = await findings()
+    assert.equal(state, 'failure')
+    assert.match(remedy ?? '', /cairn log confirm-clock/)
+    wrongMs = 0
+    assert.deepEqual(await findings(), [])
+  })
+
+  it('nodes return from a signed time in the future without accusing the primary, also if an older release signed it', async () => {
+    const token = await newToken()
+    await until(async () => (await statusAtNode(token)) === 404)
+    await primary.close()
+    wrongMs = YEARS
+    await start()
+    await until(async () => (await statusAtNode(token)) === 401)
+    await primary.close()
+    await rm(join(settings.data, 'log', 'clock.json'))
+    wrongMs = 0
+    await start()
+    await until(async () => (await statusAtNode(token)) === 404)
+    assert.equal((await health()).alarm, null)
+  })
+})
