@@ -75,7 +75,7 @@ export interface Repository {
    * What a file says about the package that it belongs to, whatever its path; undefined: nothing. Remote repositories only, and only where
    * upstreams may give packages any path.
    */
-  readonly identify?: ((file: FileRecord | Arrival, path: string) => Promise<PackageIdentity | undefined>) | undefined
+  readonly identify?: ((file: FileRecord | Arrival, path?: string) => Promise<PackageIdentity | undefined>) | undefined
   /**
    * The licence that a recorded file names; '': none. Other files that describe it are fetched, unless their names are reserved. Remote
    * repositories only, and only where listings name no licences.

@@ -287,9 +287,10 @@ export class RemoteRepository extends RecordedRepository {
     return (await licences?.of({ record: this.record, upstream, open: (one) => this.open(one), find }, file)) ?? ''
   }
 
-  async #identify(file: FileRecord | Arrival, path: string): Promise<PackageIdentity | undefined> {
+  async #identify(file: FileRecord | Arrival, asked: string | undefined): Promise<PackageIdentity | undefined> {
     const { upstream } = this.#requireParts()
-    if (!('digest' in file)) return upstream.identify?.(file.read(), path)
+    if (!('digest' in file)) return upstream.identify?.(file.read(), asked)
+    const path = asked ?? file.path
     const key = `${file.digest} ${path}`
     const known = this.#identities.get(key)
     if (known) return known.of
