@@ -31,12 +31,15 @@ export function importSecrets(terminal: Terminal): Command {
   return clientCommand('secrets', 'give imported accounts their old passwords and tokens, from a file')
     .argument('<name>', 'the import, after its first round')
     .argument('<file>', 'password hashes or tokens')
+    .option('--prune', 'the file has all tokens that are valid at the source: revoke the other imported ones')
     .addHelpText('after', HELP)
-    .action(async (name: string, path: string, flags: ClientFlags) => {
+    .action(async (name: string, path: string, flags: ClientFlags & { prune?: true }) => {
       const [client, file] = [await connect(flags, terminal), await readTextFile(path, terminal)]
-      const reply = record(await client.json('POST', `/api/v1/imports/${encodeURIComponent(name)}/secrets`, { file }))
+      const reply = record(
+        await client.json('POST', `/api/v1/imports/${encodeURIComponent(name)}/secrets`, { file, prune: flags.prune }),
+      )
       const notes = Array.isArray(reply.notes) ? reply.notes.map((note) => printable(String(note))) : []
-      const sum = `Passwords: ${reply.passwords}, tokens: ${reply.tokens}, unchanged: ${reply.unchanged}`
+      const sum = `Passwords: ${reply.passwords}, tokens: ${reply.tokens}, unchanged: ${reply.unchanged}${flags.prune ? `, revoked: ${reply.revoked}` : ''}`
       print(terminal, flags, reply, () => [...notes, sum].join('\n'))
     })
 }

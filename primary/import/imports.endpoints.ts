@@ -135,11 +135,18 @@ export function importEndpoints({ imports }: { imports: LoadImports }): ApiEndpo
       access,
       body: z.strictObject({
         file: z.string().meta({ description: 'htpasswd, or CSV as `cairn import secrets --help` says' }),
+        prune: z.boolean().optional().meta({ description: 'Revokes the imported tokens that the file lacks' }),
       }),
-      reply: z.object({ passwords: z.number(), tokens: z.number(), unchanged: z.number(), notes: z.array(z.string()) }),
+      reply: z.object({
+        passwords: z.number(),
+        tokens: z.number(),
+        unchanged: z.number(),
+        notes: z.array(z.string()),
+        revoked: z.number(),
+      }),
       handle: async ({ params, body, principal, note }) => {
-        const summary = await (await imports()).secrets(params.name, body.file, principal.name)
-        Object.assign(note, { passwords: summary.passwords, tokens: summary.tokens })
+        const summary = await (await imports()).secrets(params.name, body, principal.name)
+        Object.assign(note, { passwords: summary.passwords, tokens: summary.tokens, revoked: summary.revoked })
         return summary
       },
     }),

@@ -18,7 +18,7 @@ import { PLAN_JOB, type PlanInput, planInput, ROUND_JOB, type RoundInput, type R
 import type { Journal } from './journal.js'
 import { mapRepositories } from './mapping.js'
 import type { ImportParts } from './parts.js'
-import type { SecretsSummary } from './people/secrets.js'
+import type { SecretsRequest, SecretsSummary } from './people/secrets.js'
 import { importSecrets, surveyPeople } from './people/step.js'
 import { checkPlan, type ImportPlan, invalidPlan, wantedIn } from './plan.js'
 import { parsePlan } from './plan.reader.js'
@@ -172,9 +172,9 @@ export class Imports {
     })
   }
 
-  /** `file`: password hashes or tokens for the accounts that the import has created. */
-  async secrets(name: string, file: string, by: string): Promise<SecretsSummary> {
-    return importSecrets(this.#parts, await appliedPlan(await this.#existing(name)), file, by)
+  /** Takes password hashes or tokens for the accounts that the import has created. */
+  async secrets(name: string, request: SecretsRequest, by: string): Promise<SecretsSummary> {
+    return importSecrets(this.#parts, await appliedPlan(await this.#existing(name)), request, by)
   }
 
   async report(name: string, page: ListPage): Promise<z.output<typeof importReport>> {

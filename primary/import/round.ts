@@ -23,7 +23,8 @@ import type { RoundProgress } from './progress.js'
 import { removeGone } from './removal.js'
 import { commitRevisions } from './revisions.js'
 import { advanceSeries, seriesFault } from './series.js'
-import type { Source, SourceRepository } from './source.js'
+import type { Source, SourceItem, SourceRepository } from './source.js'
+import { keepServed } from './still-served.js'
 import { ImportVisibility } from './visibility.js'
 
 export interface RoundParts extends ImportWriter {
@@ -75,13 +76,14 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
   const mayTurnPrivate = listed.some(({ repository }) => repository.settings?.public)
   const latest = mayTurnPrivate || input.last ? await offeredBy(source) : offered
   const withheld = await closePrivate(parts, round, latest, notes)
-  const transfers = listed.filter(({ repository }) => !withheld.has(repository.name))
-  for (const { repository, journal } of listed)
-    if (withheld.has(repository.name)) await journal.setListed(input.round, undefined, withheld.get(repository.name))
   const hasPeople = await hasImportedPeople(parts, plan)
   let people = hasPeople
     ? await followPeople(parts, round, 'before copying')
-    : { notes: [], losses: [...round.knownLosses] }
+    : { notes: [], losses: [...round.knownLosses], isOutdated: false }
+  for (const { repository } of people.isOutdated ? listed : []) withheld.set(repository.name, OUTDATED_RIGHTS)
+  const transfers = listed.filter(({ repository }) => !withheld.has(repository.name))
+  for (const { repository, journal } of listed)
+    if (withheld.has(repository.name)) await journal.setListed(input.round, undefined, withheld.get(repository.name))
   if (progress.done.files > 1000) await transfers[0]?.journal.analyse()
   progress.beginCopying(await sumOf(transfers, ['pending', 'early']))
   const heldBack = await rebuildAll(round, transfers)
@@ -89,17 +91,19 @@ export async function runRound(parts: ImportParts, round: RoundParts): Promise<R
   let removed = await followVanished(parts, round, offered)
   for (const { repository, journal, destination } of transfers) {
     progress.repository = repository.name
+    const read = (item: SourceItem) => source.read(repository, item)
     const copy = new Copy({
       destination,
       journal,
       progress,
-      read: (item) => source.read(repository, item),
+      read,
       heldBack: heldBack.get(repository.name),
       requests: plan.limits.requests,
       isQuick: input.quick === true,
       onUnexpected: (error) => parts.log.warn(errorFields(error), 'a file was not imported'),
     })
     await copy.run()
+    if (!input.force_deletions) await keepServed(destination, journal, read)
     const gone = await finishCopy(parts, destination, journal)
     const reopened = (await copy.reopenCollided(gone > 0)) + (isComplete ? await journal.reopenRemoved() : 0)
     if (reopened > 0) await copy.run()
@@ -216,18 +220,21 @@ async function followPeople(
   parts: ImportParts,
   { source, plan, principal, job, isPlanned, knownLosses }: RoundParts,
   when: Parameters<typeof importPeople>[4],
-): Promise<Record<'notes' | 'losses', string[]>> {
-  const { log, withdrawn, losses } = await importPeople(parts, source, plan, principal.name, when)
+): Promise<Record<'notes' | 'losses', string[]> & { isOutdated: boolean }> {
+  const { log, withdrawn, losses, isOutdated = false } = await importPeople(parts, source, plan, principal.name, when)
   for (const line of [...log, ...withdrawn]) job.log(line)
   const news = log.filter((line) => !isPlanned(line) && !losses.includes(line))
   const more = news.length > PEOPLE_NOTES ? ["The log of the round's job says more about people and rights"] : []
   return {
     notes: [...withdrawn, ...news.slice(0, PEOPLE_NOTES), ...more],
     losses: losses.filter((loss) => knownLosses.has(loss) || !isPlanned(loss)),
+    isOutdated,
   }
 }
 
 const PEOPLE_NOTES = 20
+const OUTDATED_RIGHTS =
+  'Nothing was copied, and no user or right was changed, because the source lacks a file with users or rights that an earlier round has read'
 /** The wait for indexes is limited, because in a busy registry they may never settle. */
 const INDEXES_MS = 30_000
 const FAILED: readonly ItemState[] = ['failed', 'refused']

@@ -51,8 +51,8 @@ export interface Source {
   repositories(): Promise<SourceRepository[]>
   /**
    * All files of a local repository, in any order and in constant memory. An item may be listed twice; the later one counts. What a complete
-   * listing no longer has was deleted at the source, so a listing that cannot be completed must throw. A source that serves more than
-   * it lists checks whether the `copied` files are still there.
+   * listing no longer has, and `read` no longer gives, was deleted at the source. A listing that cannot be completed must throw. A source
+   * that regularly serves more than it lists checks whether the `copied` files are still there.
    */
   items(repository: SourceRepository, copied?: CopiedFiles): AsyncIterable<SourceItem>
   /** A listing sends one request after another, so rounds list several repositories at once. */

@@ -252,6 +252,18 @@ describe('imported passwords and tokens', () => {
     const principal = await world.gate.authenticate(`Bearer ${token}`)
     await world.accounts.revokeToken(principal, principal.token?.id ?? '')
     assert.equal(await world.whoIs(basic('any', token)), undefined)
+    assert.match((await applySecrets(file, world.target, 'admin')).notes[0] ?? '', /revoked here/)
+    assert.equal(await world.whoIs(basic('any', token)), undefined)
+  })
+
+  it('imported tokens that a later file lacks are named, and revoked on demand', async () => {
+    const [kept, gone] = ['NpmToken.00000000-1111-kept', 'NpmToken.00000000-1111-gone']
+    await world.apply(TEAM)
+    await applySecrets(`name,token\nbob,${kept}\nbob,${gone}`, world.target, 'admin')
+    const file = `name,token\nbob,${kept}`
+    assert.match((await applySecrets(file, world.target, 'admin')).notes.join(), /stay valid: 1.*--prune/)
+    assert.equal((await applySecrets(file, { ...world.target, prune: true }, 'admin')).revoked, 1)
+    assert.deepEqual([await world.whoIs(`Bearer ${kept}`), await world.whoIs(`Bearer ${gone}`)], ['bob', undefined])
   })
 
   it("a Harbor robot's secret works under its old name until it expires, and cannot be guessed at without end", async () => {

@@ -196,6 +196,19 @@ describe('rounds', () => {
     assert.deepEqual(await tagsOf('tags/left'), { latest: '1.0.0', stable: '2.0.0' })
   })
 
+  it('keep and name a file that the source no longer lists but still serves', async (t) => {
+    const { moving, held } = await imported('lagging', {
+      files: ['served', 'other', 'deleted'].map((one) => file(one)),
+    })
+    held.files = []
+    source.intercept = ({ url = '' }, response) => !url.endsWith('deleted') && !!response.end('served')
+    t.after(() => Object.assign(source, { intercept: () => false }))
+    const { rounds, differences } = await moving.round({ last: true })
+    assert.deepEqual([rounds[0]?.removed, differences.open, await text('lagging/served')], [2, 1, 'served'])
+    assert.match((await moving.report())[0]?.reason ?? '', /still serves it.*--force-deletions/)
+    assert.equal((await moving.round({ force_deletions: true })).rounds[0]?.removed, 1)
+  })
+
   it('delete nothing after a broken listing, and most files only when told to', async () => {
     const { moving, held } = await imported('many', { files: Array.from({ length: 30 }, (_, n) => file(`f${n}`)) })
     held.isBroken = true

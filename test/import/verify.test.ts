@@ -209,6 +209,16 @@ describe('verifying an import', () => {
     assert.equal((await job.ended()).state, 'copied')
   })
 
+  it("a package that the source's lists omit is found if an imported one depends on it", async () => {
+    const dependencies = { '@acme/lost': '1', '@acme/absent': '1' }
+    FILES['js/@acme/ui/-/ui-1.0.0.tgz'] = packed({ name: '@acme/ui', version: '1.0.0', dependencies })
+    await job.round()
+    const { findings } = await verify({ 'js/@acme/lost': packument('@acme/lost') })
+    assert.deepEqual(findings.join().match(/only_source js\/@acme\/\w+/g), ['only_source js/@acme/lost'])
+    delete FILES['js/@acme/ui/-/ui-1.0.0.tgz']
+    await job.round()
+  })
+
   it('what was deleted, added or damaged at Cairn is found although the journal calls it copied, and can be accepted', async () => {
     await accept(job, ['files/b.txt'])
     const headers = { authorization: fleet.admin }

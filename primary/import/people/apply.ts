@@ -34,6 +34,13 @@ export interface PeopleSummary {
 const STEPS = 500
 const MAX_NOTES = 1000
 
+/** Whether applying would take users or rights away only because the source could not read them this time. */
+export async function lacksEarlierPeople({ unread }: SourcePeople, { pool, source }: PeopleImport): Promise<boolean> {
+  if (!unread?.users && !unread?.rights) return false
+  const { user, grant } = await readApplied(pool, source)
+  return (unread.users && [...user.values()].some((last) => !last?.disabled)) || (unread.rights && grant.size > 0)
+}
+
 /** Writes nothing. */
 export async function planPeople(people: SourcePeople, target: PeopleImport): Promise<PeopleSummary> {
   return (await prepare(people, target)).summary

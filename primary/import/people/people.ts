@@ -9,6 +9,8 @@ export interface SourcePeople {
   losses: string[]
   /** Advice that does not stop the last round. */
   notes?: string[]
+  /** What the source could not read, and so has not withdrawn. `losses` says why. */
+  unread?: Record<'users' | 'rights', boolean>
 }
 
 export interface SourceUser {

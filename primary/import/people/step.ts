@@ -7,8 +7,8 @@ import type { ImportParts } from '../parts.js'
 import { type ImportPlan, wantedIn } from '../plan.js'
 import type { Source } from '../source.js'
 import { readApplied } from './applied.js'
-import { applyPeople, type PeopleImport, type PeopleSummary, planPeople } from './apply.js'
-import { applySecrets, type SecretsSummary } from './secrets.js'
+import { applyPeople, lacksEarlierPeople, type PeopleImport, type PeopleSummary, planPeople } from './apply.js'
+import { applySecrets, type SecretsRequest, type SecretsSummary } from './secrets.js'
 
 /** Computes the plan's section about people. `canCome` is false if the source refuses to list them. */
 export async function surveyPeople(
@@ -35,24 +35,36 @@ export async function hasImportedPeople({ pool }: ImportParts, plan: ImportPlan)
   return user.size + grant.size > 0
 }
 
-/** `log`: lines for the job's log. `withdrawn`: sentences about the rights that were removed. `losses`: as in `PeopleSummary`. */
+export interface FollowedPeople {
+  /** Lines for the job's log. */
+  log: string[]
+  /** Sentences about the rights that were removed. */
+  withdrawn: string[]
+  /** The same as in `PeopleSummary`. */
+  losses: string[]
+  /** The source could not read what earlier rounds brought, so nothing was changed. */
+  isOutdated?: true
+}
+
 export async function importPeople(
   parts: ImportParts,
   source: Source,
   plan: ImportPlan,
   by: string,
   when: 'before copying' | 'after copying',
-): Promise<Record<'log' | 'withdrawn' | 'losses', string[]>> {
+): Promise<FollowedPeople> {
   if (!source.people || !plan.people) return { log: [], withdrawn: [], losses: [] }
   if (!parts.metadata.access('user', by)?.admin)
     throw new RegistryError('forbidden', `${by} may no longer import people; start a round yourself`)
   try {
     const [people, { target, shared }] = [await source.people(), await targetOf(parts, plan)]
+    if (await lacksEarlierPeople(people, target))
+      return { log: people.losses, withdrawn: [], losses: people.losses, isOutdated: true }
     const before = parts.metadata.accessAll('grant')
     const summary = await applyPeople(people, target, by)
     const left = new Set(parts.metadata.accessAll('grant').map(({ id }) => id))
     return {
-      log: [counted(summary), ...summary.notes],
+      log: [counted(summary), ...tokenReminder(parts, plan), ...summary.notes],
       withdrawn: withdrawals(before.filter(({ id }) => !left.has(id))),
       losses: [...shared.map(withoutRights), ...summary.losses],
     }
@@ -66,6 +78,19 @@ export async function importPeople(
   }
 }
 
+/** Cairn has only hashes of the imported tokens, and so cannot ask the source whether they are still valid. */
+function tokenReminder({ metadata }: ImportParts, plan: ImportPlan): string[] {
+  const source = sourceOf(plan)
+  const { length } = metadata
+    .accessAll('token')
+    .filter(({ imported, user }) => imported && metadata.access('user', user)?.imported?.source === source)
+  return length === 0
+    ? []
+    : [
+        `Imported tokens: ${length}. To end those that the source has revoked since: cairn import secrets ${plan.name} FILE --prune`,
+      ]
+}
+
 function withdrawals(removed: readonly GrantRecord[]): string[] {
   const rights = removed.filter(({ effect }) => effect !== 'deny')
   const anonymous = rights.filter(({ subject }) => subject.kind === 'user' && subject.name === 'anonymous')
@@ -77,14 +102,14 @@ function withdrawals(removed: readonly GrantRecord[]): string[] {
 }
 
 export function importSecrets(
-  { access, settings }: ImportParts,
+  { access, pool, settings }: ImportParts,
   plan: ImportPlan,
-  file: string,
+  { file, prune }: SecretsRequest,
   by: string,
 ): Promise<SecretsSummary> {
   return applySecrets(
     file,
-    { accounts: access.accounts, source: sourceOf(plan), tokenMostDays: settings.tokens.mostDays },
+    { pool, accounts: access.accounts, source: sourceOf(plan), tokenMostDays: settings.tokens.mostDays, prune },
     by,
   )
 }

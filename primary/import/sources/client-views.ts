@@ -75,6 +75,7 @@ const VIEWS: Readonly<Record<string, (url: URL) => ClientView>> = {
     roots: ({ from }) => (from === 'verdaccio' ? ['./'] : []),
     login: { address: '-/whoami', proof: /"username"\s*:\s*"/ },
     listsItself: true,
+    unlisted: 'every package of its storage at its address',
     publishing: { address: (_, root, name) => root + encodeURIComponent(name).replace('%40', '@') },
     ownPaths: /^\/(?:$|favicon\.ico$|-\/(?!package\/|v1\/search))/,
   }),

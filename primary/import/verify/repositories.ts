@@ -11,6 +11,7 @@ import { packagesOf, type RepositoryPair } from './pair.js'
 import { comparePublishing } from './publishing.js'
 import { askEveryone } from './question.js'
 import { forEach, type VerifyRun } from './run.js'
+import { lackedDependencies } from './unlisted-packages.js'
 
 /** An upstream cannot be listed, and each question about it may be passed on to it. */
 const REMOTE_SAMPLE = 20
@@ -165,6 +166,8 @@ async function comparePackages(
       await listings.compare(name, isLocal)
       if (isLocal) await comparePublishing(run, pair, name)
     })
+    if (isLocal && hasAll)
+      await forEach(run, lackedDependencies(run, holder), most, (name) => listings.compare(name, false))
     isWhole &&= hasAll || !isLocal
   }
   for (const folder of pair.setFolders) await compareIndexSet(run, pair, folder)

@@ -34,12 +34,13 @@ export interface UnusableEntry {
 }
 
 const CHUNK_BYTES = 1024 * 1024
+const ABSENT = 'It is not there, or is a link to nothing'
 /** Failures that concern one entry. Others, such as those of a disk, end the listing. */
 const REASONS: Readonly<Record<string, string>> = {
   EACCES: 'Cairn may not read it',
   EPERM: 'Cairn may not read it',
-  ENOENT: 'It is not there, or is a link to nothing',
-  ENOTDIR: 'It is not there, or is a link to nothing',
+  ENOENT: ABSENT,
+  ENOTDIR: ABSENT,
   ELOOP: 'It is a link that leads in a circle',
   ENAMETOOLONG: 'Its path is too long',
 }
@@ -72,6 +73,17 @@ export class Tree {
       else folder.unusable.push({ path: path + name, reason: 'Its name is not UTF-8' })
     }
     return folder
+  }
+
+  /** `list` for a path that may lead through links. undefined: there is no such folder. */
+  async listInside(path: string): Promise<TreeFolder | undefined> {
+    try {
+      await this.#resolve(path)
+    } catch (error) {
+      const reason = reasonOf(error)
+      return reason === ABSENT ? undefined : { path, files: [], folders: [], linked: [], unusable: [{ path, reason }] }
+    }
+    return this.list(path)
   }
 
   /** undefined: there is no file that can be used. */

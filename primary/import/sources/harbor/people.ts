@@ -6,10 +6,11 @@ import type { SourceHttp } from '../../source-http.js'
 import { allOf, flag, listOf, maybe, text } from '../product/api.js'
 import { harborList, listProjects } from './projects.js'
 
-const user = z.object({ username: z.string(), email: text, sysadmin_flag: flag })
+const user = z.object({ user_id: maybe(z.number()), username: z.string(), email: text, sysadmin_flag: flag })
 const member = z.object({ entity_name: z.string(), entity_type: z.string(), role_id: z.number() })
 const access = z.object({ resource: text, action: text, effect: text })
 const robot = z.object({
+  id: maybe(z.number()),
   name: z.string(),
   disable: flag,
   expires_at: maybe(z.number()),
@@ -38,7 +39,14 @@ export async function harborPeople(http: SourceHttp, mode: string): Promise<Sour
   const accounts = await allOf(harborList(http, 'users', user))
   // Harbor does not list its first administrator.
   const users = accounts.map(
-    ({ username: name, email, sysadmin_flag: admin }): SourceUser => ({ name, kind, email, admin, groups: [] }),
+    ({ user_id: id, username: name, email, sysadmin_flag: admin }): SourceUser => ({
+      name,
+      id,
+      kind,
+      email,
+      admin,
+      groups: [],
+    }),
   )
   const projects = await listProjects(http)
   const robots = await allOf(harborList(http, 'robots', robot))
@@ -61,8 +69,8 @@ export async function harborPeople(http: SourceHttp, mode: string): Promise<Sour
       rights.push({ holder, repository, actions: ROLES[role_id] ?? [], origin: `a role in ${repository}` })
     }
   }
-  for (const { name, disable, expires_at: end = -1, permissions } of robots) {
-    users.push({ name, kind: 'robot', disabled: disable || (end > 0 && end * 1000 < Date.now()), groups: [] })
+  for (const { id, name, disable, expires_at: end = -1, permissions } of robots) {
+    users.push({ name, id, kind: 'robot', disabled: disable || (end > 0 && end * 1000 < Date.now()), groups: [] })
     losses.add(
       'Robots keep their names and secrets once "cairn import secrets" has their hashes. Only their rights to pull, push and delete come along.',
     )

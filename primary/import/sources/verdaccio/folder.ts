@@ -17,14 +17,14 @@ export async function verdaccioFolder({ path, signal }: SourceFolder): Promise<S
   const storage = new VerdaccioStorage(tree, configuration)
   const { htpasswd } = configuration
   return {
-    repositories: async () => repositoriesOf(configuration, await storage.mixedNames()),
+    repositories: async () => repositoriesOf(configuration, (await storage.names()).mixed),
     items: () => storage.items(),
     read: (_, { path, location = path }) => tree.read(location),
     people: async () =>
       verdaccioPeople(
         configuration,
         repositoriesOf(configuration, []),
-        await storage.names(),
+        (await storage.names()).all,
         htpasswd ? `${await tree.whole(htpasswd, DOCUMENT_BYTES)}` : '',
       ),
   }

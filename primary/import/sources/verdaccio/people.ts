@@ -101,6 +101,7 @@ export function verdaccioPeople(
     rights,
     losses: [...losses],
     notes: [...notes],
+    unread: { users: missing.includes('htpasswd'), rights: missing.includes('config.yaml') },
   }
 }
 
