@@ -1,6 +1,7 @@
 /**
  * Short-lived URLs for single files, for clients that send their credentials for a document but not for the files that it names. A signed
- * URL only says who asked for it: the gate decides when it is used, so a revoked token or a withdrawn right ends it at once.
+ * URL only says who asked for it: the gate decides when it is used, so a revoked token, a new password or a withdrawn right ends
+ * it at once.
  *
  * Each machine signs with the key that the fleet already knows it by. No secret is shared, and nodes behind one load balancer accept each
  * other's URLs without the primary. A node's signature counts elsewhere only for downloads of what that node may hold.
@@ -43,6 +44,8 @@ const claimsSchema = z.object({
   /** When the account was created, which tells it from a later one of the same name. */
   since: z.string(),
   token: z.string().optional(),
+  /** `passwordChanges` of the user. Earlier versions of Cairn leave it out. */
+  password: z.number().optional(),
   untilMs: z.number(),
   node: z.string().optional(),
   certificate: z.string().optional(),
@@ -73,7 +76,8 @@ export class SignedUrls {
     if (!user) return ''
     const { key, ...issuer } = this.#keys.own()
     const untilMs = this.#keys.nowMs() + LIFETIME_MS[use.method]
-    const claims: UrlClaims = { user: user.name, since: user.createdAt, token: token?.id, untilMs, ...issuer }
+    const credential = token ? { token: token.id } : { password: user.passwordChanges ?? 0 }
+    const claims: UrlClaims = { user: user.name, since: user.createdAt, ...credential, untilMs, ...issuer }
     const { text, signature } = signed(contextOf(use), claims, key)
     return `?${PARAMETER}=${Buffer.from(text).toString('base64url')}.${signature}`
   }
@@ -114,7 +118,13 @@ export class SignedUrls {
     const user = this.#metadata.access('user', claims.user)
     const token = claims.token === undefined ? undefined : this.#metadata.access('token', claims.token)
     const isTokenValid = token?.user === claims.user && (!token.expiresAt || nowMs < Date.parse(token.expiresAt))
-    if (user?.createdAt !== claims.since || user.disabled || (claims.token !== undefined && !isTokenValid))
+    const isReplaced = claims.password !== undefined && claims.password < (user?.passwordChanges ?? 0)
+    if (
+      user?.createdAt !== claims.since ||
+      user.disabled ||
+      isReplaced ||
+      (claims.token !== undefined && !isTokenValid)
+    )
       throw endedError('The credentials with which this URL was signed are no longer valid')
     return { name: user.name, user, token }
   }

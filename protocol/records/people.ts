@@ -19,6 +19,8 @@ export interface UserRecord {
   project?: string
   /** Set if an import created the account. */
   imported?: ImportedUser
+  /** How often the password was replaced. A signed URL that was made with a password ends when this changes. Default: 0. */
+  passwordChanges?: number
   createdAt: string
 }
 

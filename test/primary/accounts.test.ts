@@ -353,7 +353,8 @@ describe('user accounts', () => {
     await assert.rejects(async () => gate.authenticate(basic('ann', PASSWORD)), { kind: 'unauthenticated' })
     await assert.rejects(async () => gate.authenticate(`Bearer ${session.accessToken}`), { kind: 'unauthenticated' })
     await assert.rejects(accounts.sessions.refresh(session.refreshToken), { kind: 'unauthenticated' })
-    assert.equal((await gate.authenticate(basic('ann', 'another horse'))).name, 'ann')
+    const { name, user } = await gate.authenticate(basic('ann', 'another horse'))
+    assert.deepEqual([name, user?.passwordChanges], ['ann', 1])
   })
 })
 

@@ -149,10 +149,15 @@ export class Users {
       const record = this.#existing(name)
       if (isService(record)) throw serviceAccount(name)
       await this.#store(name, hash)
-      const ended = await this.#sessions.closeAll(name)
-      // Committing the unchanged record makes every cache of verified passwords drop the user.
-      await this.#directory.commit([{ kind: 'access', subject: 'user', id: name, record: { ...record } }, ...ended], by)
+      await this.#endOldPassword(record, by)
     })
+  }
+
+  /** Ends the sessions and the signed URLs. The new record also makes every cache of verified passwords drop the user. */
+  async #endOldPassword(before: UserRecord, by: string): Promise<void> {
+    const record = { ...before, passwordChanges: (before.passwordChanges ?? 0) + 1 }
+    const ended = await this.#sessions.closeAll(record.name)
+    await this.#directory.commit([{ kind: 'access', subject: 'user', id: record.name, record }, ...ended], by)
   }
 
   /** Ends the user's sessions without changing the password. */
@@ -199,7 +204,8 @@ export class Users {
        where starts_with(password.hash, $3) and password.hash <> $2 or password.imported_from = $4`,
       [name, hash, IMPORTED_HASH, origin],
     )
-    if (rowCount === 1 && origin !== null) await this.endSessions(name, by)
+    if (rowCount === 1 && origin !== null)
+      await this.#directory.turn.run(() => this.#endOldPassword(this.#existing(name), by))
     return rowCount === 1
   }
 

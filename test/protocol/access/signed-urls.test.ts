@@ -98,6 +98,17 @@ describe('signed URLs', () => {
     }
   })
 
+  it('a new password ends the URLs that were signed with the old one, and no others', async () => {
+    const withPassword = primary.queryFor({ ...ann, token: undefined }, download)
+    const record = { ...user('ann'), passwordChanges: 1 }
+    await fleet.configure([{ kind: 'access', subject: 'user', id: 'ann', record }])
+    const oslo = await node('oslo')
+    await assert.rejects(oslo.principalOf(withPassword, download), /no longer valid/)
+    assert.equal(await holder(primary, oslo), 'ann')
+    ann = { ...ann, user: record, token: undefined }
+    assert.equal(await holder(primary, oslo), 'ann')
+  })
+
   it("a node's signature counts elsewhere only for downloads of what the node may hold", async () => {
     const limited = await node('oslo', { repositories: ['files', 'all'] })
     const secret = await fleet.repository('secret', 'generic')
