@@ -55,6 +55,11 @@ export function backupCommand(terminal: Terminal, ended: (code: number) => void)
     )
     .option('--to-number <number>', 'leave out the changes after this one', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .option('--in-place', 'replace the stopped primary in the folder and its database, after backing it up')
+    .addOption(
+      new Option('--trial', 'make a copy that sends no webhooks and no messages, to run beside the original').conflicts(
+        ['inPlace', 'repository'],
+      ),
+    )
     .option('--discard', 'with --in-place: give up what the primary has now, without a backup of it')
     .option('--repository <key>', 'bring back only this repository, in the running primary (CAIRN_URL)')
     .option('--as <key>', 'with --repository: create a repository of this name instead')

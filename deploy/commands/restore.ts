@@ -26,6 +26,7 @@ export interface RestoreFlags {
   toNumber?: number
   inPlace?: boolean
   discard?: boolean
+  trial?: boolean
   /** Folder with the primary's keys. */
   keys?: string
   repository?: string
@@ -63,6 +64,7 @@ export async function restore(
         recovery,
         opener,
         isInPlace: flags.inPlace === true,
+        isTrial: flags.trial,
         keys: flags.keys === undefined ? undefined : resolve(terminal.folder, flags.keys),
         migrations: join(packageRoot(), 'migrations'),
         begin: async () => empty?.begin(),
@@ -129,7 +131,7 @@ function restoredText(
   report: VaultRestoreReport,
   data: string,
   target: RestoreTarget | undefined,
-  { recoveryKeyFile, folder, inPlace }: RestoreFlags & { folder: string | undefined },
+  { recoveryKeyFile, folder, inPlace, trial }: RestoreFlags & { folder: string | undefined },
 ): string {
   const { backup, epoch, copied, blobs, replaced } = report
   const again = blobs.missing.length - lost(report)
@@ -151,7 +153,12 @@ function restoredText(
       : []),
     ...(inPlace
       ? []
-      : ['If backups were set up in the console, they are suspended until you save their settings there again.']),
+      : [
+          'If backups were set up in the console, they are suspended until you save their settings there again.',
+          trial
+            ? 'As a trial copy, it sends no webhooks and no messages.'
+            : 'It will send the webhooks and messages of the original. For a copy that sends none, restore with --trial.',
+        ]),
     ...(replaced === null
       ? []
       : [

@@ -35,6 +35,7 @@ import { copyBlobs, missingIn } from './restored/blobs.js'
 import { beginEpoch, sharedLength } from './restored/epoch.js'
 import { logPoint, type RestoreTarget } from './restored/log-point.js'
 import { fillRestoredSchema, keepPlace, RESTORED, rewind, switchTables, withRestoredSchema } from './restored/schema.js'
+import { silenceTrialCopy } from './restored/trial.js'
 import { keyName, type Vault, type VaultBackup } from './vault.js'
 
 export interface VaultRestoreOptions {
@@ -50,6 +51,8 @@ export interface VaultRestoreOptions {
   keys?: string | undefined
   /** The primary in the folder is replaced. Otherwise folder and database must be empty. */
   isInPlace: boolean
+  /** The copy is to run beside the original, and sends no events or messages. */
+  isTrial?: boolean | undefined
   /** Awaited before anything is written. */
   begin: () => Promise<void>
   /** Backs up the state that is about to be replaced, and returns the id of the backup. `database`: its URL. */
@@ -181,6 +184,7 @@ async function replace(
       await inTransaction(pool, async (client) => {
         await client.query('set local synchronous_commit = on')
         await keepBackupSettings(client, options.isInPlace)
+        if (options.isTrial) await silenceTrialCopy(client)
         await switchTables(client, declared)
       })
       failpoint('restored')

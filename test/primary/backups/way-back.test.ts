@@ -149,6 +149,25 @@ describe('a restore in place', () => {
     assert.equal(await paths(), 'abc')
   })
 
+  it("a trial copy has none of the original's subscriptions, and its webhooks and integrations are off", async (t) => {
+    const plugin = (name: string) => JSON.stringify({ isEnabled: true, manifest: { functions: [name] } })
+    await database.pool.query(`insert into webhook values ('ci', '{}', '', true, now(), 1, 1);
+      insert into subscription values ('one', '{}');
+      insert into plugin values ('judges', '', '${plugin('validate')}', ''), ('tells', '', '${plugin('onEvent')}', '')`)
+    assert.equal((await run('create')).code, 0)
+    const copy = await testDatabase()
+    t.after(() => copy.close())
+    const { code, err } = await cairn(['backup', 'restore', '--recovery-key-file', 'key', '--trial'], {
+      folder: dir,
+      environment: { CAIRN_BACKUP: join(dir, 'place'), CAIRN_DATA: join(dir, 'trial'), CAIRN_DATABASE_URL: copy.url },
+    })
+    assert.equal(code, 0, err)
+    const { rows } =
+      await copy.pool.query(`select name from webhook where is_enabled union all select id from subscription
+      union all select name from plugin where record::json ->> 'isEnabled' = 'true'`)
+    assert.deepEqual(rows, [{ name: 'judges' }])
+  })
+
   it('a restore in place does not begin if the present state cannot be backed up, unless told to discard it', async () => {
     await publish('e')
     const vault = await Vault.open(join(dir, 'place'), [])
