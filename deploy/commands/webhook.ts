@@ -19,7 +19,8 @@ export function webhookCommand(terminal: Terminal): Command {
         '--enable': { about: 'send events, beginning where it stopped', field: 'is_enabled', conflicts: 'disable' },
         '--disable': { about: 'send no events', field: 'is_enabled', value: () => false },
       },
-      says: (changed, { name }) => `${name} is ${webhookState(changed)}`,
+      says: (changed, { name, to }) =>
+        `${name} is ${webhookState(changed)}${to && !changed.header_name ? '\nIt sends no secret header. If the receiver needs one, add it with --header' : ''}`,
     }),
     operation(webhookResource, 'rotate', 'rotate <name>', {
       says: (changed, { name }) => {

@@ -158,7 +158,8 @@ export const webhookResource = {
       reply: webhookWithSecretShape,
     },
     get: 'Returns a webhook',
-    update: 'Changes a webhook. One that is enabled again continues where it stopped',
+    update:
+      'Changes a webhook. One that is enabled again continues where it stopped. With another scheme, host or port it loses its secret header, unless that is given again',
     rotate: {
       summary: 'Creates a new secret. For a day, or as long as you say, requests are signed with the old one, too',
       fields: {

@@ -220,6 +220,16 @@ describe('an LDAP directory', missing(SLAPD), () => {
     }
   })
 
+  it('gets the saved password only at the servers, and in the way, that it was entered for', async () => {
+    const { bind_password, ...shown } = settingsFor(corp)
+    const update = (more: object) => world.providers.update('corp', { settings: { ...shown, ...more } })
+    await world.configure({})
+    await update({ page_size: 100 })
+    assert.equal(await reasonOf(update({ urls: [corp.ldaps, corp.ldap] })), 'secret_needed')
+    await update({ urls: [corp.ldap], bind_password })
+    assert.equal(await reasonOf(update({ urls: [corp.ldap], allow_plain: true })), 'secret_needed')
+  })
+
   it('is refused if its certificate is not valid for it', async () => {
     const strangers = { ...settingsFor(corp), ca: undefined }
     for (const urls of [[corp.ldaps], [corp.ldap]])

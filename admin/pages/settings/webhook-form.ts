@@ -25,7 +25,11 @@ export function webhookFields(fields: FieldBuilder, context: PageContext, saved?
         fields,
         context,
         { ...headerPlace(saved?.name), name, label: 'Secret header' },
-        { hint: header ? `${header} is sent. Empty: it stays` : 'Such as Authorization: Bearer …' },
+        {
+          hint: header
+            ? `${header} is sent. Empty: it stays, unless the receiver gets another scheme, host or port`
+            : 'Such as Authorization: Bearer …',
+        },
       ),
       header ? fields.check('no_header', `Stop sending ${header}`) : undefined,
       may_block,

@@ -4,6 +4,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { DEFAULT_CHOICES, type InstalledPlugin, type PluginChoices, type PluginCode } from './plugin.js'
 import type { PluginTable } from './plugin-table.js'
+import { keepsSecrets } from './reach.js'
 import type { PluginRuntime } from './runtime.js'
 import { changedValues, missingSettings } from './settings.js'
 
@@ -109,9 +110,12 @@ export class Plugins {
     const { table, runtime, metadata } = this.#parts
     const declared = before.manifest.settings
     for (const key of changes.repositories ?? []) if (!before.repositories.includes(key)) this.#checkRepository(key)
+    const values = changedValues(declared, before, changes.settings ?? {})
+    const installed = this.find(before.name)
+    const hasMoved = installed !== undefined && !keepsSecrets(installed, { ...before, ...values })
     const plugin: InstalledPlugin = {
       ...before,
-      ...changedValues(declared, before, changes.settings ?? {}),
+      ...(hasMoved ? changedValues(declared, { ...before, secrets: {} }, changes.settings ?? {}) : values),
       isEnabled: changes.isEnabled ?? before.isEnabled,
       repositories: changes.repositories ?? before.repositories,
       deadlineMs: changes.deadlineMs ?? before.deadlineMs,
@@ -119,8 +123,12 @@ export class Plugins {
       onlyReports: changes.onlyReports ?? before.onlyReports ?? false,
     }
     const missing = missingSettings(declared, plugin)
-    if (plugin.isEnabled && missing.length > 0)
-      throw new RegistryError('invalid', `${plugin.name} cannot run without the settings: ${missing.join(', ')}`)
+    if (plugin.isEnabled && missing.length > 0) {
+      const why = missing.some((name) => name in values.secrets)
+        ? '. Enter its secrets again, since its servers change'
+        : ''
+      throw new RegistryError('invalid', `${plugin.name} cannot run without the settings: ${missing.join(', ')}${why}`)
+    }
     await table.save(plugin, metadata.head)
     this.#installed.set(plugin.name, plugin)
     await runtime.put(plugin.name, plugin)

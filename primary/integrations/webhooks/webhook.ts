@@ -66,6 +66,11 @@ export interface Attempt {
   error: string | undefined
 }
 
+/** Whether two addresses have the same scheme, host and port. */
+export function isSameReceiver(one: string, other: string): boolean {
+  return URL.canParse(one) && URL.canParse(other) && new URL(one).origin === new URL(other).origin
+}
+
 export function wants({ types, versionsOnly, repository, project }: WebhookSettings, event: RegistryEvent): boolean {
   if (types.length > 0 ? !types.some((type) => type === event.type) : event.type === 'version.cached') return false
   if (versionsOnly && event.data.part === true) return false

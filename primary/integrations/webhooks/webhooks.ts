@@ -8,7 +8,7 @@ import { cloudEvent, type RegistryEvent } from '../../events/event.js'
 import { Outbox, type OutboxParts } from './outbox.js'
 import type { Sent } from './send.js'
 import { newSecret } from './signature.js'
-import { type Delivery, type Webhook, type WebhookSettings, wants } from './webhook.js'
+import { type Delivery, isSameReceiver, type Webhook, type WebhookSettings, wants } from './webhook.js'
 import type { DeliveryDraft } from './webhook-table.js'
 
 export interface WebhooksParts extends Omit<OutboxParts, 'draft' | 'send' | 'onPaused'> {
@@ -86,13 +86,12 @@ export class Webhooks {
     return this.get(name)
   }
 
-  /** An enabled webhook continues where it stopped. */
+  /** An enabled webhook continues where it stopped. The secret header belongs to one receiver, so a new one gets only a new header. */
   async update(name: string, { url, ...changes }: WebhookChanges): Promise<Webhook> {
     const before = await this.get(name)
-    await this.#parts.table.change(
-      { ...before, ...changes, url: url === undefined ? before.url : checkedUrl(url) },
-      this.#now(),
-    )
+    const address = url === undefined ? before.url : checkedUrl(url)
+    const header = isSameReceiver(address, before.url) ? before.header : undefined
+    await this.#parts.table.change({ ...before, header, ...changes, url: address }, this.#now())
     this.#wake(name)
     return this.get(name)
   }

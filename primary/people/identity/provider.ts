@@ -27,6 +27,8 @@ export interface ProviderKind<S extends object = object> {
    * another person.
    */
   realm(settings: S): string
+  /** The servers to which the secrets are sent, each with the way of connecting. Default: those of the realm, which cannot change. */
+  recipients?(settings: S): string[]
   /** Tests the settings before they are saved. Throws `invalid` or `unavailable` with the reason. */
   check(settings: S, parts: ProviderParts): Promise<void>
   open(key: string, settings: S, parts: ProviderParts): IdentityProvider

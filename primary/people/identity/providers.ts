@@ -31,7 +31,7 @@ export interface ProviderRecord {
 export interface ProviderChanges {
   title?: string | undefined
   enabled?: boolean | undefined
-  /** All settings; omitted secrets keep their value. */
+  /** All settings; omitted secrets keep their value, and are refused for a server that has not had them. */
   settings?: Record<string, unknown> | undefined
 }
 
@@ -144,6 +144,8 @@ export class IdentityProviders {
       if (!changes.settings) return this.#save({ ...before, record })
       const { kind } = before
       const kept = Object.fromEntries(Object.entries(before.settings).filter(([name]) => kind.secrets.includes(name)))
+      const stored = Object.keys(kept).filter((name) => changes.settings?.[name] === undefined)
+      refuseNewRecipients(before, { ...kept, ...changes.settings }, stored)
       const settings = await this.#checked(kind, { ...kept, ...changes.settings }, kind.realm(before.settings))
       return this.#save({ record, kind, settings })
     })
@@ -304,6 +306,17 @@ export class IdentityProviders {
     if (!open) throw new RegistryError('missing', `There is no identity provider ${key}`)
     return open
   }
+}
+
+/** Throws `invalid` if the new settings would send the `stored` secrets to a server that they were not entered for. */
+function refuseNewRecipients({ kind, settings }: Open, wanted: object, stored: readonly string[]): void {
+  if (!kind.recipients || stored.length === 0) return
+  const known = kind.recipients(settings)
+  const added = kind.recipients(validate(wanted, kind.settings, 'settings')).find((one) => !known.includes(one))
+  if (added !== undefined)
+    throw new RegistryError('invalid', `Enter ${stored.join(' and ')} again: none is saved for ${added}`, {
+      code: 'secret_needed',
+    })
 }
 
 function splitSecrets(

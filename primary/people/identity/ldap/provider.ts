@@ -24,6 +24,13 @@ export const ldap: ProviderKind<LdapSettings> = {
   settings: ldapSettings,
   secrets: ['bind_password'],
   realm: ({ id_attribute, user_base }) => `${id_attribute.toLowerCase()} ${domainOf(user_base)}`,
+  recipients: ({ urls, allow_plain }) =>
+    urls.map((url) => {
+      const { protocol, hostname, port } = new URL(url)
+      const isTls = protocol === 'ldaps:'
+      const server = `${protocol}//${hostname.toLowerCase()}:${port || (isTls ? 636 : 389)}`
+      return allow_plain && !isTls ? `${server} without TLS` : server
+    }),
   check: async (settings, { guard }) => {
     const servers = new DirectoryServers(settings, guard)
     const signal = deadline(CHECK_DEADLINE_MS)
