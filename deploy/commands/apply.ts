@@ -15,7 +15,7 @@ import { EXIT, usageError } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal } from '../terminal.js'
 import { clientCommand } from './options.js'
 
-type ApplyFlags = ClientFlags & Partial<Record<'dryRun' | 'prune' | 'takeOver' | 'export' | 'schema', true>>
+type ApplyFlags = ClientFlags & Partial<Record<'dryRun' | 'prune' | 'takeOver' | 'lift' | 'export' | 'schema', true>>
 
 const PATH = '/api/v1/configuration'
 /** `fetch` waits no longer for a reply in any case. */
@@ -28,12 +28,13 @@ const ACTIONS = {
 }
 
 export function applyCommand(terminal: Terminal, ended: (code: number) => void): Command {
-  const applying = ['dryRun', 'prune', 'takeOver']
+  const applying = ['dryRun', 'prune', 'takeOver', 'lift']
   return clientCommand('apply', 'configure the registry from a file, or from a folder of files')
     .argument('[path]', 'a YAML or JSON file, or a folder of them; with --export and --schema, a new file to write')
     .option('--dry-run', `show the difference and change nothing; the exit code is ${EXIT.found} if there is one`)
     .option('--prune', 'remove what these files made and no longer describe, but no repository with contents')
     .option('--take-over', 'become the owner of resources that other files own')
+    .option('--lift', 'also undo blocks and other emergency measures that were taken by hand, and prune kept denies')
     .addOption(new Option('--export', "write the registry's configuration").conflicts(applying))
     .addOption(new Option('--schema', 'write the JSON schema for editors').conflicts([...applying, 'export']))
     .action(async (path: string | undefined, flags: ApplyFlags) => {
@@ -63,7 +64,7 @@ async function send(path: string, flags: ApplyFlags, terminal: Terminal): Promis
   const client = await connect(flags, terminal)
   const reply = await client.raw('POST', `${PATH}/${flags.dryRun ? 'plan' : 'apply'}`, {
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ ...request, prune: flags.prune, take_over: flags.takeOver }),
+    body: JSON.stringify({ ...request, prune: flags.prune, take_over: flags.takeOver, lift: flags.lift }),
     accept: [422],
     signal: deadline(APPLY_MS),
   })

@@ -1,4 +1,5 @@
 /** Schedules in configuration files. A schedule cannot be removed, only paused. */
+import { switchedTo } from '../../protocol/resources/measure.js'
 import type { ConfigurationSection } from '../../protocol/resources/section.js'
 import { Jobs, type JobsOptions } from './jobs.js'
 
@@ -22,6 +23,7 @@ export function sections({ jobs }: { jobs: Jobs }): ConfigurationSection[] {
       create: 'job_schedules.update',
       update: 'job_schedules.update',
       defaults: ({ kind }) => ({ every_seconds: kindOf(kind)?.schedule?.everySeconds }),
+      measures: { is_paused: switchedTo(true) },
       exported: (stored) => kindOf(stored.kind) && stored,
       page: '/admin/jobs/schedules/{kind}',
     },

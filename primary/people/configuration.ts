@@ -1,8 +1,10 @@
 /** People and their rights in configuration files: roles, groups, identity providers, users, projects, grants and trust rules. */
+
 import type pg from 'pg'
 import type { Ledger } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { groupResource } from '../../protocol/resources/group.js'
+import { switchedTo } from '../../protocol/resources/measure.js'
 import { roleResource } from '../../protocol/resources/role.js'
 import { type ConfigurationSection, type FieldValues, sectionOf } from '../../protocol/resources/section.js'
 import type { ProcessParts } from '../feature.js'
@@ -20,6 +22,7 @@ import type { AccessControl } from './open.js'
 
 interface PeopleConfigurationParts extends ProcessParts, AccessControl {
   pool: pg.Pool
+  storage: { pool: pg.Pool }
   metadata: Metadata
   ledger: Ledger
 }
@@ -95,6 +98,7 @@ function providerSection(providers: IdentityProviders): ConfigurationSection {
       const settings = kindOf(wanted)?.settings.safeParse(wanted.settings).data
       return settings ? { ...wanted, settings } : wanted
     },
+    measures: { enabled: switchedTo(false) },
     secrets: (provider) => kindOf(provider)?.secrets.map((name) => `settings.${name}`) ?? [],
     page: '/admin/identity-providers/{key}',
   }

@@ -3,6 +3,7 @@
  * those of their bodies. primary/integrations/configuration/README.md explains how sections are applied.
  */
 import type { z } from 'zod'
+import type { EmergencyMeasure } from './measure.js'
 import type { Resource } from './resource.js'
 
 /** A resource, by the names of its fields in REST. */
@@ -45,8 +46,15 @@ export interface ConfigurationSection {
   defaults?: (stored: FieldValues) => FieldValues
   /** Spells an entry as `read` would. It is needed only for names, and where a needless request is costly. May throw `invalid`. */
   normalize?: (wanted: FieldValues) => FieldValues
-  /** Amends the fields that differ before they are sent. */
-  amend?: (changed: FieldValues, wanted: FieldValues, stored: FieldValues) => FieldValues
+  /** Amends the fields that differ before they are sent. `isGiven`: the file has the whole field, and no part of it is a stored secret. */
+  amend?: (
+    changed: FieldValues,
+    wanted: FieldValues,
+    stored: FieldValues,
+    isGiven: (field: string) => boolean,
+  ) => FieldValues
+  /** The fields that people tighten by hand in an emergency, attached ones included. */
+  measures?: Readonly<Record<string, EmergencyMeasure>>
   /** Replaces the usual calls of `create` and `update`, unless it returns undefined. */
   calls?: (changed: FieldValues, stored: FieldValues | undefined) => OperationCall[] | undefined
   /** Paths such as 'upstream_auth.token', which files may give only as references. */
@@ -60,6 +68,8 @@ export interface ConfigurationSection {
    * these resources.
    */
   restricts?: (resource: FieldValues) => [section: string, name: unknown][] | undefined
+  /** For a deny: the resources that it protects, by name or pattern. Pruning keeps it while one exists that the file does not describe. */
+  protects?: (resource: FieldValues) => [section: string, name: unknown][] | undefined
   /** The part of a resource that an export has; undefined: none. */
   exported?: (stored: FieldValues) => FieldValues | undefined
   /** The reason why pruning must leave a resource, if there is one. `by`: the user who applies. */

@@ -34,7 +34,7 @@ export async function ownerNote(rest: RestReader, page: string): Promise<Content
     .get(api`/configuration/resources`, ownedResourceList, { page, limit: String(MOST_NAMED) })
     .catch(() => undefined)
   if (!owned?.items.length) return ''
-  return html`<p class="note">${owned.items.map(sentenceOf)}Applying a file again undoes changes to the fields that it names. <a href="/admin/configuration">${owned.next === null ? 'All that files own' : 'Files own more on this page'}</a></p>`
+  return html`<p class="note">${owned.items.map(sentenceOf)}Applying a file again undoes changes to the fields that it names, except for blocks and other emergency measures. <a href="/admin/configuration">${owned.next === null ? 'All that files own' : 'Files own more on this page'}</a></p>`
 }
 
 function sentenceOf({ file, owner, noun, name }: OwnedResource): Content {

@@ -117,6 +117,7 @@ function claimOf(
     file,
     isMade: stored ? plan.claimOn(section, stored)?.isMade === true : declared.remove !== undefined,
     fields,
+    measures: Object.fromEntries(Object.entries(values).filter(([field]) => declared.measures?.[field])),
     fingerprints: Object.fromEntries(secrets.map((field) => [field, claims.fingerprint(name, String(values[field]))])),
     page: filledPath(declared.page, result?.values ?? values),
     ...(removal && { address: filledPath(target.operations.endpoint(removal.operation).path, removal.params ?? {}) }),

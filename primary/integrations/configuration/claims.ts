@@ -14,6 +14,8 @@ export interface ResourceClaim {
   isMade: boolean
   /** The fields that the file named. */
   fields: string[]
+  /** What the file said in the fields that hold emergency measures. Earlier versions of Cairn did not record it. */
+  measures?: Record<string, unknown>
   /** Keyed hashes of the secrets that cannot be read back, by field. */
   fingerprints: Record<string, string>
   page: string

@@ -46,7 +46,7 @@ export function configurationEndpoints({
       name: 'configuration.apply',
       path: `${PATH}/apply`,
       summary:
-        'Checks and applies configuration files. The body is JSON: source, documents (each with file and content), references, prune and take_over. Problems get 422',
+        'Checks and applies configuration files. The body is JSON: source, documents (each with file and content), references, prune, take_over and lift. Problems get 422',
       handle: (call) => run(call, false),
     }),
     endpoint({

@@ -13,7 +13,7 @@ import { differenceOf } from './difference.js'
 import { FileEntries, type FileEntry, problemOf, type StoredState, spelledSecrets } from './entries.js'
 import { pair, unknownMentions } from './pairing.js'
 import { type ApplyTarget, readState } from './target.js'
-import { type RehearsedCall, type ResourceTask, restrictedAmong, runTasks } from './tasks.js'
+import { namedAmong, type RehearsedCall, type ResourceTask, runTasks } from './tasks.js'
 
 export class ApplyPlan {
   owner: string
@@ -23,7 +23,7 @@ export class ApplyPlan {
   readonly tasks: ResourceTask[] = []
   readonly changes = new Map<ResourceTask, ConfigurationChange>()
   calls: RehearsedCall[] = []
-  /** Resources that the file only found, and has dropped together with a deny or a rule that it made for them. */
+  /** Resources that the file has not made and does not describe, and for which it has dropped a deny or a rule. */
   spared: ResourceTask[] = []
   readonly #request: ConfigurationRequest
   readonly #claims: Claims
@@ -102,13 +102,15 @@ export class ApplyPlan {
   }
 
   /** A field that the file has never named stays as it is. One that it has stopped naming returns to its default. */
-  async #changedFields({ section, name, values }: FileEntry, stored: StoredResource): Promise<FieldValues> {
+  async #changedFields(entry: FileEntry, stored: StoredResource): Promise<FieldValues> {
+    const { section, name, values, unset } = entry
     const claim = this.claimOn(section, stored)
     const named = claim && this.owns(section, stored) ? claim.fields : []
     const dropped = named.filter((field) => !(field in values) && section.types.has(field))
     const defaults = dropped.map((field): [string, unknown] => [field, section.defaultOf(field, stored.values)])
     const changed: Record<string, unknown> = {}
-    for (const [field, value] of [...Object.entries(values), ...defaults]) {
+    for (const [field, wanted] of [...Object.entries(values), ...defaults]) {
+      const value = await this.#sparingMeasures(entry, stored, field, wanted)
       const holds = section.declared.fields?.[field]?.holds
       const isSame =
         holds && typeof value === 'string'
@@ -116,7 +118,27 @@ export class ApplyPlan {
           : isSameValue(value, stored.values[field])
       if (!isSame) changed[field] = value
     }
-    return section.declared.amend?.(changed, values, stored.values) ?? changed
+    const isGiven = (field: string) => field in values && !unset.some(({ path }) => path[0] === field)
+    return section.declared.amend?.(changed, values, stored.values, isGiven) ?? changed
+  }
+
+  /** The value to apply. It differs from the wanted one, with a note, if that would undo what somebody has done in an emergency. */
+  async #sparingMeasures(
+    { section, name }: FileEntry,
+    stored: StoredResource,
+    field: string,
+    wanted: unknown,
+  ): Promise<unknown> {
+    const measure = this.#request.lift ? undefined : section.declared.measures?.[field]
+    if (!measure) return wanted
+    const recorded = this.owns(section, stored) ? this.claimOn(section, stored)?.measures : undefined
+    const applied = recorded && { value: recorded[field] }
+    const kept = await measure(field, { wanted, stored: stored.values[field], applied }, stored.values)
+    if (!kept) return wanted
+    this.notes.push(
+      `The ${section.title(name)} keeps ${kept.words}, which was set outside of this file. Add that to the file, or undo it with --lift`,
+    )
+    return kept.value
   }
 
   #addRemovals(before: StoredState, described: ReadonlySet<StoredResource>, prunes: boolean): void {
@@ -124,16 +146,25 @@ export class ApplyPlan {
     for (const [section, resources] of [...before].reverse())
       for (const stored of section.declared.remove ? resources : []) {
         if (described.has(stored) || !this.owns(section, stored)) continue
-        const { name, values } = stored
-        const stays = (why: string) => this.notes.push(`The ${section.title(name)} is no longer described, ${why}`)
-        const removal = { section, name, entry: undefined, stored, fields: [], calls: section.removalOf(values) }
+        const removal = removalOf(section, stored)
+        const stays = (why: string) =>
+          this.notes.push(`The ${section.title(stored.name)} is no longer described, ${why}`)
         const isMade = this.claimOn(section, stored)?.isMade
         dropped[isMade ? 'made' : 'found'].push(removal)
         if (!isMade) stays('and stays because the file did not make it')
         else if (!prunes) stays('and stays until it is pruned')
         else this.tasks.push(removal)
       }
-    this.spared = restrictedAmong(dropped.found, dropped.made)
+    if (this.#request.lift) return
+    const foreign = [...before].flatMap(([section, resources]) =>
+      resources
+        .filter((stored) => !described.has(stored) && !this.owns(section, stored))
+        .map((stored) => ({ section, stored, name: stored.name })),
+    )
+    this.spared = [
+      ...namedAmong(dropped.found, dropped.made, 'restricts'),
+      ...namedAmong(foreign, dropped.made, 'protects').map(({ section, stored }) => removalOf(section, stored)),
+    ]
   }
 
   async #compare(after: StoredState, called: ReadonlySet<ResourceTask>): Promise<void> {
@@ -172,6 +203,10 @@ export class ApplyPlan {
       }
     }
   }
+}
+
+function removalOf(section: BoundSection, stored: StoredResource): ResourceTask {
+  return { section, name: stored.name, entry: undefined, stored, fields: [], calls: section.removalOf(stored.values) }
 }
 
 async function faultsIn({ sections }: ApplyTarget, entries: readonly FileEntry[]): Promise<ConfigurationProblem[]> {

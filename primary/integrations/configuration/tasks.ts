@@ -56,7 +56,8 @@ export async function runTasks(
       .filter((other) => other !== undefined)
     // A restriction has no effect any more once one of the resources that it names is gone.
     const first = pruned?.every(({ calls }) => calls.length > 0) ? pruned[0] : undefined
-    return first && `It restricts the ${first.section.title(first.name)}, which is kept`
+    const remedy = first && spared.includes(first) ? '. To prune it all the same, add --lift' : ''
+    return first && `It restricts the ${first.section.title(first.name)}, which is kept${remedy}`
   }
 
   const attempt = async (task: ResourceTask) => {
@@ -96,8 +97,12 @@ export async function runTasks(
 }
 
 /** The candidates whose resources a deny or a rule among `others` names. */
-export function restrictedAmong(candidates: readonly ResourceTask[], others: readonly ResourceTask[]): ResourceTask[] {
-  const named = others.flatMap((task) => restrictedBy(task) ?? [])
+export function namedAmong<T extends Pick<ResourceTask, 'section' | 'name'>>(
+  candidates: readonly T[],
+  others: readonly ResourceTask[],
+  relation: 'restricts' | 'protects',
+): T[] {
+  const named = others.flatMap(({ section, stored }) => section.declared[relation]?.(stored?.values ?? {}) ?? [])
   const keys = new Set(named.flatMap(([section, name]) => (typeof name === 'string' ? `${section} ${name}` : [])))
   const patterns = [...keys].filter((key) => key.includes('*'))
   return candidates.filter(({ section, name }) => {

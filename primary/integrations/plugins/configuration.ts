@@ -1,5 +1,7 @@
 /** Plugins in configuration files. A file that has the code itself agrees to it, and needs no digest. */
+
 import type { Metadata } from '../../../protocol/ports.js'
+import { stricterSetting, switchedTo } from '../../../protocol/resources/measure.js'
 import { type ConfigurationSection, replacingSettings } from '../../../protocol/resources/section.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { OpenPlugins } from './open.js'
@@ -47,13 +49,18 @@ export function sections({ plugins: { installed } }: { plugins: OpenPlugins }): 
       // The digest alone says whether a URL has other code.
       amend: (
         { source: edited, url: _, signed_by: __, ...changed },
-        { source, url, signed_by, sha256: digest },
+        { source, url, signed_by, sha256: digest, settings },
         stored,
+        isGiven,
       ) => ({
         ...changed,
         ...(changed.sha256 || edited ? { source, url, signed_by, sha256: digest } : {}),
+        // New code may name other hosts, and then needs its secrets again.
+        ...((changed.sha256 || edited) && isGiven('settings') ? { settings } : {}),
         ...('settings' in changed && { settings: replacingSettings(changed.settings, stored.settings) }),
       }),
+      // A plugin is enabled to stop an attack, and disabled when it misbehaves.
+      measures: { is_enabled: stricterSetting((stored, wanted) => stored !== wanted), only_reports: switchedTo(false) },
       calls: (body, stored) => (stored && body.sha256 ? [{ operation: 'plugins.update', body }] : undefined),
       secrets: ({ declared }) => settingsOfType('secret', declared),
       sensitive: ({ declared }) => settingsOfType('url', declared),

@@ -1,8 +1,11 @@
 /** Webhooks in configuration files. */
+
 import type pg from 'pg'
+import { switchedTo } from '../../../protocol/resources/measure.js'
 import { type ConfigurationSection, sectionOf } from '../../../protocol/resources/section.js'
 import { webhookResource } from '../../../protocol/resources/webhook.js'
 import type { PrimaryStorage } from '../../storage/open.js'
+import { isSameReceiver } from './webhook.js'
 import { WebhookTable } from './webhook-table.js'
 import type { Webhooks } from './webhooks.js'
 
@@ -23,6 +26,13 @@ export function sections({ webhooks }: { webhooks: Webhooks }): ConfigurationSec
           return { ...shown, secret, header: header ? `${header.name}: ${header.value}` : null }
         })
       },
+      // A secret that was rotated because it had leaked stays replaced until the file has a new one.
+      fields: { secret: { holds: async (stored, secret) => stored.secret === secret } },
+      amend: (changed, { header }, stored) =>
+        typeof changed.url === 'string' && header && !isSameReceiver(changed.url, String(stored.url))
+          ? { ...changed, header }
+          : changed,
+      measures: { is_enabled: switchedTo(false) },
       secrets: () => ['header', 'secret'],
       // The addresses of chats and many other services contain a credential.
       sensitive: () => ['url'],

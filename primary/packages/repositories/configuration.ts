@@ -1,4 +1,5 @@
 /** Repositories in configuration files. Snapshots are contents, which files can name but not make. */
+
 import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
 import { z } from 'zod'
@@ -9,7 +10,15 @@ import type { Format } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
+import { FLEET } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import {
+  addedEntries,
+  raisedNumber,
+  stricterSetting,
+  switchedTo,
+  withdrawnSwitch,
+} from '../../../protocol/resources/measure.js'
 import {
   type ConfigurationSection,
   type FieldValues,
@@ -76,6 +85,14 @@ export function sections(parts: RepositoryConfigurationParts): ConfigurationSect
         // A repository loses its credential when its upstream moves to another host.
         ...('upstream_url' in changed && upstream_auth !== undefined && { upstream_auth }),
       }),
+      measures: {
+        blocked: addedEntries(termsOfBlock),
+        reserved_names: addedEntries(String),
+        minimum_age_days: raisedNumber,
+        quarantine_new_versions: switchedTo(true),
+        is_public: withdrawnSwitch(({ key }) => wasPublic(String(key), parts)),
+        signature_policy: stricterSetting((stored, wanted) => isEnforced(stored) && !isEnforced(wanted)),
+      },
       secrets: ({ upstream_other_auth: others }) =>
         ['upstream_auth', ...Object.keys(others ?? {}).map((name) => `upstream_other_auth.${name}`)].flatMap((auth) =>
           ['password', 'token', 'value'].map((name) => `${auth}.${name}`),
@@ -147,6 +164,31 @@ function memberCalls({ members = [], publish_to }: FieldValues, stored: FieldVal
       .filter((key) => !wanted.includes(key))
       .map((member_key) => ({ operation: 'members.remove', params: { member_key } })),
   ]
+}
+
+/** Two blocks that differ only in their reasons are the same. */
+function termsOfBlock(block: unknown): string {
+  const { name, versions, digest, licence } = Object(block)
+  const bare = digest?.toLowerCase().replace('sha256:', '')
+  const terms = [
+    versions ? `${name ?? '*'}@${versions}` : name,
+    bare && `sha256:${bare}`,
+    licence && `licence ${licence}`,
+  ]
+  return terms.filter(Boolean).join(' ')
+}
+
+function isEnforced(policy: unknown): boolean {
+  return Object(policy).mode === 'enforce'
+}
+
+async function wasPublic(key: string, { metadata, storage }: RepositoryConfigurationParts): Promise<boolean> {
+  const { rowCount } = await storage.pool.query(
+    `select from record where kind = 'repository' and scope = $1 and name = $2 and until is not null
+       and position($3 in value) > 0 and position('"public":true' in value) > 0 limit 1`,
+    [FLEET, key, metadata.repository(key)?.scope],
+  )
+  return rowCount === 1
 }
 
 /** Removed files count, since they can be restored, and so do cached ones, which the upstream may have lost. */

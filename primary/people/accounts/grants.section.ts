@@ -41,6 +41,9 @@ export function grantSection(metadata: Metadata): ConfigurationSection {
     ],
     restricts: ({ effect, user, group, repository }) =>
       effect === 'deny' ? Object.entries({ repositories: repository, groups: group, users: user }) : undefined,
+    // A deny for all repositories concerns its user or group, and no repository in particular.
+    protects: ({ effect, repository }) =>
+      effect === 'deny' && repository !== '*' ? [['repositories', repository]] : undefined,
     page: '/admin/grants',
   }
 }

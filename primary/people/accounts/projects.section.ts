@@ -1,7 +1,9 @@
 /** Projects and their service accounts in configuration files. A service account names its own role, and is not among the `members`. */
+
 import { z } from 'zod'
 import { userJson } from '../../../protocol/api/shapes.js'
 import type { Metadata } from '../../../protocol/ports.js'
+import { switchedTo } from '../../../protocol/resources/measure.js'
 import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/resources/section.js'
 
 const name = z.string().min(1).max(128)
@@ -59,6 +61,7 @@ export function projectSections(metadata: Metadata): ConfigurationSection[] {
       remove: 'service_accounts.delete',
       params: { key: 'project', name: 'username' },
       omitted: ['is_admin'],
+      measures: { is_disabled: switchedTo(true) },
       fields: { role: { type: name.nullable(), calls: ({ username: user, role }) => [memberCall({ user }, role)] } },
       page: '/admin/projects/{project}/service-accounts/{username}',
     },

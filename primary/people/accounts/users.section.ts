@@ -1,8 +1,11 @@
 /** Users in configuration files. What an identity provider decides about a user, such as some of their groups, is left to it. */
+
 import type pg from 'pg'
 import { z } from 'zod'
 import { userJson } from '../../../protocol/api/shapes.js'
 import type { Metadata } from '../../../protocol/ports.js'
+import { FLEET } from '../../../protocol/records/changes.js'
+import { switchedTo, withdrawnSwitch } from '../../../protocol/resources/measure.js'
 import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/resources/section.js'
 import { extended } from '../../../protocol/runtime/extended.js'
 import type { PrimaryAccounts } from './accounts.js'
@@ -10,6 +13,8 @@ import { isUserName } from './users.js'
 
 interface UserSectionParts {
   pool: pg.Pool
+  /** The registry's own tables. In a rehearsal, `pool` has only copies of some. */
+  storage: { pool: pg.Pool }
   metadata: Metadata
   accounts: PrimaryAccounts
 }
@@ -41,6 +46,10 @@ export function userSection(parts: UserSectionParts): ConfigurationSection {
     normalize: (user) => (Array.isArray(user.groups) ? { ...user, groups: [...new Set(user.groups)].sort() } : user),
     amend: (changed, _wanted, { provided_groups: provided }) =>
       changed.groups ? { ...changed, groups: [...new Set([changed.groups, provided].flat())] } : changed,
+    measures: {
+      is_disabled: switchedTo(true),
+      is_admin: withdrawnSwitch(({ username }) => wasAdministrator(String(username), parts)),
+    },
     secrets: () => ['password'],
     exported: (user) => {
       const { username, groups, identities: linked, has_password, is_disabled } = user
@@ -72,6 +81,15 @@ async function readUsers({ pool, metadata }: UserSectionParts): Promise<FieldVal
       has_password: withPassword.has(user.name),
     })
   })
+}
+
+async function wasAdministrator(name: string, { storage, metadata }: UserSectionParts): Promise<boolean> {
+  const { rowCount } = await storage.pool.query(
+    `select from record where kind = 'access' and scope = $1 and name = 'user' and sub = $2 and until is not null
+       and position($3 in value) > 0 and position('"admin":true' in value) > 0 limit 1`,
+    [FLEET, name, metadata.access('user', name)?.createdAt],
+  )
+  return rowCount === 1
 }
 
 function linkCalls(user: FieldValues, stored: FieldValues = {}): OperationCall[] {

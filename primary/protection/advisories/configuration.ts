@@ -1,8 +1,10 @@
 /** Advisories in configuration files: their policy, and the sources that follow a URL. Uploaded sources are contents. */
+
 import { z } from 'zod'
-import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
+import { BLOCKING_SEVERITIES, DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
+import { stricterSetting } from '../../../protocol/resources/measure.js'
 import type { ConfigurationSection } from '../../../protocol/resources/section.js'
 import type { Advisories } from './advisories.js'
 
@@ -20,6 +22,7 @@ export function sections({ metadata }: { metadata: Metadata }): ConfigurationSec
       read: 'advisory_policy.get',
       update: 'advisory_policy.update',
       defaults: () => ({ block_from: DEFAULT_POLICY.blockFrom }),
+      measures: { block_from: stricterSetting((stored, wanted) => rankOf(stored) < rankOf(wanted)) },
       page: '/admin/advisories',
     },
     {
@@ -44,4 +47,9 @@ export function sections({ metadata }: { metadata: Metadata }): ConfigurationSec
       page: '/admin/advisories',
     },
   ]
+}
+
+function rankOf(severity: unknown): number {
+  const severities: readonly unknown[] = BLOCKING_SEVERITIES
+  return severities.indexOf(severity)
 }

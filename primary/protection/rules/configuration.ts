@@ -1,11 +1,14 @@
 /** Rules in configuration files. The section `rules` has those with records of their own (rule-book.ts); the others are fields of what holds them. */
+
 import { z } from 'zod'
 import { newBlock, newMinimumAge, newReservedName, newThreshold } from '../../../protocol/api/shapes/rules.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
 import type { Format } from '../../../protocol/format.js'
+import { readMoment } from '../../../protocol/moment.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RuleRecord } from '../../../protocol/records/rules.js'
+import { raisedNumber, stricterSetting, switchedTo } from '../../../protocol/resources/measure.js'
 import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/resources/section.js'
 import { RulesInForce, type RulesInForceParts } from './in-force.js'
 import { RuleBook, type RuleBookParts } from './rule-book.js'
@@ -39,7 +42,8 @@ export function sections(parts: { metadata: Metadata; formats: readonly Format[]
       read: 'safeguards.get',
       update: 'safeguards.update',
       defaults: () => ({ undated: 'wait' }),
-      // Applying an export again must not end an emergency stop that began later.
+      measures: { minimum_age_days: raisedNumber, nothing_newer_than: stricterSetting(stopsEarlier) },
+      // An emergency stop that begins later is no concern of the export.
       exported: (stored) => ({ ...stored, nothing_newer_than: stored.nothing_newer_than ?? undefined }),
       page: '/admin/safeguards',
     },
@@ -68,10 +72,16 @@ export function sections(parts: { metadata: Metadata; formats: readonly Format[]
       fields: { kind: { type: kindName }, ...Object.fromEntries(types.map(([name, type]) => [name, { type }])) },
       normalize: (rule) => normalized(rule, formats),
       calls: replacement,
+      measures: { only_reports: switchedTo(false) },
       restricts: ({ project, repository }) => Object.entries({ projects: project, repositories: repository }),
       page: '/admin/safeguards',
     },
   ]
+}
+
+function stopsEarlier(stored: unknown, wanted: unknown): boolean {
+  if (typeof stored !== 'string') return false
+  return typeof wanted !== 'string' || stored < readMoment(wanted, 'nothing_newer_than')
 }
 
 function entryOf(rule: RuleRecord, metadata: Metadata): FieldValues {

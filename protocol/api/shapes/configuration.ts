@@ -19,6 +19,7 @@ export const configurationRequest = z.strictObject({
   references: z.record(z.string(), z.string()).default({}),
   prune: z.boolean().default(false),
   take_over: z.boolean().default(false),
+  lift: z.boolean().default(false),
 })
 export type ConfigurationRequest = z.output<typeof configurationRequest>
 

@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
 import { consoleSession } from '../../../support/console-session.js'
 import { ADMIN_PASSWORD } from '../../../support/fleet.js'
+import { pluginSource } from '../../../support/plugin.js'
 import { type ApplySite, applySite } from './site.js'
 
 const repositories = (...keys: string[]) =>
@@ -194,6 +195,92 @@ users: [{username: outsider}]`,
     await site.apply('adopted.yaml', '{}')
     assert.match(await site.apply('adopted.yaml', '{}', '--prune'), /is kept: It restricts the repository adopted/)
     assert.match(await site.apply('adopted.yaml', repositories('adopted'), '--prune'), /^- grant that denies/)
+  })
+
+  it("pruning keeps a deny on somebody else's repository until it is told to lift it", async () => {
+    await site.api('POST', '/api/v1/repositories', { key: 'hr-files', format: 'generic' })
+    const deny = (repository: string) => `{user: anonymous, repository: "${repository}", effect: deny, actions: [read]}`
+    await site.apply('others.yaml', `grants: [${deny('hr-files')}, ${deny('hr-*')}]`)
+    const out = await site.apply('others.yaml', '{}', '--prune')
+    assert.equal(out.match(/is kept: It restricts the repository hr-files.*--lift/g)?.length, 2)
+    assert.match(await site.apply('others.yaml', '{}', '--prune', '--lift'), /2 removed/)
+  })
+
+  it('a file lifts only the blocks that it has listed, unless it is told to lift all', async () => {
+    const text = (blocked: string) => `repositories: [{key: blocks, format: npm${blocked}}]`
+    const blocked = async () =>
+      Object((await site.get('/repositories/blocks')).blocked)
+        .flatMap(Object.values)
+        .join(' ')
+    const own = ', blocked: [{name: listed, reason: a}]'
+    await site.apply('blocks.yaml', text(own))
+    await site.api('POST', '/api/v1/rules/blocks', {
+      repository: 'blocks',
+      name: 'colors',
+      versions: '1.0.1',
+      reason: 'b',
+    })
+    assert.match(await site.apply('blocks.yaml', text(own), '--prune'), /keeps blocked: colors@1.0.1,.*\nNo changes/)
+    assert.equal(await blocked(), 'listed a colors 1.0.1 b')
+    for (const edited of [', blocked: []', ', blocked: []', '']) {
+      await site.apply('blocks.yaml', text(edited))
+      assert.equal(await blocked(), 'colors 1.0.1 b')
+    }
+    await site.apply('blocks.yaml', text(', blocked: []'), '--lift')
+    assert.equal(await blocked(), '')
+  })
+
+  it('a file undoes its own measures, and its first run opens a repository that nobody has closed', async () => {
+    await site.api('POST', '/api/v1/repositories', { key: 'opened', format: 'generic' })
+    const text = (isDisabled: boolean) =>
+      `repositories: [{key: opened, format: generic, is_public: true}]\nusers: [{username: back, is_disabled: ${isDisabled}}]`
+    assert.match(await site.apply('own.yaml', text(true)), /is_public: false -> true/)
+    assert.match(await site.apply('own.yaml', text(false)), /is_disabled: true -> false/)
+  })
+
+  it("a webhook's secret header does not follow it to another host, port or scheme", async () => {
+    const headerAt = async (url: string, more = {}) =>
+      Object(await site.api('PATCH', '/api/v1/webhooks/moved', { url, ...more })).header_name
+    const header = { header: 'X-Key: hush-hush' }
+    await site.api('POST', '/api/v1/webhooks', { name: 'moved', url: 'https://a.example/', is_enabled: false })
+    for (const url of ['https://b.example/', 'https://a.example:8443/', 'http://a.example/']) {
+      assert.equal(await headerAt('https://a.example/', header), 'X-Key')
+      assert.equal(await headerAt('https://A.example:443/other'), 'X-Key')
+      assert.equal(await headerAt(url), null)
+    }
+    const text = (url: string) => `webhooks: [{name: moved, url: "${url}", header: {env: HOOK, or_stored: true}}]`
+    site.environment.HOOK = header.header
+    for (const url of ['https://a.example/', 'https://b.example/']) await site.apply('moved.yaml', text(url))
+    assert.equal((await site.get('/webhooks/moved')).header_name, 'X-Key')
+    site.environment.HOOK = ''
+    await site.apply('moved.yaml', text('https://b.example/other'))
+    assert.match(await site.refused('moved.yaml', text('https://c.example/')), /HOOK is not set/)
+  })
+
+  it("an unchanged file does not bring back a webhook's secret that was rotated", async () => {
+    site.environment.SIGNING = `whsec_${'A'.repeat(32)}`
+    const text = 'webhooks: [{name: leaked, url: "https://a.example/", is_enabled: false, secret: {env: SIGNING}}]'
+    await site.apply('leaked.yaml', text)
+    await site.api('POST', '/api/v1/webhooks/leaked/rotate', { overlap_minutes: 0 })
+    assert.match(await site.apply('leaked.yaml', text), /^No changes/)
+  })
+
+  it("a plugin's secrets do not follow it to other servers", async () => {
+    const settings = { server: { type: 'url' }, key: { type: 'secret' } }
+    const write = (hosts: string[]) =>
+      site.write('asks.js', pluginSource({ name: 'asks', settings, hosts }, 'export function facts() {}'))
+    const text = `plugins: [{name: asks, source: {file: asks.js}, is_enabled: true, settings: {server: "https://a.example/", key: {env: KEY, or_stored: true}}}]`
+    site.environment.KEY = 'hush-hush'
+    await write([])
+    await site.apply('asks.yaml', text)
+    const move = (server: string) => site.api('PATCH', '/api/v1/plugins/asks', { settings: { server } })
+    await assert.rejects(move('https://b.example/'), /Enter its secrets again/)
+    await write(['c.example'])
+    site.environment.KEY = ''
+    assert.match(await site.refused('asks.yaml', text), /Enter its secrets again/)
+    site.environment.KEY = 'hush-hush'
+    await site.apply('asks.yaml', text)
+    await move('https://a.example/other')
   })
 
   it('a deny is created before the grant that it narrows, and pruned after it', async () => {

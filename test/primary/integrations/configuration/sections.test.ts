@@ -240,3 +240,45 @@ describe('a configuration with every section', () => {
     )
   })
 })
+
+it('an unchanged export undoes no emergency measure, in its first run or a later one', async (t) => {
+  const own = await applySite()
+  t.after(() => own.close())
+  await own.apply(
+    'set-up.yaml',
+    `repositories: [{key: far, format: npm, repo_type: remote, upstream_url: "${own.primaryUrl}/far/", is_public: true}]
+users: [{username: ann, is_admin: true}]
+projects: [{key: web}]
+service_accounts: [{project: web, username: web-ci}]
+webhooks: [{name: ci, url: "${own.primaryUrl}/hook", events: [backup.late]}]
+rules: [{kind: block, format: npm, name: tried, reason: a, only_reports: true}]
+schedules: [{kind: retention, is_paused: false}]`,
+  )
+  const { out: exported } = await own.run('--export')
+  const measures = {
+    'repositories/far': {
+      is_public: false,
+      blocked: [{ name: 'colors', reason: 'b' }],
+      reserved_names: ['@acme/*'],
+      minimum_age_days: 9,
+      quarantine_new_versions: true,
+    },
+    'users/ann': { is_admin: false, is_disabled: true },
+    'users/web-ci': { is_disabled: true },
+    'webhooks/ci': { is_enabled: false },
+    safeguards: { minimum_age_days: 3 },
+    'advisory-policy': { block_from: 'high' },
+    'job-schedules/retention': { is_paused: true },
+  }
+  for (const [path, body] of Object.entries(measures)) await own.api('PATCH', `/api/v1/${path}`, body)
+  const tried = Object((await own.get('/rules')).items).find((rule: { only_reports: boolean }) => rule.only_reports)
+  await own.api('POST', `/api/v1/rules/${tried.id}/enforce`)
+  const tightened = await own.get('/configuration')
+  for (let run = 0; run < 2; run++) {
+    const out = await own.apply('export.yaml', exported, '--take-over')
+    assert.equal(out.match(/ keeps /g)?.length, 13, out)
+    assert.deepEqual(await own.get('/configuration'), tightened)
+  }
+  await own.apply('export.yaml', exported, '--lift')
+  assert.equal((await own.run('--export')).out, exported)
+})
