@@ -421,6 +421,30 @@ describe('retention', () => {
     nodes = []
   })
 
+  it('waits for a node that has just lost its line, instead of removing what that node may have served', async () => {
+    const record = await create('fading', [{ unusedDays: 10 }])
+    await publish(record, 'a', '1.0.0')
+    nowMs += 20 * DAY_MS
+    const heardAt = new Date(nowMs - 30_000).toISOString()
+    let looks = 0
+    // The job's first look finds the node online, and a later one finds it cut off.
+    nodes = [
+      {
+        name: 'ship',
+        repositories: ['*'],
+        heardAt,
+        get state() {
+          return looks++ < 1 ? ('online' as const) : ('offline' as const)
+        },
+      },
+    ]
+    const { lines } = await run('retention', { repository: 'fading' }).finally(() => {
+      nodes = []
+    })
+    assert.match(lines[0] ?? '', /nodes that do not report: ship/)
+    assert.deepEqual(await versionsOf(record, 'a'), ['1.0.0'])
+  })
+
   it('removes nothing as unused while a node cannot report its downloads', async () => {
     const record = await create('third', [{ unusedDays: 30 }])
     await publish(record, 'quiet', '1.0.0')

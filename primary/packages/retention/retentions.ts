@@ -113,11 +113,13 @@ export class Retentions {
     const records = only === undefined ? metadata.repositories() : [existing(only, metadata)]
     const total = { removed: 0, expired: 0, willFreeBytes: 0, freedBytes: 0, failed: 0 }
     const pace = new GivingWay(job.signal)
+    const beganMs = this.#parts.nowMs()
     for (const [done, record] of records.entries()) {
       job.progress({ done, total: records.length, unit: 'repositories' })
       const policies = policiesOf(record, metadata)
       if (policies.length === 0 || record.type === 'virtual') continue
       const asksForUse = policies.some(({ rules }) => rules.some(({ unusedDays }) => unusedDays !== undefined))
+      if (asksForUse) await this.#parts.uses.awaitReports(record, beganMs, job.signal)
       const silent = asksForUse ? await this.#parts.uses.silentNodes(record) : []
       if (silent.length > 0)
         job.log(

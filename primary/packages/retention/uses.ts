@@ -4,6 +4,7 @@
  * everything that it may serve counts as used. A rescue or restore loses downloads, so everything counts as used at that moment. The same
  * holds for a repository with more downloads than could be counted.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import { UNCOUNTED_PATHS } from '../../../protocol/observe/tally.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -40,6 +41,7 @@ export interface SilentNode {
 
 const BATCH = 5000
 const NODES_KEPT_MS = 1000
+const REPORTS_POLL_MS = 500
 /** The migration that came with the counts. */
 const FIRST_WITH_MANIFESTS = '0020_retention.sql'
 
@@ -53,15 +55,28 @@ export class Uses {
 
   /** Nodes whose downloads from a repository are not known. Removed and replaced nodes do not count. */
   async silentNodes(record: RepositoryRecord): Promise<SilentNode[]> {
-    const keys = (await this.#ways(record)).filter(({ untilMs }) => untilMs === STILL_OPEN).map(({ key }) => key)
-    const silent = (await this.#parts.nodes())
+    const silent = (await this.#serving(record))
       .filter(({ state, replacedBy, heartbeat }) =>
         state === 'offline' ? replacedBy === undefined : state === 'online' && heartbeat?.hasMoreDownloads === true,
       )
-      .filter(({ repositories }) => keys.some((key) => matchesAny(repositories, key)))
       .map(({ name, heardAt }) => ({ name, since: heardAt }))
     this.#lastLook = { scope: record.scope, atMs: this.#parts.nowMs(), isSilent: silent.length > 0 }
     return silent
+  }
+
+  /**
+   * Resolves when each node that may serve the repository has reported since `sinceMs`, or counts as cut off. A node that has just lost its
+   * line still counts as online for a while, although it may hold downloads that the primary does not know.
+   */
+  async awaitReports(record: RepositoryRecord, sinceMs: number, signal: AbortSignal): Promise<void> {
+    const isAwaited = ({ state, heardAt = '' }: CountingNode): boolean =>
+      state === 'online' && Date.parse(heardAt) < sinceMs
+    while ((await this.#serving(record)).some(isAwaited)) await delay(REPORTS_POLL_MS, undefined, { signal })
+  }
+
+  async #serving(record: RepositoryRecord): Promise<CountingNode[]> {
+    const keys = (await this.#ways(record)).filter(({ untilMs }) => untilMs === STILL_OPEN).map(({ key }) => key)
+    return (await this.#parts.nodes()).filter(({ repositories }) => keys.some((key) => matchesAny(repositories, key)))
   }
 
   /** A run over a large repository takes long enough for a node to be cut off meanwhile. */
