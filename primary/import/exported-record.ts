@@ -14,11 +14,13 @@ export async function fetchRecord(
   fetch: (item: SourceItem) => Promise<StoredBlob>,
 ): Promise<RecordedFile[]> {
   const files: RecordedFile[] = []
-  for (const { path, place, size, sha256, hashes } of record.kind === 'version' ? record.files : []) {
+  for (const { path, place, size, sha256, hashes, added_at: addedAt } of record.kind === 'version'
+    ? record.files
+    : []) {
     const present = await repository.file(path)
     const { digest, root } =
       present?.digest === sha256 ? present : await fetch({ path, location: place, size, digests: { sha256 } })
-    files.push({ path, digest, size, root, hashes })
+    files.push({ path, digest, size, root, hashes, ...(addedAt && { addedAt }) })
   }
   return files
 }

@@ -68,6 +68,8 @@ const fileShape = z.object({
   sha256,
   /** The further hashes that the format keeps. */
   hashes: z.partialRecord(z.enum(['md5', 'sha1', 'sha512']), z.string().regex(/^[0-9a-f]{32,128}$/)),
+  /** When the file joined its version, if that was after `published_at`. */
+  added_at: time.optional(),
   /**
    * A file of the same repository that has crossed before this one. If it has the same digest, the folder has nothing for this file.
    * Otherwise the folder has either a patch or the whole file.

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { gunzipSync } from 'node:zlib'
+import { lineShape, MANIFEST_NAME } from '../../protocol/export/manifest.js'
 import { apkOf } from '../support/apk-package.js'
 import { condaOf } from '../support/conda-package.js'
 import { debOf } from '../support/debian-package.js'
@@ -133,6 +134,19 @@ describe('packages that have changed since a backup or a promotion', () => {
       for (const [path, text] of platforms.map(listed))
         assert.ok((await send(format, 'GET', path)).includes(text), text)
     })
+
+  it('an export tells when a file joined its version', async () => {
+    await staged.admin.run('export exported conda-own')
+    const text = await readFile(join(staged.fleet.dir, 'exported', MANIFEST_NAME), 'utf8')
+    const lines = text
+      .trim()
+      .split('\n')
+      .map((line) => lineShape.parse(JSON.parse(line)))
+    const dates = lines.flatMap((line) =>
+      line.kind === 'version' ? line.files.map(({ added_at = '' }) => added_at > line.published_at) : [],
+    )
+    assert.deepEqual(dates, [true, true, true])
+  })
 
   it('a restore that may replace files keeps those that the version has gained', async () => {
     await send('maven', 'PUT', jar(''), Buffer.from('second'))

@@ -29,7 +29,7 @@ import { filesOfReview } from '../../packages/admission/review-blobs.js'
 import { includesFile } from '../../packages/admission/versions.js'
 import { formerRepository, isSameRepository, type RestorableRepository } from '../../packages/repositories/former.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
-import { type VersionFilesParts, versionFiles } from '../../packages/repositories/version-files.js'
+import { laterFileDates, type VersionFilesParts } from '../../packages/repositories/version-files.js'
 import { type MergeTarget, repairOf } from './grown-version.js'
 import { type RepositoryQuestion, withBackedUpRepository } from './records.js'
 import { reserveLaterPaths, reserveRemovedPaths } from './removed-paths.js'
@@ -253,11 +253,10 @@ class PackageRestore {
   /** The files that joined the version later keep their dates, so that retention does not take them for as old as the version. */
   async #publishing(version: VersionRecord): Promise<Step> {
     const { earlier, old } = this.#package
-    const [found] = await versionFiles(earlier, { repository: { scope: old, type: 'local' }, format: {} }, [version])
-    const dates = new Map(found?.stored.map(({ file, addedAt }) => [file.path, addedAt]))
+    const dates = await laterFileDates(earlier, old, version)
     const files = version.files.map((file) => {
-      const addedAt = dates.get(file.path) ?? version.publishedAt
-      return addedAt === version.publishedAt ? file : { ...file, addedAt }
+      const addedAt = dates.get(file.path)
+      return addedAt === undefined ? file : { ...file, addedAt }
     })
     // A tag stays with its last allowed image in a copy, too.
     const { formerTags } = version

@@ -26,6 +26,7 @@ import type { RepositoryMember } from '../../../protocol/repository.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import { signed } from '../../../protocol/trust/signed.js'
 import type { SigningKeys } from '../../database/log/signing.js'
+import { laterFileDates } from '../../packages/repositories/version-files.js'
 import { ImportedRecords } from '../imported-records.js'
 import { changedPackages, changesIn } from './changes.js'
 import type { ExportBases } from './export-bases.js'
@@ -174,11 +175,21 @@ class RepositoryExport {
     const { deprecated, withdrawn } = this.#format.facts?.(version, known) ?? {}
     const properties = readProperties(version.meta)
     const files: ExportedFile[] = []
+    // The dates cost a query, so they are looked up only in formats whose versions grow.
+    const later = this.#format.merging?.entry && (await laterFileDates(this.#parts, this.#record.scope, version))
     for (const file of recordedFiles(version)) {
       const { path, size, digest, hashes } = file
       const place = this.#format.layout?.place?.(path)
       const base = await this.#bases?.next({ ...version, ...file })
-      files.push({ path, place: place === path ? undefined : place, size, sha256: digest, hashes, base })
+      files.push({
+        path,
+        place: place === path ? undefined : place,
+        size,
+        sha256: digest,
+        hashes,
+        added_at: later?.get(path),
+        base,
+      })
     }
     return {
       version: version.version,

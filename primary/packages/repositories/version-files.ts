@@ -74,6 +74,16 @@ export async function lastFileTimes(
   )
 }
 
+/** The dates of the files that joined the record of a published version later, by path. A copy of the record brings them along. */
+export async function laterFileDates(
+  parts: VersionFilesParts,
+  scope: string,
+  version: VersionRecord,
+): Promise<Map<string, string>> {
+  const [files = []] = await unsharedFiles(parts, { repository: { scope, type: 'local' }, format: {} }, [version])
+  return new Map(files.flatMap(({ file, addedAt }) => (addedAt === version.publishedAt ? [] : [[file.path, addedAt]])))
+}
+
 /** The file as it joins a version now, whenever it joined the version that it comes from. */
 export function undated({ addedAt: _, ...file }: RecordedFile): RecordedFile {
   return file
