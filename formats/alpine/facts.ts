@@ -1,8 +1,9 @@
 /** What the stanza of a package says about it. */
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records/packages.js'
+import { distinctDependencies } from '../text/builds.js'
 import { factsOf, KEPT_DEPENDENCIES, linksOf, textOr, textsIn } from '../text/facts.js'
-import { firstFields, type StanzaFields } from './entry.js'
+import { fieldOf, firstFields, readEntry, type StanzaFields } from './entry.js'
 import { architectureOf, NOARCH } from './name.js'
 
 export function facts({ meta, files }: Manifest): VersionFacts {
@@ -13,7 +14,9 @@ export function facts({ meta, files }: Manifest): VersionFacts {
     licence: textOr(fields.L),
     authors: textsIn([fields.m]),
     links: linksOf({ homepage: fields.U }),
-    dependencies: dependenciesIn(fields),
+    dependencies: distinctDependencies(
+      [...readEntry(meta).values()].flatMap((stanza) => dependenciesIn({ D: fieldOf(Buffer.from(stanza), 'D') })),
+    ),
     platforms: architectures.has(NOARCH) ? [] : [...architectures].sort(),
   })
 }

@@ -1,6 +1,7 @@
 /** What the control file of a package says about it. A version may have packages for several architectures, which mostly agree. */
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records/packages.js'
+import { distinctDependencies } from '../text/builds.js'
 import { factsOf, fieldsIn, KEPT_DEPENDENCIES, linksOf, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { canonicalName } from './name.js'
@@ -26,7 +27,9 @@ export function facts({ meta }: Manifest): VersionFacts {
     keywords,
     authors: maintainer === undefined ? [] : [maintainer],
     links: linksOf({ homepage: first.get('homepage'), source: first.get('vcs-browser') }),
-    dependencies: KINDS.flatMap(([field, kind]) => relationsIn(first.get(field), kind)),
+    dependencies: distinctDependencies(
+      KINDS.flatMap(([field, kind]) => [first, ...others].flatMap((one) => relationsIn(one.get(field), kind))),
+    ),
     platforms: [...new Set([first, ...others].map((one) => one.get('architecture')))].filter(
       (one) => one !== undefined && one !== 'all',
     ) as string[],

@@ -12,7 +12,7 @@ import { chart } from '../support/chart.js'
 import { type ConanRevision, conanBinary, conanRecipe } from '../support/conan-package.js'
 import { condaOf, condaZip } from '../support/conda-package.js'
 import { crateOf, publishBody } from '../support/crate.js'
-import { ar, controlOf, membersOf } from '../support/debian-package.js'
+import { ar, controlOf, debOf, membersOf } from '../support/debian-package.js'
 import { until } from '../support/fleet.js'
 import { gemOf } from '../support/gem.js'
 import { moduleUrl, moduleZip } from '../support/go-module.js'
@@ -237,6 +237,35 @@ describe('malware inside a version', () => {
     )
     assert.equal((await staged.get('model-mirror/acme/moss/resolve/main/tools/bundle.tar')).status, 200)
     assert.ok((await holders()).includes('model-mirror acme/moss'))
+  })
+
+  it('who-uses knows the dependencies of every architecture of a version', async () => {
+    for (const [architecture, needs] of Object.entries({ amd64: 'soil', arm64: 'water' }))
+      await upload('debian-own', [
+        'PUT',
+        '/pool/stable/main/upload',
+        debOf({ package: 'fern', architecture, more: `Depends: ${needs}\n` }),
+      ])
+    for (const [arch, needs] of Object.entries({ x86_64: 'soil', aarch64: 'water' }))
+      await upload('alpine-own', ['PUT', '/edge/main', apkOf({ name: 'fern', arch, lines: [`depend = ${needs}`] })])
+    const { dependents } = await uses('water')
+    assert.deepEqual(dependents.map(({ repository }) => repository).sort(), ['alpine-own', 'debian-own'])
+  })
+
+  it('who-uses finds the downloaders of a removed package by the name of its source package', async () => {
+    const path = 'debian-own/pool/libreed1/1.0/libreed1_1.0_amd64.deb'
+    await upload('debian-own', [
+      'PUT',
+      '/pool/stable/main/upload',
+      debOf({ package: 'libreed1', more: 'Source: reed\n' }),
+    ])
+    assert.equal((await staged.get(path)).status, 200)
+    await staged.send('DELETE', path)
+    const { downloaders } = await uses('reed&format=debian')
+    assert.deepEqual(
+      downloaders?.map((one) => one.package),
+      ['libreed1'],
+    )
   })
 
   it('Conan versions and models that an earlier release called empty are read again', async () => {

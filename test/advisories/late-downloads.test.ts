@@ -87,7 +87,7 @@ it('who-uses counts downloads through virtual repositories and snapshots, and th
   assert.equal(await downloads(), ways.length)
 })
 
-it('who-uses gives no all-clear for a removed version that somebody downloaded or a snapshot keeps', async (t) => {
+it('who-uses gives no all-clear for a removed version that somebody downloaded or a snapshot keeps, nor when its repository is deleted', async (t) => {
   const fleet = await testFleet({ nodes: 0 })
   t.after(() => fleet.close())
   const api = (method: string, path: string, body?: object) => fleet.api(method, `/api/v1/${path}`, body)
@@ -111,6 +111,11 @@ it('who-uses gives no all-clear for a removed version that somebody downloaded o
   assert.deepEqual(await answer(kept), ['unknown', ['The snapshot frozen still offers worm@1.0.0'], []])
   const removal = 'worm@2.0.0 was removed from own, but its downloaders may still use it'
   assert.deepEqual(await answer(downloaded), ['unknown', [removal], [downloaded]])
+
+  await api('DELETE', 'repositories/own?force=true')
+  const deletion = 'worm@2.0.0 was deleted with the repository own, but its downloaders may still use it'
+  assert.deepEqual(await answer(downloaded), ['unknown', [deletion], [downloaded]])
+  assert.deepEqual(await answer(unused), ['clean', [], []])
 })
 
 it('who-uses gives no all-clear for a version that was fetched only through the snapshot of a remote repository', async (t) => {

@@ -37,7 +37,7 @@ export interface DependencyIndexParts extends HoldingsParts {
   ending: AbortSignal
 }
 
-/** The repositories that were read whole, by scope. The values are not used. */
+/** The repositories that were read whole, by scope, each with the way in which it was read (`readingOf`). */
 type ReadScopes = Record<string, string>
 
 interface IndexedSource {
@@ -96,7 +96,7 @@ export class DependencyIndex {
       await progress.save(progress.number, { notes })
     }
     const sources = new Map(this.#sources().map((one) => [one.record.scope, one]))
-    const isRead = ({ record }: IndexedSource) => Object.hasOwn(progress.notes, record.scope)
+    const isRead = ({ record, format }: IndexedSource) => progress.notes[record.scope] === readingOf(format)
     const read = new Map([...sources].filter(([, source]) => isRead(source)))
     let number = read.size === 0 ? metadata.head.number : progress.number
     for await (const { changes, end } of read.size === 0 ? [] : progress.pages()) {
@@ -120,7 +120,7 @@ export class DependencyIndex {
         const waiting = await this.#readAwaiting(sources, versions, [])
         await this.#replace(progress, progress.number, [...versions, ...waiting], [])
       }
-      return ''
+      return readingOf(source.format)
     })
   }
 
@@ -209,4 +209,9 @@ export class DependencyIndex {
       ],
     }
   }
+}
+
+/** Earlier releases read only one architecture of a distribution's package, and knew no path for a version without files of its own. */
+function readingOf({ advisories, versionFolder }: Format): string {
+  return advisories?.distribution || versionFolder ? 'all files' : ''
 }

@@ -27,7 +27,7 @@ import type { UseQuestion } from './affected-packages.js'
 import { blockStateIn, concernedBy } from './blocks.js'
 import type { DependencyIndex } from './dependencies.js'
 import { type CountedScopes, downloadersOf, downloadStatsOf, nodesWith } from './download-stats.js'
-import { removedVersions, snapshotGaps } from './former-versions.js'
+import { removedVersions, snapshotGaps, versionsOfDeleted } from './former-versions.js'
 import { BEHIND, type UseGapParts, unreadContents, useGapsOf } from './gaps.js'
 import { type ImageNameParts, imageNamesOf, isImage } from './image-names.js'
 import { findIndirect } from './indirect.js'
@@ -177,21 +177,22 @@ async function recordedDownloaders(
   limit: number,
 ): Promise<{ downloaders: NonNullable<UseReport['downloaders']>; gaps: Gap[] }> {
   const removed = await removedVersions(parts, search.question, search.visibility)
-  const versions = [...search.stored, ...removed.found]
+  const days = parts.metadata.access('safeguards', 'registry')?.downloaderDays ?? 0
+  const deleted = await versionsOfDeleted(parts, search.question, days)
+  const former = [...removed.found, ...deleted.found]
+  const versions = [...search.stored, ...former]
   const rows = await downloadersOf(parts.pool, versions, search.scopesOf, limit)
   const downloaders = rows.flatMap(({ user, address, version, count, lastAt }) => {
     const shown = versions[version]?.details.shown
     return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
   })
   const gaps = rows
-    .flatMap(({ version }) => removed.found[version - search.stored.length] ?? [])
-    .map(
-      ({ details, repository }): Gap => ({
-        kind: 'uncertain',
-        reason: `${labelOf(details.shown)} was removed from ${repository.key}, but its downloaders may still use it`,
-      }),
-    )
-  return { downloaders, gaps: [...distinctGaps(gaps).slice(0, MOST_NAMED), ...removed.gaps] }
+    .flatMap(({ version }) => former[version - search.stored.length] ?? [])
+    .map(({ details, repository: { key, scope } }): Gap => {
+      const fate = parts.metadata.scope(scope) ? `was removed from ${key}` : `was deleted with the repository ${key}`
+      return { kind: 'uncertain', reason: `${labelOf(details.shown)} ${fate}, but its downloaders may still use it` }
+    })
+  return { downloaders, gaps: [...distinctGaps(gaps).slice(0, MOST_NAMED), ...removed.gaps, ...deleted.gaps] }
 }
 
 /** A name that was found in some formats most likely means those, so the chains of other formats do not matter. */
