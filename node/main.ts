@@ -305,6 +305,7 @@ async function compose(
     log,
     alarm,
     life,
+    isBehind: () => gaps.isInLog,
     refuseOutdated: (record) => guard.refuse({ repositories: [record], writes: true }),
     handle: (request) => registry.handle(request),
   })
@@ -362,7 +363,11 @@ async function compose(
       state,
       formats,
       link,
-      pending,
+      pending: {
+        get entries() {
+          return pending.moving
+        },
+      },
       reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
     }),
     holds,

@@ -7,7 +7,7 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import { covers, DRIFT_MS, isVoided } from '../../protocol/leases/lease.js'
+import { covers, DRIFT_MS, isVoided, PENDING } from '../../protocol/leases/lease.js'
 import type { Ledger, Proposal } from '../../protocol/ledger.js'
 import { ChangeBatch } from '../../protocol/metadata/batch.js'
 import {
@@ -28,7 +28,8 @@ import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'
 import type { LeaseEntry } from '../../protocol/wire/lease.js'
 import { leaseIntervalMs } from './interval.js'
-import { changesOf, type Pending, type PendingEntry } from './pending.js'
+import { changesOf, type Pending, type PendingEntry, type WithheldMark } from './pending.js'
+import { Withholding } from './withholding.js'
 
 /** Replicates accepted changes to peers before the client gets its reply, where the lease demands that. */
 export interface CopyingToPeers {
@@ -64,9 +65,11 @@ export class Leasing implements Ledger {
   readonly #turn = new SerialQueue()
   /** Serializes commits, which may wait for peers. */
   readonly #committing = new SerialQueue()
+  readonly #withholding: Withholding
 
   constructor(options: LeasingOptions) {
     this.#options = options
+    this.#withholding = new Withholding(options)
   }
 
   /** Makes pending changes visible. */
@@ -119,6 +122,11 @@ export class Leasing implements Ledger {
     return over.filter(({ id }) => !pending.entries.some(({ lease }) => lease === id))
   }
 
+  /** True if the lease's node was removed, and an operator wants the copies that its peers have. */
+  isRecovered(lease: string): boolean {
+    return this.#options.state.access('lease', lease)?.recovery !== undefined
+  }
+
   /** The time until leases should be looked after again. */
   get intervalMs(): number {
     return leaseIntervalMs(this.#options.state)
@@ -163,6 +171,80 @@ export class Leasing implements Ledger {
     if (pending.entries.some((entry) => pending.isVisible(entry) !== this.#isVisible(entry))) await this.settle()
   }
 
+  /** Withholds an entry that the primary has refused because of its author. This node's own records may know the reason better. */
+  async withhold(entry: PendingEntry, reason: string): Promise<void> {
+    this.#withholding.noteJudged(entry)
+    const known = this.#options.isComplete() ? await this.#withholding.refusal(entry) : undefined
+    await this.#withhold([[entry, known ?? { reason }]])
+  }
+
+  /**
+   * Withholds the entries whose authors have lost the right to make them. `mayRelease`: the records are the primary's current ones, so
+   * withheld entries are released if their authors have the right again.
+   */
+  async judgeAuthors(mayRelease: boolean): Promise<void> {
+    const { pending, isComplete } = this.#options
+    const withholding = this.#withholding
+    if (!isComplete()) return
+    const refused: [PendingEntry, WithheldMark][] = []
+    // A peer may still return a withheld entry under its old number, until the later ones are in the log.
+    const busy = new Set(pending.moving.flatMap(({ lease, signed }) => (signed ? [] : lease)))
+    for (const entry of withholding.unjudged) {
+      const isWithheld = pending.markOf(entry) !== undefined
+      const refusal = await withholding.refusal(entry)
+      if (!refusal && isWithheld && (!mayRelease || busy.has(entry.lease))) continue
+      if (refusal) refused.push([entry, refusal])
+      else if (isWithheld) await this.#committing.run(() => this.#turn.run(() => this.#release(entry)))
+      if (!refusal) withholding.noteJudged(entry)
+    }
+    await this.#withhold(refused)
+    for (const [entry] of refused) withholding.noteJudged(entry)
+  }
+
+  /** Also withholds the entries that cannot take effect without the refused ones. */
+  #withhold(refused: readonly [PendingEntry, WithheldMark][]): Promise<void> {
+    const { pending } = this.#options
+    return this.#turn.run(async () => {
+      for (let next = refused; next.length > 0; ) {
+        const hidden: PendingEntry[] = []
+        for (const [entry, mark] of next) if (await this.#withholding.mark(entry, mark)) hidden.push(entry)
+        if (hidden.length === 0) return
+        await this.#layAnew(hidden)
+        const leases = new Set(hidden.map(({ lease }) => lease))
+        const dependent: [PendingEntry, WithheldMark][] = []
+        for (const entry of pending.moving.filter((one) => leases.has(one.lease) && pending.isVisible(one))) {
+          const mark = await this.#withholding.lacking(entry)
+          if (mark) dependent.push([entry, mark])
+        }
+        next = dependent
+      }
+    })
+  }
+
+  /** The primary takes entries only in the order of their numbers, so one that was overtaken gets a new number. */
+  async #release(entry: PendingEntry): Promise<void> {
+    const { pending, nowMs } = this.#options
+    if (!pending.entries.includes(entry) || (await pending.isInLog(entry))) return
+    const newest = Math.max(await pending.newestInLog(entry), pending.of(entry.lease).at(-1)?.number ?? 0)
+    const isOvertaken = !entry.signed && newest > entry.number
+    const obstacle =
+      (await this.#withholding.lacking(entry)) ?? (isOvertaken ? await this.#withholding.superseded(entry) : undefined)
+    if (obstacle) {
+      await this.#withholding.mark(entry, obstacle)
+      return
+    }
+    const number = isOvertaken
+      ? pending.numberAt(Math.max(nowMs(), newest + 1 - PENDING), entry.steps.length)
+      : undefined
+    await pending.release(entry, number)
+    await this.#layAnew([entry])
+  }
+
+  async #layAnew(changed: readonly PendingEntry[]): Promise<void> {
+    await this.#options.pending.applyVisible((entry) => this.#isVisible(entry))
+    await this.#invalidateIndexes(changed)
+  }
+
   /** Removes entries that are in the log or were voided by an operator, and applies the others on top of the current rows. */
   settle(): Promise<void> {
     return this.#turn.run(async () => {
@@ -176,10 +258,9 @@ export class Leasing implements Ledger {
       for (const entry of before) if (this.#isOver(entry) || (await pending.isInLog(entry))) returned.push(entry)
       const voided = before.filter((entry) => !returned.includes(entry) && this.#isVoided(entry))
       await pending.drop({ returned, voided })
-      await pending.applyVisible((entry) => this.#isVisible(entry))
+      await this.#layAnew(before)
       const own = voided.filter(({ signed }) => !signed)
       if (own.length > 0) onAlarm(`${own.length} publishes that waited for the primary were given up by an operator`)
-      await this.#invalidateIndexes(before)
     })
   }
 
@@ -279,6 +360,7 @@ export class Leasing implements Ledger {
    */
   #isVisible(entry: PendingEntry): boolean {
     const { pending, state, nowMs } = this.#options
+    if (pending.markOf(entry)) return false
     if (!entry.signed) return true
     const until = state.access('lease', entry.lease)?.until
     return pending.isAccepted(entry) && until !== undefined && nowMs() < Date.parse(until)

@@ -6,6 +6,7 @@
  *     <folder>/records  waits\0<number, 16 hex digits>   ->  CRC | Entry as JSON
  *                       voided\0<number, 16 hex digits>  ->  CRC | an entry that an operator voided: never read, but its blobs are kept
  *                       stopped\0<lease>                 ->  '': the lease accepts nothing more, whatever the clock says
+ *                       withheld\0<key of an entry or a copy>  ->  CRC | WithheldMark as JSON
  *                       copy\0<lease>\0<number, 16 hex digits>  ->  CRC | Signed as JSON
  *                       shown\0<lease>                   ->  CRC | number up to which the peer has accepted the copied changes
  *
@@ -13,10 +14,11 @@
  */
 import { join } from 'node:path'
 import { RegistryError } from '../../protocol/errors.js'
+import { nameIn } from '../../protocol/leases/author.js'
 import { PENDING } from '../../protocol/leases/lease.js'
 import { ChangeBatch } from '../../protocol/metadata/batch.js'
 import { Overlay } from '../../protocol/metadata/overlay.js'
-import { type Rows, type RowWrite, rowKey } from '../../protocol/metadata/rows.js'
+import { type Rows, type RowWrite, rowKey, type Tables } from '../../protocol/metadata/rows.js'
 import type { Change } from '../../protocol/records/changes.js'
 import type { Digest, ScopedPath } from '../../protocol/records/files.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'
@@ -29,6 +31,16 @@ import { seal, unseal } from '../replica/level-rows.js'
 /** `signed` is set for a copy of a peer's change, and holds the peer's signature. */
 export type PendingEntry = LeaseEntry & { signed?: SignedJson }
 
+/** Why an entry is neither served nor returned (withholding.ts). */
+export interface WithheldMark {
+  /** A sentence for the operator. */
+  reason: string
+  isTokenRevoked?: boolean
+}
+
+const WITHHELD = 'withheld\0'
+/** Far above the distance between provisional numbers, and 99 steps still give a provisional number. */
+const [STAMP_STEP, STAMP_STEPS] = [10 ** 13, 99]
 const STOPPED = 'stopped\0'
 const SHOWN = 'shown\0'
 
@@ -38,6 +50,8 @@ export class Pending {
   #entries: PendingEntry[]
   readonly #stopped: Set<string>
   readonly #shown: Map<string, number>
+  /** By the key of the entry. */
+  readonly #marks: Map<string, WithheldMark>
   readonly #accepted = new Map<string, number>()
   #base: Rows | undefined
   #writes = new Map<string, RowWrite>()
@@ -56,6 +70,7 @@ export class Pending {
     this.#entries = found.entries
     this.#stopped = found.stopped
     this.#shown = found.shown
+    this.#marks = found.marks
     this.#last = found.entries.reduce((last, { number, steps }) => Math.max(last, number + steps.length), PENDING)
   }
 
@@ -79,7 +94,10 @@ export class Pending {
       shown.set(key.slice(SHOWN.length), Number(unseal(key, text) ?? 0))
     const stopped = new Set<string>()
     for await (const key of db.keys(within(STOPPED))) stopped.add(key.slice(STOPPED.length))
-    return new Pending(disk, db, { entries: [...entries, ...(await copiesIn(db))], shown, stopped })
+    const marks = new Map<string, WithheldMark>()
+    for await (const [key, text] of db.iterator(within(WITHHELD)))
+      marks.set(key.slice(WITHHELD.length), JSON.parse(unseal(key, text) ?? '{"reason":"Its reason was lost"}'))
+    return new Pending(disk, db, { entries: [...entries, ...(await copiesIn(db))], shown, stopped, marks })
   }
 
   async close(): Promise<void> {
@@ -119,8 +137,34 @@ export class Pending {
     return this.#accepted
   }
 
+  /** The entries that are not withheld. */
+  get moving(): readonly PendingEntry[] {
+    return this.#marks.size === 0 ? this.#entries : this.#entries.filter((entry) => !this.markOf(entry))
+  }
+
+  /** The entries of a lease, without this node's own that are withheld. */
   of(lease: string): readonly PendingEntry[] {
-    return this.#entries.filter((entry) => entry.lease === lease)
+    return this.#entries.filter((entry) => entry.lease === lease && (entry.signed || !this.markOf(entry)))
+  }
+
+  /** undefined: the entry is not withheld. */
+  markOf(entry: PendingEntry): WithheldMark | undefined {
+    return this.#marks.size === 0 ? undefined : this.#marks.get(keyOf(entry))
+  }
+
+  /** The entry stays visible until `applyVisible` leaves it out. */
+  async withhold(entry: PendingEntry, mark: WithheldMark): Promise<void> {
+    await this.#db.batch([put(WITHHELD + keyOf(entry), JSON.stringify(mark))], { sync: true })
+    this.#marks.set(keyOf(entry), mark)
+  }
+
+  /** Ends the withholding. With a new number, one of this node's own entries moves to the end. */
+  async release(entry: PendingEntry, number = entry.number): Promise<void> {
+    const moved = number === entry.number ? undefined : { ...entry, number }
+    const moving = moved ? [del(keyOf(entry)), put(keyOf(moved), JSON.stringify(moved))] : []
+    await this.#db.batch([del(WITHHELD + keyOf(entry)), ...moving], { sync: true })
+    this.#marks.delete(keyOf(entry))
+    if (moved) this.#entries = [...this.#entries.filter((one) => one !== entry), moved]
   }
 
   /** A number that is larger than all before, and never given twice. It grows with time even if the folder was lost. */
@@ -132,7 +176,7 @@ export class Pending {
 
   /** Where pending entries refer to a digest. */
   holders(digest: Digest): ScopedPath[] {
-    return this.#entries.flatMap(({ scope, files }) =>
+    return this.moving.flatMap(({ scope, files }) =>
       files.flatMap((file) => (file.digest === digest ? [{ scope, path: file.path }] : [])),
     )
   }
@@ -173,10 +217,16 @@ export class Pending {
     return this.#laid.has(entry)
   }
 
-  /** True if the replica has applied the change, or a later one of the lease. */
-  async isInLog({ scope, lease, number }: Pick<LeaseEntry, 'scope' | 'lease' | 'number'>): Promise<boolean> {
-    const row = await (this.#base ?? fail()).get(rowKey('returned', scope, lease))
-    return row !== undefined && row.number >= number
+  /** True if the replica has applied the change, or a later one of the lease. Later ones overtake this node's own withheld entries. */
+  async isInLog(entry: Pick<PendingEntry, 'scope' | 'lease' | 'number' | 'signed'>): Promise<boolean> {
+    const newest = await this.newestInLog(entry)
+    const mayBeOvertaken = !entry.signed && this.#marks.has(keyOf(entry))
+    return mayBeOvertaken ? newest === entry.number : newest >= entry.number
+  }
+
+  /** The number of the last entry of a lease that the replica has applied, or 0. */
+  async newestInLog({ scope, lease }: Pick<LeaseEntry, 'scope' | 'lease'>): Promise<number> {
+    return (await (this.#base ?? fail()).get(rowKey('returned', scope, lease)))?.number ?? 0
   }
 
   /** Removes entries that are in the log, and those that an operator voided. */
@@ -192,8 +242,10 @@ export class Pending {
     const kept = voided.flatMap((entry) =>
       entry.signed ? [] : [put(`voided\0${hex(entry.number)}`, JSON.stringify(entry))],
     )
-    const drops = [...gone].map((entry): DatabaseOperation => ({ type: 'del', key: keyOf(entry) }))
-    await this.#db.batch([...kept, ...drops], { sync: true })
+    const keys = [...gone].map(keyOf)
+    const marks = keys.filter((key) => this.#marks.has(key)).map((key) => WITHHELD + key)
+    await this.#db.batch([...kept, ...[...keys, ...marks].map(del)], { sync: true })
+    for (const key of keys) this.#marks.delete(key)
     this.#entries = this.#entries.filter((entry) => !gone.has(entry))
   }
 
@@ -205,6 +257,21 @@ export class Pending {
     for (const entry of seen) batch.accept(await batch.add(changesOf(entry)))
     this.#writes = new Map(batch.final.map((write) => [write.key.text, write]))
     this.#laid = new Set(seen)
+    this.#restamp()
+  }
+
+  /** A package's stamp is the number of its last change, and replies that were cached under it may include an entry that is withheld now. */
+  #restamp(): void {
+    const withheld = new Map<string, number>()
+    for (const { scope, steps } of this.#entries.filter((entry) => this.markOf(entry)))
+      for (const { text } of steps.map((step) => rowKey('package', scope, nameIn(step))))
+        withheld.set(text, (withheld.get(text) ?? 0) + 1)
+    for (const [text, count] of withheld) {
+      const write = this.#writes.get(text)
+      const row = write?.value as Tables['package'] | undefined
+      const offset = (1 + (count % STAMP_STEPS)) * STAMP_STEP
+      if (write && row) this.#writes.set(text, { ...write, value: { ...row, last: row.last + offset } })
+    }
   }
 
   hasStopped(lease: string): boolean {
@@ -234,6 +301,7 @@ interface PendingContent {
   entries: PendingEntry[]
   stopped: Set<string>
   shown: Map<string, number>
+  marks: Map<string, WithheldMark>
 }
 
 /** For each lease, returns the copies before the first damaged one. The others are copied again. */
@@ -246,7 +314,7 @@ async function copiesIn(db: Database): Promise<PendingEntry[]> {
     const json = unseal(key, text)
     if (json === undefined) broken.add(lease)
     if (json === undefined || broken.has(lease)) {
-      damaged.push({ type: 'del', key })
+      damaged.push(del(key))
       continue
     }
     const signed = JSON.parse(json) as SignedJson
@@ -264,7 +332,7 @@ export function changesOf({ number, lease, scope, at, by, steps }: LeaseEntry): 
   }))
 }
 
-function keyOf({ lease, number, signed }: PendingEntry): string {
+function keyOf({ lease, number, signed }: Pick<PendingEntry, 'lease' | 'number' | 'signed'>): string {
   return signed ? `copy\0${lease}\0${hex(number)}` : `waits\0${hex(number)}`
 }
 
@@ -275,6 +343,10 @@ function within(head: string): { gt: string; lt: string } {
 
 function put(key: string, json: string): DatabaseOperation {
   return { type: 'put', key, value: seal(key, json) }
+}
+
+function del(key: string): DatabaseOperation {
+  return { type: 'del', key }
 }
 
 function hex(number: number): string {

@@ -31,6 +31,8 @@ const FORM_BYTES = 33_554_432
 /** The shortest time for which a primary keeps removed files. */
 const RESTORE_MS = 82_800_000
 
+const MOST_REASONS = 100
+
 export interface PublishingParts {
   self: NodeIdentity
   pending: Pending
@@ -45,6 +47,8 @@ export interface PublishingParts {
   log: Logger
   alarm: (sentence: string) => void
   life: Lifetime
+  /** True while the node lacks changes of a primary that answers. */
+  isBehind: () => boolean
   /** Throws `unavailable` if the rights or rules of the repository may be outdated here. */
   refuseOutdated: (record: RepositoryRecord) => void
   /** Answers a request to a repository. */
@@ -110,6 +114,7 @@ export async function publishing(settings: NodeSettings, parts: PublishingParts)
     bytes: blobs,
     reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
     keep: (bytes) => parts.blobs.take(bytes.read(), bytes.size),
+    isBehind: parts.isBehind,
     nowMs: () => performance.now(),
     onAlarm: alarm,
     onError: (error) =>
@@ -132,7 +137,7 @@ export async function publishing(settings: NodeSettings, parts: PublishingParts)
     },
     pass: (request, about) => passing.pass(request, about),
     get refused() {
-      return [...returning.refused.values()]
+      return [...new Set(returning.refused.values())].slice(0, MOST_REASONS)
     },
     start: () => {
       returning.start()

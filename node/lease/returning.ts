@@ -1,12 +1,13 @@
 /**
  * Returns pending changes to the primary: for each entry first the blobs, then the records, in the order in which they were accepted. A
- * lost reply does no harm, since the primary knows what it has. If the primary refuses an entry, its lease stops until an operator
- * intervenes. Copies of a peer's changes are returned if that peer does not do it; they carry its signature, and count once, whichever node
- * returns them.
+ * lost reply does no harm, since the primary knows what it has. An entry that it refuses because of its author is withheld
+ * (withholding.ts). After any other refusal, the lease stops until an operator intervenes. Copies of a peer's changes are returned if that
+ * peer does not do it; they carry its signature, and count once, whichever node returns them.
  */
 
 import type { Blobs, Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { AUTHOR_REFUSED } from '../../protocol/leases/author.js'
 import type { Position } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
@@ -27,6 +28,8 @@ export interface PendingReturnerOptions {
   nowMs: () => number
   onAlarm: (sentence: string) => void
   onError: (error: unknown) => void
+  /** True while the node lacks changes of the primary, which may revoke the token of an entry. Default: never. */
+  isBehind?: () => boolean
   clock?: TimerClock
 }
 
@@ -71,21 +74,29 @@ export class PendingReturner {
     await this.#sweeping.close()
   }
 
-  /** The primary's reason, by lease. */
+  /** The reasons for which entries wait: by lease if the primary takes none of it, and by number for each one that is withheld. */
   get refused(): ReadonlyMap<string, string> {
-    return this.#refused
+    const { pending } = this.#options
+    const reasons = new Map(this.#refused)
+    for (const entry of pending.entries) {
+      const mark = pending.markOf(entry)
+      if (mark) reasons.set(`${entry.lease} ${entry.number}`, mark.reason)
+    }
+    return reasons
   }
 
   async run(): Promise<void> {
-    const { pending, leasing, link } = this.#options
+    const { pending, leasing, link, isBehind } = this.#options
     await leasing.review()
-    if (!link.reachable) return this.#awaited.clear()
+    const isConnected = link.reachable && !isBehind?.()
+    await leasing.judgeAuthors(isConnected).catch(ifRefused)
+    if (!isConnected) return this.#awaited.clear()
     const held = new Set<string>()
     let isBack = false
     for (const entry of [...pending.entries]) {
       if (held.has(entry.lease)) continue
       if (await pending.isInLog(entry)) isBack = true
-      else if (!this.#isDue(entry) || !(await this.#bring(entry))) held.add(entry.lease)
+      else if (!(await this.#advance(entry))) held.add(entry.lease)
     }
     // Entries are removed on return, unless the disk refused that.
     if (isBack) await leasing.settle().catch(ifRefused)
@@ -93,6 +104,16 @@ export class PendingReturner {
       for (const lease of known.keys()) if (pending.of(lease).length === 0) known.delete(lease)
     for (const { id } of await leasing.ended())
       await link.json('POST', `/fleet/v1/leases/${id}/close`, {}, this.#stop.signal)
+  }
+
+  /**
+   * False if later entries of the lease have to wait. Only the lease's node may let them overtake a withheld one, since it would otherwise
+   * take that one for returned. A node that was removed does not come back.
+   */
+  async #advance(entry: PendingEntry): Promise<boolean> {
+    const { pending, leasing } = this.#options
+    if (!pending.markOf(entry) && this.#isDue(entry) && (await this.#bring(entry))) return true
+    return pending.markOf(entry) !== undefined && (!entry.signed || leasing.isRecovered(entry.lease))
   }
 
   /**
@@ -111,7 +132,7 @@ export class PendingReturner {
     return known.isDue
   }
 
-  /** False if later entries of the lease have to wait. */
+  /** True if the entry is in the log. */
   async #bring(entry: PendingEntry): Promise<boolean> {
     const { link, reached, bytes, keep } = this.#options
     try {
@@ -128,7 +149,8 @@ export class PendingReturner {
       // A copy whose blobs cannot be found must not hold up this node's own entries.
       const isOfCopy = entry.signed !== undefined && link.reachable
       if (!(error instanceof RegistryError) || (error.kind === 'unavailable' && !isOfCopy)) throw error
-      this.#reportRefusal(entry.lease, error.message)
+      if (error.code === AUTHOR_REFUSED) await this.#options.leasing.withhold(entry, error.message)
+      else this.#reportRefusal(entry.lease, error.message)
       return false
     }
   }

@@ -10,6 +10,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { decodeHeaderValue, encodeHeaderValue, refuseUnsendable } from '../../protocol/http/outgoing.js'
 import { isRead } from '../../protocol/http/request.js'
 import { kindOf } from '../../protocol/http/status.js'
+import { AUTHOR_REFUSED } from '../../protocol/leases/author.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { pinned } from '../../protocol/trust/pinned.js'
@@ -320,6 +321,6 @@ export function refusal({ status, headers }: Pick<LinkReply, 'status' | 'headers
   // Other codes, except those of guards, are not taken over, since this node acts on some that it gives its own errors.
   const code = typeof problem === 'object' && problem !== null && 'code' in problem ? problem.code : undefined
   if (code === NODE_REVOKED) return nodeRevokedError()
-  if (code === 'gated') return new RegistryError(kind, detail, { code })
+  if (code === 'gated' || code === AUTHOR_REFUSED) return new RegistryError(kind, detail, { code })
   return withheldError(problem) ?? new RegistryError(kind, detail, Number.isFinite(retryAfter) ? { retryAfter } : {})
 }

@@ -1,7 +1,7 @@
 /**
  * Takes in what a node published under a lease while it was cut off: the bytes first, then the entries in order. Each entry is committed
- * once, with its original time and author. The author must still have the right to publish; otherwise the entry waits until an operator
- * decides. Peers may deliver copies with the node's signature in its place. After the node was removed, they may do so only if an operator
+ * once, with its original time and author. The author must still have the right to publish; otherwise its node withholds the entry until an
+ * operator decides. Peers may deliver copies with the node's signature in its place. After the node was removed, they may do so only if an operator
  * allows it.
  *
  *     PUT  leases/{id}/blobs/{digest}  <bytes>
@@ -14,13 +14,13 @@ import type { Blobs } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { AUTHOR_REFUSED, type AuthoredEntry, authorRefusal, lacksToken } from '../../protocol/leases/author.js'
 import type { Ledger } from '../../protocol/ledger.js'
 import { ChangeBatch } from '../../protocol/metadata/batch.js'
 import { requiredFiles } from '../../protocol/metadata/conditions.js'
-import { changedPackage } from '../../protocol/metadata/reduce.js'
-import { type Rows, rowKey } from '../../protocol/metadata/rows.js'
-import type { Metadata, Principal } from '../../protocol/ports.js'
-import type { Position, Step } from '../../protocol/records/changes.js'
+import type { Rows } from '../../protocol/metadata/rows.js'
+import type { Metadata } from '../../protocol/ports.js'
+import type { Position } from '../../protocol/records/changes.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import type { LeaseRecord, NodeRecord } from '../../protocol/records/fleet.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
@@ -115,7 +115,7 @@ export class LeaseReturns {
     const { metadata, rows, ledger, blobs } = this.#options
     const repository = metadata.scope(scope)
     if (!repository) throw new RegistryError('missing', 'The repository was deleted')
-    await this.#refuseAuthor(entry, repository)
+    await this.#refuseAuthor({ ...entry, lease: id }, repository)
     // The blobs must be here, with the size and tree root that the records give.
     for (const file of await requiredFiles(scope, steps, new ChangeBatch(rows))) await blobs.leaves(file)
     try {
@@ -128,52 +128,12 @@ export class LeaseReturns {
   }
 
   /** Throws `forbidden` unless the author would have the right to publish this now. */
-  async #refuseAuthor({ by, token, steps }: Pick<LeasedEntry, 'by' | 'token' | 'steps'>, repository: RepositoryRecord) {
-    const principal = this.#principal(by, token)
-    const may = async (one: Step) => {
-      const action = one.kind === 'remove' || one.kind === 'withdraw' ? 'delete' : 'write'
-      const allows = (path: string) =>
-        principal !== undefined && this.#options.gate.decide(principal, action, repository, path).allowed
-      const paths = await this.#pathsOf(one, repository)
-      return (
-        allows(changedPackage({ ...one, scope: '', at: '', by }) ?? '') || (paths.length > 0 && paths.every(allows))
-      )
-    }
-    const decided = await Promise.all(steps.map(may))
-    // With rights by path, a step that names no path is allowed together with one that does.
-    const [refused] = steps.filter((one, i) => !decided[i] && !(isNote(one) && decided.includes(true)))
-    if (!refused) return
-    const name = changedPackage({ ...refused, scope: '', at: '', by })
-    throw new RegistryError(
-      'forbidden',
-      `${by} may not publish ${name} in ${repository.key} any more: give the right back, or void it (cairn lease void)`,
-      { code: 'author_refused' },
-    )
+  async #refuseAuthor(entry: AuthoredEntry, repository: RepositoryRecord): Promise<void> {
+    const { metadata, rows, gate, nowMs } = this.#options
+    const isTokenRevoked = lacksToken(entry, metadata, nowMs())
+    const refusal = await authorRefusal(entry, repository, { metadata, rows, gate, isTokenRevoked })
+    if (refusal !== undefined) throw new RegistryError('forbidden', refusal, { code: AUTHOR_REFUSED })
   }
-
-  /** undefined: the user was removed, or the token revoked. A token that has expired in the meantime still counts. */
-  #principal(by: string, token: LeasedEntry['token']): Principal | undefined {
-    const { metadata, gate, nowMs } = this.#options
-    if (by === gate.anonymous.name) return gate.anonymous
-    const user = metadata.access('user', by)
-    if (!user || user.disabled) return undefined
-    const known = token && metadata.access('token', token.id)
-    const isExpired = token?.expiresAt !== undefined && Date.parse(token.expiresAt) <= nowMs()
-    return token && !known && !isExpired ? undefined : { name: by, user, token: known }
-  }
-
-  async #pathsOf(one: Step, { scope }: RepositoryRecord): Promise<string[]> {
-    if (one.kind === 'withdraw') return [one.path]
-    if (one.kind === 'publish') return one.manifest.files.map(({ path }) => path)
-    if (one.kind === 'add') return one.files.map(({ path }) => path)
-    if (one.kind !== 'remove' && one.kind !== 'restore') return []
-    const row = await this.#options.rows.get(rowKey('version', scope, one.package, one.version))
-    return (row?.files ?? []).map(({ path }) => path)
-  }
-}
-
-function isNote({ kind }: Step): boolean {
-  return kind === 'amend' || kind === 'tag'
 }
 
 function read({ body }: HttpRequest, limit: number): Promise<Buffer> {

@@ -11,6 +11,7 @@ const healthShape = z.object({
   disk: z.string().nullish(),
   outdated: z.string().nullish(),
   stopped: z.array(z.string()).default([]),
+  refused: z.array(z.string()).default([]),
   pending: z.number().default(0),
   clock_skew_seconds: z.number().optional(),
 })
@@ -22,7 +23,8 @@ export const CONTRADICTION =
 
 /** `unready`: why the node is not ready, if it is not. */
 export function nodeHealthChecks(health: unknown, unready: string | undefined): DoctorChecks {
-  const { primary, peers, records, alarm, disk, outdated, stopped, pending, ...rest } = healthShape.parse(health)
+  const { primary, peers, records, alarm, disk, outdated, stopped, pending, refused, ...rest } =
+    healthShape.parse(health)
   const skew = rest.clock_skew_seconds
   const isCutOff = primary !== 'reachable'
   return {
@@ -44,6 +46,7 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
           : []),
         ...(outdated && !unready ? [warning(`It is outdated: ${outdated}`, 'Wait until it has caught up')] : []),
         ...(records === 'borrowed' ? [warning(BORROWING, 'Keep it connected until it has loaded them')] : []),
+        ...refused.map((reason) => warning('A publish under a lease is not delivered', reason)),
         ...stopped.map((key) =>
           failure(`The changes of ${key} are not applied`, 'Upgrade this node, and read its log'),
         ),

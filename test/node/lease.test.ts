@@ -6,13 +6,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { isRefusal } from '../../node/disk/disk-refusal.js'
+import { newToken } from '../../protocol/access/token.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { rawPublicKey } from '../../protocol/log/checkpoint.js'
+import { rowKey } from '../../protocol/metadata/rows.js'
 import type { Step } from '../../protocol/records/changes.js'
 import { type LeaseEntry, signEntry } from '../../protocol/wire/lease.js'
 import { debOf } from '../support/debian-package.js'
 import { NODE, START, World } from '../support/leased-node.js'
-import { grant } from '../support/memory-fleet.js'
+import { access, grant, user } from '../support/memory-fleet.js'
+import { packed, publishDocument } from '../support/npm-package.js'
 import { ORIGIN, requestOf } from '../support/request.js'
 
 const HOUR = 3_600_000
@@ -248,7 +251,7 @@ describe('a node with a lease', () => {
     }
   })
 
-  it('publishes by a user who lost access wait, with all later ones, until access is restored', async () => {
+  it('publishes by a user who lost access are withheld until access is restored', async () => {
     await using w = await world()
     await w.lease('files', ['deck/*'])
     w.cutOff = true
@@ -263,10 +266,110 @@ describe('a node with a lease', () => {
     )
     assert.equal((await w.get('deck/a', 'primary')).status, 404)
     assert.equal(w.pending.entries.length, 2)
+    assert.equal(await w.pending.rows.get(rowKey('file', w.pending.entries[0]?.scope ?? '', 'deck/a')), undefined)
     await w.configure(grant('ann', '*', { path: 'deck/' }))
     await w.return()
     assert.deepEqual([w.pending.entries.length, w.bringing.refused.size], [0, 0])
     assert.equal((await w.get('deck/b', 'primary')).text, 'two')
+  })
+
+  /** Gives ann a token that lasts for a day, and returns what sends requests with it and what revokes it. */
+  async function tokenIn(w: World) {
+    const { value, id, hash } = newToken()
+    // The gates of a world read the machine's clock, and its ledger a clock that stands still.
+    const expiresAt = new Date(Math.max(Date.now(), w.nowMs) + 24 * HOUR).toISOString()
+    const record = { id, hash, name: 'ci', user: 'ann', scopes: ['*'], createdAt: '', use: 'api' as const, expiresAt }
+    await w.configure({ kind: 'access', subject: 'token', id, record })
+    const headers = { authorization: `Bearer ${value}`, 'content-type': 'application/json' }
+    return {
+      expiresAt,
+      put: (path: string, body: string) =>
+        w.client('node')(`${ORIGIN}/repository/${path}`, { method: 'PUT', headers, body }),
+      revoke: () => w.configure({ kind: 'access', subject: 'token', id, record: null }),
+    }
+  }
+
+  it('withholds a publish whose token was revoked, also after a restart, says why, and delivers the later ones', async () => {
+    await using w = await world()
+    const { id } = await w.lease('files', ['deck/*'])
+    const token = await tokenIn(w)
+    w.cutOff = true
+    await token.revoke()
+    assert.equal((await token.put('files/deck/evil', 'evil')).status, 201)
+    await w.put('deck/honest', 'honest')
+    w.cutOff = false
+    await w.return()
+    assert.equal((await w.get('deck/honest', 'primary')).text, 'honest')
+    for (const side of ['node', 'primary'] as const) assert.equal((await w.get('deck/evil', side)).status, 404)
+    assert.match([...w.bringing.refused.values()].join(), /the token that was used has been revoked.* 'deck\/evil\*'/)
+    await w.restart()
+    await w.return()
+    assert.deepEqual([(await w.get('deck/evil')).status, w.pending.waiting], [404, 1])
+    w.nowMs += HOUR
+    await w.leases.void(id, { prefix: 'deck/evil', reason: 'stolen token' }, 'root')
+    await w.sync()
+    assert.deepEqual([w.pending.waiting, w.bringing.refused.size], [0, 0])
+  })
+
+  it('a publish stays withheld if its revoked token has expired before the node returns', async () => {
+    await using w = await world()
+    await w.lease('files', ['deck/*'], 36_500)
+    const token = await tokenIn(w)
+    w.cutOff = true
+    await token.put('files/deck/evil', 'evil')
+    await token.revoke()
+    w.nowMs = Date.parse(token.expiresAt) + HOUR
+    w.cutOff = false
+    await w.sync()
+    await w.return()
+    await w.restart()
+    await w.return()
+    for (const side of ['node', 'primary'] as const) assert.equal((await w.get('deck/evil', side)).status, 404)
+  })
+
+  it('repeats no reply about a withheld version while a later one of the package waits, and withholds its tags', async () => {
+    await using w = await world()
+    await w.lease('npm', ['@ship/*'])
+    const token = await tokenIn(w)
+    w.cutOff = true
+    const manifest = { name: '@ship/log', version: '6.6.6' }
+    await token.put('npm/@ship%2flog', JSON.stringify(publishDocument(manifest, { tarball: packed(manifest) })))
+    const basic = { authorization: `Basic ${btoa('ann:x')}`, 'content-type': 'application/json' }
+    const tag = `${ORIGIN}/repository/npm/-/package/@ship%2flog/dist-tags/beta`
+    assert.ok((await w.client('node')(tag, { method: 'PUT', headers: basic, body: '"6.6.6"' })).ok)
+    await w.publish('@ship/log', '1.0.0')
+    const listed = async (side: 'node' | 'primary') =>
+      Object.keys(JSON.parse((await w.get('@ship/log', side, 'npm')).text).versions)
+    for (let i = 0; i < 3; i++) assert.equal((await listed('node')).length, 2)
+    // The node hears of the revocation from a peer.
+    w.cutOff = false
+    await token.revoke()
+    w.cutOff = true
+    await w.return()
+    assert.deepEqual(await listed('node'), ['1.0.0'])
+    w.cutOff = false
+    await w.return()
+    assert.deepEqual([await listed('primary'), w.pending.waiting], [['1.0.0'], 2])
+  })
+
+  it('delivers an overtaken publish once its author may publish again, unless that would replace a newer one', async () => {
+    await using w = await world()
+    await w.repository('files', 'generic', { redeploy: true })
+    await w.lease('files', ['deck/*'])
+    await w.configure(grant('bob', '*'))
+    w.cutOff = true
+    for (const path of ['deck/a', 'deck/b']) assert.equal((await w.put(path, 'bob', 'bob')).status, 201)
+    w.cutOff = false
+    await w.configure(access({ ...user('bob'), disabled: true }))
+    await w.return()
+    assert.match([...w.bringing.refused.values()].join(), /the account is disabled/)
+    w.nowMs += HOUR
+    await w.put('deck/b', 'ann')
+    await w.return()
+    await w.configure(access(user('bob')))
+    await w.return()
+    const texts = [(await w.get('deck/a', 'primary')).text, (await w.get('deck/b', 'primary')).text]
+    assert.deepEqual([texts, w.pending.waiting], [['bob', 'ann'], 1])
   })
 
   it('removes what an operator voided, and never publishes it', async () => {
