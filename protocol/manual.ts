@@ -36,7 +36,7 @@ export const REFUSAL_PAGES: Readonly<Record<string, readonly string[]>> = {
   'people/paths': ['access'],
   'people/tokens': ['scope_exceeded'],
   'nodes/add-a-node': ['node_removed', 'members_not_held'],
-  'nodes/leases': ['leased', 'no_leases', 'repository_leased', 'too_few_copies'],
+  'nodes/leases': ['leased', 'no_leases', 'repository_leased', 'too_few_copies', 'copies_waiting'],
   'nodes/without-the-primary': ['cut_off', 'stale'],
   'nodes/catching-up': ['outdated'],
 }

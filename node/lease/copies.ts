@@ -18,6 +18,7 @@ import type { NodeCertificate } from '../../protocol/trust/certificate.js'
 import {
   type CopyAsk,
   decodeCopyAsk,
+  decodeNewestAsk,
   decodeSigned,
   encodeAsk,
   type LeaseEntry,
@@ -56,6 +57,13 @@ export class PeerCopies {
     this.#options.mesh.handle('lease-copy', (from, payload, signal) =>
       this.#answer(from, decodeCopyAsk(payload), signal),
     )
+    this.#options.mesh.handle('lease-newest', (from, payload) => this.#newest(from, payload))
+  }
+
+  async *#newest({ certificate }: ConnectedPeer, payload: Buffer): AsyncGenerator<Uint8Array, void, undefined> {
+    const { pending } = this.#options
+    const { id } = this.#lease(decodeNewestAsk(payload).lease, certificate)
+    yield encodeAsk({ number: pending.of(id).findLast((entry) => pending.isAccepted(entry))?.number ?? 0 })
   }
 
   /** Sends a sign of life every second while it works, since copying blobs may take long. */

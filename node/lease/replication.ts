@@ -23,6 +23,7 @@ import type { ConnectedPeer } from '../mesh/mesh.js'
 import type { Neighbours } from '../mesh/neighbours.js'
 import { leaseIntervalMs } from './interval.js'
 import type { CopyingToPeers } from './leasing.js'
+import { LostEntries } from './lost-entries.js'
 import type { Pending } from './pending.js'
 
 export interface LeaseReplicationOptions {
@@ -31,7 +32,7 @@ export interface LeaseReplicationOptions {
   /** The node's private key. */
   key: KeyObject
   mesh: Pick<Neighbours, 'members' | 'near' | 'request' | 'handle' | 'onLeave'>
-  pending: Pick<Pending, 'of'>
+  pending: Pick<Pending, 'of' | 'entries' | 'newestInLog'>
   metadata: Pick<Metadata, 'accessAll' | 'access'>
   bytes: Pick<Blobs, 'open'>
   /** True if the certificate's owner may hold the content of the scope. */
@@ -56,11 +57,13 @@ export class LeaseReplication implements CopyingToPeers {
   readonly #offered = new Map<string, LeaseEntry>()
   /** The position that each peer has confirmed, keyed by peer and then by lease. */
   readonly #confirmed = new Map<string, Map<string, ConfirmedCopy>>()
+  readonly #lost: LostEntries
   readonly #running = new Map<string, Promise<void>>()
   readonly #copies = new Map<string, number>()
 
   constructor(options: LeaseReplicationOptions) {
     this.#options = options
+    this.#lost = new LostEntries({ ...options, ending: this.#stop.signal })
     this.#periodic = new Periodic(
       () => this.run(),
       () => leaseIntervalMs(options.metadata),
@@ -88,6 +91,8 @@ export class LeaseReplication implements CopyingToPeers {
 
   async before(entry: LeaseEntry, lease: LeaseRecord): Promise<void> {
     const { copies = 0 } = lease
+    const keepers = this.#candidates(lease).filter(({ peer }) => copies > 0 || this.#options.mesh.near(peer))
+    await this.#lost.refuse(lease, keepers)
     if (copies === 0) return
     this.#offered.set(lease.id, entry)
     const shown = this.#options.pending.of(lease.id).at(-1)?.number ?? 0

@@ -5,6 +5,7 @@
  *     peer asks peer   lease-copy   {lease, shown, last}  ->  one byte per second while it works, and one at the end: it has everything up to `last`
  *                      lease-entry  {lease, after, last}  ->  SignedJson, the next one of these entries; empty: there is none
  *                      lease-bytes  {lease, digest}       ->  the blob
+ *                      lease-newest {lease}               ->  {number} of the newest copy that waits there, or 0
  */
 import type { KeyObject } from 'node:crypto'
 import { z } from 'zod'
@@ -81,6 +82,10 @@ const signedSchema = z.object({ text: z.string(), signature: z.string().max(128)
 const copyAsk = z.object({ lease: text, shown: z.int().nonnegative(), last: z.int().positive() })
 const entryAsk = z.object({ lease: text, after: z.int().nonnegative(), last: z.int().positive() })
 const bytesAsk = z.object({ lease: text, digest: sha256 })
+const newestAsk = z.object({ lease: text })
+const newestCopy = z.object({ number: z.int().nonnegative() })
+export type NewestAsk = z.infer<typeof newestAsk>
+export type NewestCopy = z.infer<typeof newestCopy>
 export type CopyAsk = z.infer<typeof copyAsk>
 export type EntryAsk = z.infer<typeof entryAsk>
 export interface BytesAsk {
@@ -91,12 +96,14 @@ export interface BytesAsk {
 export const decodeCopyAsk = (bytes: Uint8Array): CopyAsk => parsed(copyAsk, bytes)
 export const decodeEntryAsk = (bytes: Uint8Array): EntryAsk => parsed(entryAsk, bytes)
 export const decodeBytesAsk = (bytes: Uint8Array): BytesAsk => parsed(bytesAsk, bytes) as BytesAsk
+export const decodeNewestAsk = (bytes: Uint8Array): NewestAsk => parsed(newestAsk, bytes)
+export const decodeNewestCopy = (bytes: Uint8Array): NewestCopy => parsed(newestCopy, bytes)
 export const decodeSigned = (bytes: Uint8Array): SignedJson => parsed(signedSchema, bytes)
 /** For entries that the node itself returns. Its connection authenticates them, so they are not signed. */
 export const decodeTaken = (bytes: Uint8Array): Omit<LeaseEntry, 'lease' | 'scope' | 'files'> =>
   parsed(takenSchema, bytes) as Omit<LeaseEntry, 'lease' | 'scope' | 'files'>
 
-export function encodeAsk(ask: CopyAsk | EntryAsk | BytesAsk | SignedJson): Buffer {
+export function encodeAsk(ask: CopyAsk | EntryAsk | BytesAsk | NewestAsk | NewestCopy | SignedJson): Buffer {
   return Buffer.from(JSON.stringify(ask))
 }
 

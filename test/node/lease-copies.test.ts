@@ -57,6 +57,7 @@ describe('copies of what a node takes under its lease', () => {
     const [first, second, third] = peers as [LeasePeer, LeasePeer, LeasePeer]
     return {
       ledger,
+      dir,
       at,
       lease,
       scope: record.scope,
@@ -117,6 +118,31 @@ describe('copies of what a node takes under its lease', () => {
     assert.deepEqual(await left(), ['deck/c'])
     await w.lease('ship', 'deck/', { voided, closed: { at: now, by: 'node:ship' } })
     assert.deepEqual([await left(), await w.second.packages(w.scope)], [[], ['deck/a']])
+  })
+
+  it('a node that has lost its publishes takes no new one until the copies of its peers are delivered', async () => {
+    await using w = await world(['ship', 'near'])
+    const made = await w.lease('ship', 'deck/', { copies: 1 })
+    await w.first.publish(w.scope, 'deck/a', 'a')
+    const { number, at, steps } = w.first.pending.entries[0] ?? assert.fail()
+    await w.first.close()
+    await rm(join(w.dir, 'ship'), { recursive: true })
+    await w.first.start()
+    w.at.ms += 1000
+    await assert.rejects(w.first.publish(w.scope, 'deck/b', 'b'), { code: 'copies_waiting' })
+    await w.ledger.commit({ scope: w.scope, by: 'ann', steps, returned: { id: made.id, number, at } })
+    await w.second.leasing.settle()
+    await w.first.publish(w.scope, 'deck/b', 'b')
+    assert.deepEqual(await w.second.packages(w.scope), ['deck/a', 'deck/b'])
+  })
+
+  it('a peer stops showing its copy of a publish whose author may not make it', async () => {
+    await using w = await world(['ship', 'near'])
+    await w.lease('ship', 'deck/', { copies: 1 })
+    await w.first.publish(w.scope, 'deck/a', 'a')
+    // The author has no account in this world.
+    await w.second.leasing.judgeAuthors(true)
+    assert.deepEqual([await w.second.packages(w.scope), w.second.pending.entries.length], [[], 1])
   })
 
   it('copies that a lease demands exist at both of two nodes that publish at the same time', async () => {
