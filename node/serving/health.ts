@@ -55,7 +55,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       peers: mesh.peers().length,
       clock_skew_seconds: Math.round(link.skewMs / 1000),
       log_number: replica.highest?.number ?? null,
-      log_time: replica.highest?.time ?? null,
+      log_time: replica.highest ? replica.logTime.toISOString() : null,
       alarm: replica.contradiction?.sentence ?? null,
       disk: replica.refusal ?? null,
       stopped: Object.keys(replica.stopped).map((scope) => state.scope(scope)?.key ?? scope),
