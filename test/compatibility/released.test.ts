@@ -22,8 +22,19 @@ type ReleaseRecord = { release: string; columns: TableColumns } & Record<
 
 const FILE = join(packageRoot(), 'test/compatibility/released.yaml')
 const NO_NAMES = { before: {}, now: {} }
-/** A format module gets these from Cairn, and passes them on to functions of `cairn/format`. */
-const MADE_BY_CAIRN = new Set(['Repository', 'RepositoryRecord', 'PublishTarget', 'HttpRequest', 'Principal'])
+/** Modules pass what Cairn made on to functions of `cairn/format`, and Cairn hands the routes of a module back to it. */
+const MAKERS: Record<string, Direction> = {
+  RouteCall: 'given',
+  RootCall: 'given',
+  HttpRequest: 'given',
+  Principal: 'given',
+  Repository: 'given',
+  RepositoryRecord: 'given',
+  PublishTarget: 'given',
+  Arrival: 'given',
+  FormatRoute: 'taken',
+  RootRoute: 'taken',
+}
 
 async function currentRelease(): Promise<ReleaseRecord> {
   const fleet = await testFleet()
@@ -55,7 +66,7 @@ function textOf(record: ReleaseRecord): string {
 }
 
 function breaksSince(old: ReleaseRecord, now: ReleaseRecord): string[] {
-  const types = { before: old.types, now: now.types, handedBack: MADE_BY_CAIRN }
+  const types = { before: old.types, now: now.types, makers: MAKERS }
   return [
     ...breaksOf(old.settings, now.settings, 'given', NO_NAMES, 'settings'),
     ...breaksOf(old.commands, now.commands, 'taken', NO_NAMES, 'cairn'),

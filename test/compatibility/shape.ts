@@ -16,8 +16,8 @@ export type Direction = 'given' | 'taken' | 'either'
 export interface ComparedNames {
   before: ShapeMembers
   now: ShapeMembers
-  /** Earlier names of shapes that programs only hand back, and never make. They may gain required members. */
-  handedBack?: ReadonlySet<string>
+  /** The direction of shapes that only one side ever makes, by their earlier names. The other side merely hands them back. */
+  makers?: Readonly<Record<string, Direction>>
 }
 
 const OPPOSITE = { given: 'taken', taken: 'given', either: 'either' } as const
@@ -43,7 +43,7 @@ export function breaksOf(
     const found = known.get(key)
     if (found) return found
     known.set(key, [])
-    const way = direction === 'taken' && names.handedBack?.has(String(before)) ? 'given' : direction
+    const way = names.makers?.[String(before).replace(/\d+$/, '')] ?? direction
     const breaks = compare(old ?? before, current ?? now, way, old === undefined ? path : String(before))
     known.set(key, breaks)
     return breaks
@@ -60,10 +60,11 @@ export function breaksOf(
     const mayLack =
       direction === 'given' && now.some((one) => ABSENT.some((word) => word === one && !before.includes(word)))
     const lost = before.flatMap((old) => {
-      const results = now.map((current) => compare(old, current, direction, path))
+      const results = now
+        .filter((current) => isWord(current, names.now) === isWord(old, names.before))
+        .map((current) => compare(old, current, direction, path))
       // The closest alternative explains best what is wrong.
-      const weight = (breaks: string[]) => breaks.length + Number(breaks.some((one) => one.includes(' is no longer '))) / 2
-      return results.sort((one, other) => weight(one) - weight(other))[0] ?? [`${path} is no longer ${brief(old)}`]
+      return results.sort((one, other) => one.length - other.length)[0] ?? [`${path} is no longer ${brief(old)}`]
     })
     return mayLack ? [`${path} may be absent now`, ...lost] : lost
   }
@@ -93,6 +94,10 @@ export function anyOf(alternatives: readonly Shape[]): Shape {
 
 function named(shape: Shape, names: ShapeMembers): Shape | undefined {
   return typeof shape === 'string' && Object.hasOwn(names, shape) ? names[shape] : undefined
+}
+
+function isWord(shape: Shape, names: ShapeMembers): boolean {
+  return typeof (named(shape, names) ?? shape) === 'string'
 }
 
 /** Texts are written with `=` before them. */
