@@ -58,6 +58,11 @@ export interface Repository {
   /** Asks the origin about a package, or one reference of it, unless that happened recently. The answer is recorded when this resolves. */
   renew?(name: string, reference?: string): Promise<OriginCheck>
   /**
+   * Brings all sections up to date, so that a name which the repository does not know afterwards is in none of them. Throws if one has
+   * never been read, and cannot be now. Remote repositories only, and only those whose upstreams have sections.
+   */
+  readonly readAllSections?: (() => Promise<void>) | undefined
+  /**
    * Asks the origin for the dates that the listing of a package lacks, or for that of the recorded file at `path`. undefined: that was tried
    * a moment ago. Never rejects for an outage. Remote repositories only, and not those that look up one reference at a time.
    */

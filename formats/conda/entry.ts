@@ -2,6 +2,8 @@
  * The entry (`meta`) of a version: the record that repodata.json has for each of its files. Versions that were published here also have facts.
  *
  *     {"linux-64/moss-1.0-py312_0.conda": {"name": "moss", "depends": […], …}, "osx-arm64/…": {…}, "about": {…}}
+ *
+ * An imported build that its channel had removed from the index has its record under `removed/SUBDIR/FILE`, so it is served but not listed.
  */
 import type { Manifest } from '../../protocol/records/packages.js'
 import type { JsonObject } from '../text/json.js'
@@ -20,7 +22,11 @@ export function tableOf({ file }: CondaBuild): CondaTable {
   return file.endsWith('.conda') ? 'packages.conda' : 'packages'
 }
 
-/** Only publish.ts and index-reader.ts write entries. */
+export function removedPlace(path: string): string {
+  return `removed/${channelPath(path)}`
+}
+
+/** Only publish.ts, index-reader.ts and source-records.ts write entries. */
 export function readEntry(meta: string): Record<string, JsonObject> {
   return JSON.parse(meta || '{}') as Record<string, JsonObject>
 }

@@ -7,6 +7,7 @@ import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/for
 import { encodePath } from '../../protocol/http/path.js'
 import { indexReader, keyOf, readBuild } from './index-reader.js'
 import { parseEnding, SUBDIRS } from './name.js'
+import { entryOf, withSourceRecord } from './source-records.js'
 
 const GENERATED = /\.(?:json(?:\.bz2|\.zst|\.gz)?|msgpack\.zst|jlap|html)$/
 
@@ -16,6 +17,8 @@ export const imports: ImportSupport = {
     const parsed = parseEnding(file.item.path)
     return parsed && onlyRequest(sendWhole('PUT', `/${encodePath(parsed.path)}`, file))
   },
+  followEntry: (meta, { path }, entry) => withSourceRecord(meta, path, entry),
+  inventoryFolder: ({ path }) => (parseEnding(path) ? path.split('/').slice(0, -2).concat('').join('/') : undefined),
   remove: ({ path }) => sendText('DELETE', `/${encodePath(path)}`),
 }
 
@@ -38,7 +41,7 @@ export const inventory: Inventory = {
 
 /** Some servers answer every path with a web page. */
 async function hasIndex(registry: OtherRegistry, subdir: string): Promise<boolean> {
-  const head = await registry.document(`${subdir}/repodata.json`, { method: 'HEAD' })
+  const head = await registry.document(`${subdir}/repodata.json`, { method: 'HEAD', isProbe: true })
   return head !== undefined && !head.headers.get('content-type')?.includes('html')
 }
 
@@ -59,6 +62,7 @@ async function* filesIn(registry: OtherRegistry, subdir: string): AsyncGenerator
           location: new URL(file, folder).href,
           size,
           digests: promised,
+          entry: entryOf(build),
           publishedAt: publishedAt || undefined,
         }
       }

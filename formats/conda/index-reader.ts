@@ -23,7 +23,7 @@ export interface IndexedBuild extends CondaBuild {
   publishedAt: string
 }
 
-const MOST_ENTRY_BYTES = 256 * 1024
+export const MOST_ENTRY_BYTES = 256 * 1024
 const QUOTE = 0x22
 /** The end of the year 9999. conda takes smaller timestamps for seconds, and larger ones for milliseconds. */
 const LAST_SECOND = 253_402_300_799

@@ -10,7 +10,7 @@ import { receiveBody } from '../generic/receive.js'
 import { addToVersion, removeFromVersion } from '../generic/version-files.js'
 import { encodeFacts } from '../text/facts.js'
 import { quoted } from '../text/quoted.js'
-import { readEntry } from './entry.js'
+import { readEntry, removedPlace } from './entry.js'
 import { type CondaFileName, channelPath, parseFileName, recordedPath, SUBDIRS } from './name.js'
 import { type CondaPackage, readPackage } from './package.js'
 
@@ -44,7 +44,7 @@ export async function remove(call: RouteCall<{ name: string; subdir: string; fil
   const { name, subdir, file } = call.params
   const path = `${name}/${subdir}/${file}`
   await removeFromVersion(call, name, path, ({ meta }) => {
-    const { [channelPath(path)]: _, ...others } = readEntry(meta)
+    const { [channelPath(path)]: _, [removedPlace(path)]: __, ...others } = readEntry(meta)
     return JSON.stringify(others)
   })
   return empty(204)

@@ -12,6 +12,7 @@ export const upstream: UpstreamProtocol = {
     },
     sections: {
       common: 'noarch/',
+      all: SUBDIRS.map((subdir) => `${subdir}/`),
       sectionOf: (path) => parsePath(path)?.subdir.concat('/'),
       documents: (section) =>
         SUBDIRS.includes(section.slice(0, -1))

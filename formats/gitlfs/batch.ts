@@ -7,18 +7,19 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { statusOf } from '../../protocol/http/status.js'
-import { ignoreOutage } from '../../protocol/kinds/checks.js'
+import { isOutage } from '../../protocol/kinds/checks.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { checkPath } from '../generic/path.js'
 import { isObject } from '../text/json.js'
-import { batchReply, type LfsAnswer, type LfsObject, readBatch } from '../text/lfs-batch.js'
-import { objectPath } from './paths.js'
+import { batchReply, type LfsAnswer, readBatch } from '../text/lfs-batch.js'
+import { askUpstreams, hasUpstream, holdingOf, outageIn } from './availability.js'
+import { objectPath, type PlacedObject } from './paths.js'
 
 type BatchCall = RouteCall<{ objects: string }>
-/** Tells whether the client is to transfer the object, or throws why it cannot. */
-type TransferCheck = (path: string, size: number) => Promise<boolean>
+/** Whether the client is to transfer the object, or why it cannot. */
+type TransferVerdict = boolean | RegistryError
 
 const LOOKUPS_AT_ONCE = 32
 /** Other errors fail the whole batch, so that the client logs in or tries again. */
@@ -32,45 +33,66 @@ export function isUpload(body: Uint8Array): boolean {
 export async function answerBatch(call: BatchCall): Promise<Reply> {
   const { operation, objects } = await readBatch(call.request)
   const folder = call.params.objects.slice(0, -'objects'.length)
-  const needsTransfer = operation === 'upload' ? uploadCheck(call) : downloadCheck(call)
-  const answer = async (object: LfsObject): Promise<LfsAnswer> => {
-    const path = objectPath({ folder, ...object })
-    checkPath(path)
-    if (pace.isDue) await pace.rest()
-    try {
-      if (!(await needsTransfer(path, object.size))) return object
-      return { ...object, actions: { [operation]: { href: `${call.base}/${encodePath(path)}` } } }
-    } catch (error) {
-      if (!(error instanceof RegistryError && ABOUT_ONE_OBJECT.includes(error.kind))) throw error
-      return { ...object, error: { code: statusOf(error), message: error.message } }
-    }
-  }
-  const lookups = new ParallelQueue(LOOKUPS_AT_ONCE)
-  return batchReply(await Promise.all(objects.map((object) => lookups.run(() => answer(object)))))
+  const placed = objects.map((object) => ({ folder, ...object }))
+  for (const object of placed) checkPath(objectPath(object))
+  const verdicts = await (operation === 'upload' ? checkUploads(call, placed) : checkDownloads(call, placed))
+  return batchReply(
+    objects.map((object, at): LfsAnswer => {
+      const verdict = verdicts[at]
+      if (verdict instanceof RegistryError)
+        return { ...object, error: { code: statusOf(verdict), message: verdict.message } }
+      const href = `${call.base}/${encodePath(objectPath({ folder, ...object }))}`
+      return verdict ? { ...object, actions: { [operation]: { href } } } : object
+    }),
+  )
 }
 
 /** Only this folder counts as having an object: knowing a hash must neither reveal nor grant the files of others. */
-function uploadCheck(call: BatchCall): TransferCheck {
+function checkUploads(call: BatchCall, objects: readonly PlacedObject[]): Promise<TransferVerdict[]> {
   const target = call.target()
-  return async (path, size) => {
+  return checkEach(objects, async (object) => {
+    const path = objectPath(object)
     call.requireAccess('write', path)
     const present = await call.repository.file(path)
     if (present) return target.hasLost(present)
-    await target.checkRoom(size)
+    await target.checkRoom(object.size)
     return true
-  }
+  })
 }
 
-/** An upstream is asked only when the client downloads the object, so that a node answers every batch by itself. */
-function downloadCheck(call: BatchCall): TransferCheck {
+/** While an upstream cannot be asked, clients still get the objects that are here. A batch without any of those fails as a whole. */
+async function checkDownloads(call: BatchCall, objects: readonly PlacedObject[]): Promise<TransferVerdict[]> {
   const { repository } = call
-  const held = repository.record.type === 'remote' || repository.hasRemoteMember ? repository.held() : undefined
-  return async (path, size) => {
-    call.requireAccess('read', path)
-    // This throws if a rule refuses the object.
-    if (held) await held.file(path).catch(ignoreOutage)
-    else if (!(await repository.file(path)))
-      throw new RegistryError('missing', `There is no object with this id and ${size} bytes in ${repository.key}`)
-    return true
+  const held = repository.held()
+  const holdings = await checkEach(objects, async (object) => {
+    call.requireAccess('read', objectPath(object))
+    return holdingOf(repository, held, objectPath(object))
+  })
+  const open = objects.filter((_, at) => holdings[at] === 'fetched' || holdings[at] === 'unknown')
+  const isOffered = open.length > 0 && hasUpstream(repository) ? await askUpstreams(call, open) : undefined
+  const verdicts = await checkEach(objects, async (object, at): Promise<TransferVerdict> => {
+    const holding = holdings[at] ?? 'unknown'
+    if (holding instanceof RegistryError) return holding
+    const found = holding === 'here' || (await isOffered?.(object, holding).catch(outageIn))
+    const sentence = `There is no object with this id and ${object.size} bytes in ${repository.key}`
+    return found || new RegistryError('missing', sentence)
+  })
+  const outage = verdicts.find(isOutage)
+  if (outage && !verdicts.includes(true)) throw outage
+  return verdicts
+}
+
+function checkEach<T>(
+  objects: readonly PlacedObject[],
+  check: (object: PlacedObject, at: number) => Promise<T>,
+): Promise<(T | RegistryError)[]> {
+  const lookups = new ParallelQueue(LOOKUPS_AT_ONCE)
+  const checkOne = async (object: PlacedObject, at: number): Promise<T | RegistryError> => {
+    if (pace.isDue) await pace.rest()
+    return check(object, at).catch((error: unknown) => {
+      if (error instanceof RegistryError && ABOUT_ONE_OBJECT.includes(error.kind)) return error
+      throw error
+    })
   }
+  return Promise.all(objects.map((object, at) => lookups.run(() => checkOne(object, at))))
 }

@@ -4,10 +4,12 @@ import { validate } from '../../protocol/api/body.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { FileLocator, LocatedFile, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { encodePath } from '../../protocol/http/path.js'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
+import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
 import { parseJson } from '../text/json.js'
-import { LFS_TYPE } from '../text/lfs-batch.js'
+import { LFS_TYPE, type LfsObject } from '../text/lfs-batch.js'
 import { quoted } from '../text/quoted.js'
-import { objectAt } from './paths.js'
+import { objectAt, type PlacedObject } from './paths.js'
 
 /** 422 is the answer to a wrong size. */
 const ABSENT = [404, 410, 422]
@@ -24,6 +26,8 @@ const answer = z.object({
   error: z.object({ code: z.number(), message: z.string().catch('') }).nullish(),
 })
 const answers = z.object({ objects: z.tuple([answer]) })
+/** An answer that cannot be read fails only its own object. */
+const manyAnswers = z.object({ objects: z.array(answer.extend({ oid: z.string() }).nullable().catch(null)) })
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'git lfs env prints it as Endpoint',
@@ -31,25 +35,56 @@ export const upstream: UpstreamProtocol = {
   locateFile,
 }
 
+/**
+ * Asks in one batch which objects of one folder the upstream has. The keys of the result are their ids, and an error stands for an answer
+ * that is neither yes nor no. Throws `unavailable` and `upstream`.
+ */
+export async function askForObjects(
+  ask: AskUpstream,
+  objects: readonly PlacedObject[],
+): Promise<Map<string, boolean | RegistryError>> {
+  const [first] = objects
+  if (!first) return new Map()
+  const { status, body } = await ask({ path: `./${encodePath(first.folder)}objects/batch`, ...batchFor(objects) })
+  if (status === 404 || status === 410) return new Map(objects.map(({ oid }) => [oid, false]))
+  const said = manyAnswers.safeParse(jsonIn(body)).data
+  if (status !== 200 || !said)
+    throw new RegistryError('upstream', `The upstream does not say which objects it has; its status was ${status}`)
+  const byId = new Map(said.objects.map((one) => [one?.oid, one]))
+  return new Map(
+    objects.map(({ oid }) => {
+      const { actions, error } = byId.get(oid) ?? {}
+      if (error) return [oid, ABSENT.includes(error.code) ? false : notOffered(oid, error)]
+      return [oid, actions?.download ? true : notOffered(oid, error)]
+    }),
+  )
+}
+
 async function locateFile(path: string, source: FileLocator): Promise<LocatedFile | undefined> {
   const object = objectAt(path)
   if (!object) return undefined
   const { folder, oid, size } = object
-  const reply = await source.get(`${source.base}${encodePath(folder)}objects/batch`, {
-    headers: { accept: LFS_TYPE, 'content-type': LFS_TYPE },
-    body: Buffer.from(JSON.stringify({ operation: 'download', transfers: ['basic'], objects: [{ oid, size }] })),
-  })
+  const reply = await source.get(`${source.base}${encodePath(folder)}objects/batch`, batchFor([object]))
   if (!reply) return undefined
   const [{ actions, error }] = validate(parseJson(reply.body), answers, 'batch').objects
   if (error && ABSENT.includes(error.code)) return undefined
-  if (!actions?.download)
-    throw new RegistryError(
-      'upstream',
-      `The upstream offers no download of ${oid}${error ? `: ${quoted(error.message)}` : ''}`,
-    )
+  if (!actions?.download) throw notOffered(oid, error)
   const { href, header } = actions.download
   const headers = Object.entries(header ?? {}).flatMap(([name, value]) =>
     OF_TRANSFER.test(name) ? [] : [[name.toLowerCase(), value]],
   )
   return { url: href, credentials: Object.fromEntries(headers), promised: { sha256: oid }, size }
+}
+
+function batchFor(wanted: readonly LfsObject[]): { headers: Record<string, string>; body: Buffer } {
+  const objects = wanted.map(({ oid, size }) => ({ oid, size }))
+  return {
+    headers: { accept: LFS_TYPE, 'content-type': LFS_TYPE },
+    body: Buffer.from(JSON.stringify({ operation: 'download', transfers: ['basic'], objects })),
+  }
+}
+
+function notOffered(oid: string, error: { message: string } | null | undefined): RegistryError {
+  const reason = error ? `: ${quoted(error.message)}` : ''
+  return new RegistryError('upstream', `The upstream offers no download of ${oid}${reason}`)
 }

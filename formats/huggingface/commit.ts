@@ -13,10 +13,11 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { receiveBytes, receiveFile, requireBlob } from './blobs.js'
 import { aboutOf, CARD, infoIn, MOST_CARD_BYTES, splitCard } from './card.js'
 import { applyChanges, type CommitDraft, receiveDraft } from './changes.js'
+import { EMPTY_COMMIT } from './empty-branches.js'
 import { blobId, blobIds, type CommitEntry, encodeEntry, entryOf, gitId, lfsFile, type TreeFile } from './entry.js'
 import { type BranchHead, headOf, inheritsUnapproved } from './head.js'
 import { blobsOf, checkFilePath, commitPath, type ModelCall, nameIn, revisionAndPath } from './name.js'
-import { EMPTY_COMMIT, type ModelCommit } from './revision.js'
+import type { ModelCommit } from './revision.js'
 
 export async function postCommit(call: ModelCall<{ revision: string }>): Promise<Reply> {
   await headOf(call, call.params.revision)

@@ -7,11 +7,12 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { hasReviews, withholds } from '../../protocol/rules/review.js'
+import { EMPTY_COMMIT, emptyBranchesOf } from './empty-branches.js'
 import { blobIds, type CommitEntry, entryOf } from './entry.js'
 import { noRevision } from './failure.js'
 import { checkNewRef, MAIN, type ModelCall, writableName } from './name.js'
 import { gitTagsOf } from './notes.js'
-import { EMPTY_COMMIT, type ModelCommit, servedCommit } from './revision.js'
+import { type ModelCommit, servedCommit } from './revision.js'
 
 export interface BranchHead extends ModelCommit {
   /** The entry that readers get. It is another one while the head is quarantined. */
@@ -31,7 +32,8 @@ export async function headOf(call: ModelCall, branch: string): Promise<BranchHea
   const { tagged, waiting } = await commitsOn(repository, name, checkNewRef(branch))
   if (tagged && gitTagsOf(model).includes(branch))
     throw new RegistryError('invalid', `${branch} is a tag of ${name}. Commit to a branch instead`)
-  if (!tagged && !waiting && branch !== MAIN && model?.versions && !request.imported) throw noRevision(name, branch)
+  const isUnknown = !tagged && !waiting && branch !== MAIN && model?.versions && !request.imported
+  if (isUnknown && !(await emptyBranchesOf(repository, name)).includes(branch)) throw noRevision(name, branch)
   const served = tagged && (await servedCommit(call, name, branch))
   const allowed = withholds(served?.review) ? undefined : served
   const head = waiting && waiting.first > (allowed?.first ?? 0) ? waiting : allowed

@@ -8,10 +8,10 @@ import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { Action } from '../../protocol/records/people.js'
 import { receiveBytes, recordBlobs } from './blobs.js'
+import { EMPTY_COMMIT } from './empty-branches.js'
 import { noModel } from './failure.js'
 import { blobsOf, checkNewName, nameIn } from './name.js'
 import { noting } from './notes.js'
-import { EMPTY_COMMIT } from './revision.js'
 
 const modelShape = z.object({
   name: z.string().max(200),

@@ -5,11 +5,12 @@ import { RegistryError } from '../../protocol/errors.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
+import { EMPTY_COMMIT, emptyBranchesOf, noteEmptyBranch } from './empty-branches.js'
 import { noRevision } from './failure.js'
 import { commitsOn } from './head.js'
 import { checkNewRef, isRevision, MAIN, type ModelCall, nameIn, shortRef } from './name.js'
 import { gitTagsOf, noting } from './notes.js'
-import { commitOf, EMPTY_COMMIT, recordOf, requireCommit, servedCommit } from './revision.js'
+import { commitOf, recordOf, requireCommit, servedCommit } from './revision.js'
 import { GIT_TAGS } from './upstream.js'
 
 type RefCall = ModelCall<{ revision: string }>
@@ -25,7 +26,12 @@ export async function listRefs(call: ModelCall): Promise<Reply> {
     if (!(error instanceof RegistryError && error.code === 'revision_missing')) throw error
   })
   const name = main?.name ?? nameIn(params)
-  const all = { ...(await repository.tags(name)), ...(main && { [MAIN]: main.id }) }
+  const empty = (await emptyBranchesOf(repository, name)).map((branch) => [branch, EMPTY_COMMIT])
+  const all: Record<string, string> = {
+    ...Object.fromEntries(empty),
+    ...(await repository.tags(name)),
+    ...(main && { [MAIN]: main.id }),
+  }
   const gitTags = new Set(gitTagsOf(await repository.package(name)))
   const inFull = (ref: string) => {
     if (ref.startsWith('refs/')) return ref
@@ -60,8 +66,9 @@ async function create(call: RefCall, kind: RefKind, ref: string, start: string):
   const from = shortRef(start)
   const name = nameIn(call.params)
   call.target()
-  await changePackage(call, name, async ({ package: model }) => {
-    if (await recordOf(call.repository, name, checkNewRef(ref)))
+  const position = await changePackage(call, name, async ({ package: model }) => {
+    const isTaken = await recordOf(call.repository, name, checkNewRef(ref))
+    if (isTaken || (await emptyBranchesOf(call.repository, name)).includes(ref))
       throw new RegistryError('conflict', `${name} already has a branch or tag ${ref}`)
     const served = isRevision(from) ? await servedCommit(call, name, from) : undefined
     const waiting = kind === 'tag' && served && (await commitsOn(call.repository, name, from)).waiting
@@ -74,19 +81,20 @@ async function create(call: RefCall, kind: RefKind, ref: string, start: string):
     const { id } = await commitOf(call.repository, name, served?.version ?? from)
     if (id !== EMPTY_COMMIT) return { steps: moving(name, gitTagsOf(model), ref, id, kind === 'tag') }
     if (kind === 'tag') throw new RegistryError('invalid', `${name} has no commit to tag`)
-    // The first commit of a model makes its branch.
     return undefined
   })
+  if (!position && ref !== MAIN) await noteEmptyBranch(call, name, ref, true)
   return json({})
 }
 
 async function remove(call: RefCall, kind: RefKind): Promise<Reply> {
   const [name, ref] = [nameIn(call.params), call.params.revision]
   call.target()
+  const wasNoted = kind === 'branch' && (await noteEmptyBranch(call, name, ref, false))
   await changePackage(call, name, async ({ package: model }) => {
     const gitTags = gitTagsOf(model)
-    if (!(await call.repository.tag(name, ref)) || gitTags.includes(ref) !== (kind === 'tag'))
-      throw noRevision(name, ref)
+    const isRecorded = (await call.repository.tag(name, ref)) !== undefined
+    if (isRecorded ? gitTags.includes(ref) !== (kind === 'tag') : !wasNoted) throw noRevision(name, ref)
     if (ref === MAIN) throw new RegistryError('invalid', `The branch ${MAIN} cannot be deleted`)
     const { waiting } = await commitsOn(call.repository, name, ref)
     // The approval would bring the name back.
@@ -95,7 +103,7 @@ async function remove(call: RefCall, kind: RefKind): Promise<Reply> {
         'conflict',
         `${ref} cannot be deleted until its commit ${waiting.version} is approved or rejected`,
       )
-    return { steps: moving(name, gitTags, ref, null, false) }
+    return isRecorded ? { steps: moving(name, gitTags, ref, null, false) } : undefined
   })
   return json({})
 }

@@ -4,6 +4,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { ageHeaders } from '../../protocol/http/age.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
+import { EMPTY_COMMIT, emptyBranchesOf } from './empty-branches.js'
 import { type CommitEntry, entryOf } from './entry.js'
 import { noModel, noRevision } from './failure.js'
 import { isGated, requireSharing } from './gated.js'
@@ -16,9 +17,6 @@ export interface ModelCommit {
   id: string
   entry: CommitEntry
 }
-
-/** Clients expect a new model to have a commit on `main`. This one has no files and is no version: an empty blob under its id stands for it. */
-export const EMPTY_COMMIT = '0'.repeat(40)
 
 /** Follows a model that the upstream has renamed, so that rights and rules cannot be evaded by its old name. `headers` are for the reply. */
 export async function requireCommit(
@@ -80,11 +78,13 @@ export function servedCommit(call: ModelCall, name: string, revision: string): P
 
 async function unrecorded(repository: Repository, name: string, revision: string): Promise<ModelCommit> {
   const model = await repository.package(name)
+  const empty = model && { name, id: EMPTY_COMMIT, entry: { name, date: model.modified, info: {}, files: [] } }
+  const isEmptyBranch = empty && (await emptyBranchesOf(repository, name)).includes(revision)
+  if (isEmptyBranch && (await repository.tag(name, revision)) === undefined) return empty
   // If all commits are refused, reading them throws the reason.
   for await (const _ of repository.versions(name)) throw noRevision(name, revision)
-  const isEmpty = model && (await repository.version(blobsOf(name), EMPTY_COMMIT))
-  if (isEmpty && (revision === MAIN || revision === EMPTY_COMMIT))
-    return { name, id: EMPTY_COMMIT, entry: { name, date: model.modified, info: {}, files: [] } }
+  const isEmpty = empty && (await repository.version(blobsOf(name), EMPTY_COMMIT))
+  if (isEmpty && (revision === MAIN || revision === EMPTY_COMMIT)) return empty
   const isKnown = isEmpty || (model && Object.keys(await repository.tags(name)).length > 0)
   throw isKnown ? noRevision(name, revision) : noModel(name, repository.key)
 }

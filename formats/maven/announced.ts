@@ -19,12 +19,15 @@ export interface DescribedVersion {
 }
 
 /** Plugins define packagings of their own, so any file without a classifier counts that neither describes nor signs the others. */
+export function isMainFile(rest: string): boolean {
+  return rest !== '.pom' && rest !== '.module' && splitRest(rest).classifier === '' && !SIGNATURE.test(rest)
+}
+
 export function lacksMainFile(packaging: string, files: readonly PackageFile[]): boolean {
   if (packaging === 'pom' || packaging === '') return false
   return !files.some(({ path }) => {
     const rest = artifactAt(path)?.rest
-    if (rest === undefined || rest === '.pom' || rest === '.module') return false
-    return splitRest(rest).classifier === '' && !SIGNATURE.test(rest) && !isAttachment({ path })
+    return rest !== undefined && isMainFile(rest) && !isAttachment({ path })
   })
 }
 

@@ -5,6 +5,7 @@
  *     {"base":"1.1-SNAPSHOT","packaging":"jar"}         without `packaging`, the version is still being deployed, and indexes omit it
  *     {"base":"1.1","packaging":"jar","isEarly":true}   the POM came before the main file, so it may not be the newest yet (announced.ts)
  *     {"base":"1.1","packaging":""}                     packaging unknown: listed by an upstream, or deployed without a POM
+ *     {"base":"1.1-SNAPSHOT","sentAt":{".jar":…}}       the files were sent without a build (assigned-build.ts)
  *     {"prefix":"hello","artifactId":"…","name":"…"}    a plugin of a group, under the version 'plugin:{artifactId}'
  *     {"versioning":{"latest":"…","release":"…"}}       for a package as a whole: the newest versions according to an upstream
  */
@@ -27,6 +28,9 @@ export interface MavenEntry {
   /** The parent whose licence the version inherits, until that licence is known. */
   licensedBy?: VersionKey | undefined
 }
+
+/** When each file of a build was last sent, by the part of its name after the version. Milliseconds since 1970. */
+export type SendTimes = Readonly<Record<string, number>>
 
 /** The newest versions of an artifact, as an upstream states them next to its list of versions. */
 export interface Versioning {
@@ -78,6 +82,28 @@ export function writeEntry({ base, packaging, isEarly, about, licensedBy }: Mave
     ...(isEarly === undefined ? {} : { isEarly: isEarly || undefined }),
     ...(about ? { ...encodeFacts(about), licensedBy } : {}),
   })
+}
+
+/** What the record says about the version's POM, for a build that takes this POM over. */
+export function describedIn(meta: string): Pick<MavenEntry, 'packaging' | 'about' | 'licensedBy'> {
+  const { packaging, licensedBy } = readEntry(meta) ?? {}
+  return { packaging, licensedBy, about: decodeFacts(fields(meta)) }
+}
+
+/** The same record for a version that has lost its POM. Its facts stay, since rules go by them. */
+export function withoutPom(meta: string): string {
+  const { packaging: _, isEarly: __, ...entry } = fields(meta)
+  return JSON.stringify(entry)
+}
+
+export function readSendTimes(meta: string): SendTimes {
+  const { sentAt } = fields(meta)
+  const times = Object.entries(isObject(sentAt) ? sentAt : {})
+  return Object.fromEntries(times.filter((time): time is [string, number] => typeof time[1] === 'number'))
+}
+
+export function withSendTimes(meta: string, sentAt: SendTimes | undefined): string {
+  return sentAt ? JSON.stringify({ ...fields(meta), sentAt }) : meta
 }
 
 export function writeListed(base: string): string {

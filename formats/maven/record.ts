@@ -1,6 +1,7 @@
 /**
  * Records a received file. The first file of a version publishes the version, and the others, which clients send in parallel, are added to
- * it. Indexes list the version once its POM has arrived (but see announced.ts). A snapshot file that was sent without a build gets one.
+ * it. Indexes list the version once its POM has arrived (but see announced.ts). A snapshot file that was sent without a build gets one
+ * (assigned-build.ts).
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
@@ -12,11 +13,14 @@ import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget, Repository } from '../../protocol/repository.js'
 import { refuseOtherBytes } from '../generic/record.js'
 import { lacksMainFile, SIGNATURE } from './announced.js'
-import { readEntry, writeEntry } from './entry.js'
-import { type ArtifactPath, buildVersion, isSnapshot, pathInBuild } from './layout.js'
+import { type AssignedBuild, assignBuild, needsBuild } from './assigned-build.js'
+import { describedIn, readEntry, withSendTimes, writeEntry } from './entry.js'
+import { type ArtifactPath, artifactAt } from './layout.js'
 import { PLUGIN, pluginSteps, readDescriptor } from './plugin.js'
 import type { Pom } from './pom.js'
-import { buildsOf } from './snapshot.js'
+
+/** Where a file is recorded. Only a file that was sent without a build has more than its path. */
+type FilePlace = Pick<AssignedBuild, 'at'> & Partial<AssignedBuild>
 
 export async function recordFile(
   call: RouteCall<{ path: string }>,
@@ -26,54 +30,75 @@ export async function recordFile(
   pom: Pom | undefined,
 ): Promise<Reply> {
   const { repository } = call
-  const position = await changePackage(call, sent.package, async () => {
-    const at = needsBuild(sent) ? await assignBuild(repository, sent, stored, target.now()) : sent
-    const present = await repository.file(at.path)
-    if (present?.digest === stored.digest) return undefined
+  const isImported = call.request.imported !== undefined
+  let isRepeated = false
+  await changePackage(call, sent.package, async () => {
+    const now = target.now()
+    const place: FilePlace = needsBuild(sent)
+      ? await assignBuild(repository, sent, stored, { now, isImported })
+      : { at: sent }
+    const present = await repository.file(place.at.path)
+    const isSame = present?.digest === stored.digest
+    isRepeated = isSame && !place.isFirstSending
+    if (isSame) return isImported ? undefined : noteRepeat(repository, place)
     if (present && !target.record.redeploy) throw refuseOtherBytes(present)
-    return changeFor(call, target, at, { path: at.path, ...stored }, pom)
+    return changeFor(call, target, place, { path: place.at.path, ...stored }, pom, now)
   })
-  return empty(position ? 201 : 200)
+  return empty(isRepeated ? 200 : 201)
+}
+
+/** An unchanged file of a snapshot belongs to the build that a changed one may begin a moment later. */
+async function noteRepeat(repository: Repository, { at, sentAt }: FilePlace): Promise<PackageChange | undefined> {
+  const build = sentAt && (await repository.version(at.package, at.version))
+  if (!build) return undefined
+  return {
+    steps: [{ kind: 'amend', package: at.package, version: at.version, meta: withSendTimes(build.meta, sentAt) }],
+  }
 }
 
 async function changeFor(
   { repository, request }: RouteCall<unknown>,
   target: PublishTarget,
-  at: ArtifactPath,
+  { at, sentAt, inherited }: FilePlace,
   file: RecordedFile,
-  pom: Pom | undefined,
+  sentPom: Pom | undefined,
+  now: string,
 ): Promise<PackageChange> {
   const before = await repository.version(at.package, at.version)
-  const packaging = pom?.packaging ?? readEntry(before?.meta ?? '')?.packaging
-  const plugin = await pluginOf(repository, at, packaging, before, file).catch((error: unknown) => {
+  const others = before?.files ?? inherited?.files ?? []
+  const hasOldPom = inherited?.files.some(({ path }) => artifactAt(path)?.rest === '.pom')
+  const pom = sentPom ?? (inherited && hasOldPom ? describedIn(inherited.from.meta) : undefined)
+  const known = readEntry(before?.meta ?? '')
+  const packaging = pom?.packaging ?? known?.packaging
+  const plugin = await pluginOf(repository, at, packaging, others, file).catch((error: unknown) => {
     // Builds that name a plugin in full need no prefix, so an import takes a plugin whose descriptor cannot be read.
     if (!request.imported || !(error instanceof RegistryError && error.kind === 'invalid')) throw error
     request.imported.waive(error.message)
     return undefined
   })
   // A version that was announced stays so, and an import announces what its source has.
-  const isFirstPom = pom && !request.imported && readEntry(before?.meta ?? '')?.packaging === undefined
-  const said = isFirstPom ? { ...pom, isEarly: lacksMainFile(pom.packaging, before?.files ?? []) } : pom
-  const steps = before ? addSteps(before, at, file, said) : [publishStep(at, file, said, target.now())]
-  if (plugin) steps.push(...(await pluginSteps(repository, at, plugin, target.now())))
-  // The lock covers two races. A plugin's jar and POM must not each be recorded without seeing the other. And where a version may be
-  // published again, two first files sent in parallel would each replace the version of the other.
+  const isFirstPom = pom && !request.imported && known?.packaging === undefined
+  const early = isFirstPom && { isEarly: lacksMainFile(packaging ?? '', [...others, file]) }
+  const described =
+    before && !pom ? before.meta : writeEntry({ base: at.base, packaging, ...pom, ...early }, before?.meta)
+  const meta = withSendTimes(described, sentAt)
+  const manifest = { package: at.package, version: at.version, files: [file, ...others], meta }
+  const steps: Step[] = before
+    ? addSteps(before, file, meta)
+    : [{ kind: 'publish', manifest: { ...manifest, publishedAt: now } }]
+  if (plugin) steps.push(...(await pluginSteps(repository, at, plugin, now)))
+  // The lock covers three races. A plugin's jar and POM must not each be recorded without seeing the other. Where a version may be
+  // published again, two first files sent in parallel would each replace the version of the other. And a file must not join a build while
+  // the next one takes over its files.
   const mayMiss = at.rest === '.pom' ? packaging === PLUGIN : at.rest === '.jar' && packaging === undefined
-  const isLocked = before ? mayMiss : target.record.redeploy
+  const isLocked = sentAt !== undefined || (before ? mayMiss : target.record.redeploy)
   return { steps, isLocked }
 }
 
-function publishStep(at: ArtifactPath, file: RecordedFile, pom: Pom | undefined, publishedAt: string): Step {
-  const meta = writeEntry({ base: at.base, packaging: undefined, ...pom })
-  return { kind: 'publish', manifest: { package: at.package, version: at.version, files: [file], meta, publishedAt } }
-}
-
-function addSteps({ meta, files }: VersionRecord, at: ArtifactPath, file: RecordedFile, pom: Pom | undefined): Step[] {
-  const { package: name, version, base } = at
+function addSteps(before: VersionRecord, file: RecordedFile, meta: string): Step[] {
+  const { package: name, version, files } = before
   const grown: Step = { kind: 'add', package: name, version, files: [...signedFile(file, files), file] }
-  if (!pom) return [grown]
-  const entry = writeEntry({ base, ...pom }, meta)
-  return entry === meta ? [grown] : [grown, { kind: 'amend', package: name, version, meta: entry }]
+  return meta === before.meta ? [grown] : [grown, { kind: 'amend', package: name, version, meta }]
 }
 
 /**
@@ -90,37 +115,12 @@ async function pluginOf(
   repository: Repository,
   at: ArtifactPath,
   packaging: string | undefined,
-  before: VersionRecord | undefined,
+  others: readonly PackageFile[],
   file: RecordedFile,
 ) {
   if (packaging !== PLUGIN || (at.rest !== '.jar' && at.rest !== '.pom')) return undefined
   const path = `${at.path.slice(0, -at.rest.length)}.jar`
   const jar =
-    at.rest === '.jar'
-      ? file
-      : before?.files.find((one): one is RecordedFile => one.path === path && !('offered' in one))
+    at.rest === '.jar' ? file : others.find((one): one is RecordedFile => one.path === path && !('offered' in one))
   return jar && readDescriptor(repository, jar, at)
-}
-
-/** Ivy, sbt and old versions of Maven leave out the build, and expect to be able to send the same path again. */
-function needsBuild({ base, version }: ArtifactPath): boolean {
-  return isSnapshot(base) && version === base
-}
-
-/** Adds the file to the newest build, unless that already has another file of this name. Then the file begins the next build. */
-async function assignBuild(
-  repository: Repository,
-  sent: ArtifactPath,
-  stored: StoredBlob,
-  now: string,
-): Promise<ArtifactPath> {
-  const builds = await buildsOf(repository, sent.package, sent.base)
-  const [newest] = builds
-  const number = 1 + builds.reduce((most, { build }) => Math.max(most, build.number), 0)
-  const timestamp = `${now.slice(0, 10).replaceAll('-', '')}.${now.slice(11, 19).replaceAll(':', '')}`
-  const next = newest?.version.version
-  const there = next === undefined ? undefined : await repository.file(pathInBuild(sent, next))
-  const joins = next !== undefined && (!there || there.digest === stored.digest)
-  const version = joins ? next : buildVersion(sent.base, { timestamp, number })
-  return { ...sent, version, path: pathInBuild(sent, version) }
 }

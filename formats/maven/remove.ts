@@ -1,42 +1,55 @@
 /**
- * DELETE of a file or a version's folder: removes the whole version, since a version that lacks a file would only break builds. It can be
- * restored, and only the same bytes may be stored under its paths again. A group stops listing a plugin when its last version is removed.
+ * DELETE of a file removes that file, and the version goes with its last one. Indexes stop listing a version that has lost its POM. DELETE
+ * of a version's folder removes the whole version, which can be restored. Only the same bytes may be stored under a removed path again. A
+ * group stops listing a plugin when its last version is removed.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { isAttachment } from '../../protocol/format/attachment.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { PackageRecords, Repository } from '../../protocol/repository.js'
-import { pluginVersion, readEntry } from './entry.js'
+import { pluginVersion, readEntry, withoutPom } from './entry.js'
 import { artifactAt, packageAt, packageOfGroup } from './layout.js'
 import { pluginSteps, readDescriptor } from './plugin.js'
 
 export async function remove(call: RouteCall<{ path: string }>): Promise<Reply> {
   const { repository, params } = call
   call.target()
-  const { name } = await versionsAt(repository, params.path)
+  const folder = params.path.replace(/\/$/, '')
+  const slash = folder.lastIndexOf('/')
+  const file = await repository.file(params.path)
+  const name = file?.package ?? packageAt(folder.slice(0, Math.max(0, slash)))
   await changePackage(call, name, async () => {
-    const { versions } = await versionsAt(repository, params.path)
-    const gone = versions.map((version): Step => ({ kind: 'remove', package: name, version }))
-    return { steps: [...gone, ...(await forgetPlugin(repository, name, versions))] }
+    const steps = await (file ? fileSteps(repository, file) : folderSteps(repository, name, folder.slice(slash + 1)))
+    if (steps.length === 0) throw new RegistryError('missing', `There is no ${params.path} in ${repository.key}`)
+    return { steps }
   })
   return empty(204)
 }
 
-/** Throws `missing`. */
-async function versionsAt(repository: Repository, path: string): Promise<{ name: string; versions: string[] }> {
-  const file = await repository.file(path)
-  if (file) return { name: file.package, versions: [file.version] }
-  const folder = path.replace(/\/$/, '')
-  const slash = folder.lastIndexOf('/')
-  const [name, base] = [packageAt(folder.slice(0, Math.max(0, slash))), folder.slice(slash + 1)]
+async function fileSteps(repository: Repository, { package: name, version, path }: FileRecord): Promise<Step[]> {
+  const known = await repository.version(name, version)
+  if (!known?.files.some((one) => one.path === path)) return []
+  if (known.files.every((one) => one.path === path || isAttachment(one)))
+    return versionSteps(repository, name, [version])
+  const withdrawn: Step = { kind: 'withdraw', package: name, version, path }
+  if (artifactAt(path)?.rest !== '.pom') return [withdrawn]
+  return [withdrawn, { kind: 'amend', package: name, version, meta: withoutPom(known.meta) }]
+}
+
+async function folderSteps(repository: Repository, name: string, base: string): Promise<Step[]> {
   const versions: string[] = []
   for await (const { version, meta } of repository.versions(name))
     if (readEntry(meta)?.base === base) versions.push(version)
-  if (versions.length === 0) throw new RegistryError('missing', `There is no ${path} in ${repository.key}`)
-  return { name, versions }
+  return versions.length === 0 ? [] : versionSteps(repository, name, versions)
+}
+
+async function versionSteps(repository: Repository, name: string, versions: string[]): Promise<Step[]> {
+  const gone = versions.map((version): Step => ({ kind: 'remove', package: name, version }))
+  return [...gone, ...(await forgetPlugin(repository, name, versions))]
 }
 
 export function removedWith(repository: PackageRecords, file: FileRecord): Promise<Step[]> {

@@ -17,19 +17,24 @@ const [OPEN_OBJECT, CLOSE_OBJECT, OPEN_ARRAY, CLOSE_ARRAY] = [0x7b, 0x7d, 0x5b, 
 const MAX_DEPTH = 32
 const NONE = -1
 
-/** `most`: the limit in bytes for a row. Throws `invalid`, also for an object with members but none of the tables, and `too_large`. */
+/**
+ * `most`: the limit in bytes for a row. `lists`: members that are arrays of strings, each of which is a row. Throws `invalid`, also for an
+ * object with members but none of the tables, and `too_large`.
+ */
 export async function* rowsOf(
   document: AsyncIterable<Uint8Array>,
   tables: readonly string[],
   most: number,
+  lists: readonly string[] = [],
 ): AsyncGenerator<JsonRow[], void, undefined> {
-  const cutter = new RowCutter(tables, most)
+  const cutter = new RowCutter(tables, most, lists)
   for await (const chunk of document) yield cutter.cut(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length))
   cutter.end()
 }
 
 class RowCutter {
   readonly #tables: readonly string[]
+  readonly #lists: readonly string[]
   readonly #most: number
   #depth = 0
   #isBegun = false
@@ -43,8 +48,9 @@ class RowCutter {
   /** The beginning of a row or a word that goes on in the next chunk. */
   #begun: Buffer | undefined
 
-  constructor(tables: readonly string[], most: number) {
+  constructor(tables: readonly string[], most: number, lists: readonly string[]) {
     this.#tables = tables
+    this.#lists = lists
     this.#most = most
   }
 
@@ -90,8 +96,8 @@ class RowCutter {
   #open(bracket: number): void {
     this.#isBegun = true
     if (++this.#depth > MAX_DEPTH) throw broken(`is nested deeper than ${MAX_DEPTH} levels`)
-    if (this.#depth !== 2 || bracket !== OPEN_OBJECT) return
-    this.#table = this.#tables.find((table) => table === this.#word)
+    if (this.#depth !== 2) return
+    this.#table = (bracket === OPEN_OBJECT ? this.#tables : this.#lists).find((table) => table === this.#word)
     this.#hasTable ||= this.#table !== undefined
   }
 

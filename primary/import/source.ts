@@ -168,7 +168,7 @@ export interface SourceItem {
   publishedAt?: string | undefined
   /** The content type of an OCI manifest. Default: as the manifest says. */
   mediaType?: string | undefined
-  /** JSON text of the version's entry in the source's index: a line of a Cargo index, a version of an npm packument. */
+  /** JSON text of the version's entry in the source's index: a line of a Cargo index, a version of an npm packument, a conda record. */
   entry?: string | undefined
   /** JSON text of the attestations that the source's API has for the file (npm, PyPI). */
   attestations?: string | undefined

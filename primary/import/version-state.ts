@@ -1,4 +1,4 @@
-/** Follows what can change about a version at the source: tags, properties, deprecation and yank. Repeating it changes nothing. */
+/** Follows what can change about a version at the source: its entry, tags, properties, deprecation and yank. Repeating it changes nothing. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
@@ -24,7 +24,7 @@ export async function followState(
   const { support } = destination
   const session = destination.session()
   const { meta = '' } = (await destination.repository.version(file.package, file.version)) ?? {}
-  await followProperties(destination, session, change)
+  await followEntry(destination, session, change)
   if (support.checkTag) await followTags(destination, session, change)
   if (support.deprecate && now.deprecated !== before?.deprecated)
     await session.send(support.deprecate(file, now.deprecated))
@@ -35,17 +35,22 @@ export async function followState(
   return { notes, lacksTag: session.ledger.hasKeptTag }
 }
 
-async function followProperties(
+/** Properties are a part of the entry. */
+async function followEntry(
   { repository, support }: Destination,
   { commit }: ImportSession,
-  { file: { package: name, version }, before, now }: StateChange,
+  { file, before, now }: StateChange,
 ): Promise<void> {
+  const { package: name, version } = file
   const dropped = Object.keys(propertiesOf(before, support)).map((property) => [property, null])
   const changes = { ...Object.fromEntries(dropped), ...propertiesOf(now, support) }
-  if (Object.keys(changes).length === 0) return
+  const hasProperties = Object.keys(changes).length > 0
+  const entry = support.followEntry && now.entry
+  if (!hasProperties && entry === undefined) return
   const last = (await repository.package(name))?.last ?? 0
   const present = (await repository.version(name, version))?.meta ?? ''
-  const meta = withProperties(present, changes)
+  const followed = (entry && support.followEntry?.(present, file, entry)) || present
+  const meta = hasProperties ? withProperties(followed, changes) : followed
   if (meta !== present) await commit([{ kind: 'amend', package: name, version, meta }], { package: name, last })
 }
 

@@ -68,6 +68,12 @@ export interface ImportSupport {
   deprecate?(file: FileRecord, message: string | undefined): ClientRequest
   /** Yanks a version, or takes that back after its file was published again. Absent: it becomes a property. */
   yank?(file: FileRecord, reason: string | undefined): ClientRequest | undefined
+  /**
+   * For formats whose indexes may correct what a package says: the entry of the file's version with what the source's index has for the file
+   * (`ImportedItem.entry`). Must return `meta` itself if nothing differs, which is what `cairn import verify` checks. Absent: an entry
+   * counts only when its file is published.
+   */
+  followEntry?(meta: string, file: FileRecord, entry: string): string
   /** Removes a file that the source has deleted. `isLast`: the source has no other file of its version. Default: the version goes then. */
   remove?(file: FileRecord, item: ImportedItem, isLast: boolean): ClientRequest | undefined
   /** Default: each file is published and removed by itself. */

@@ -36,6 +36,8 @@ export type CopiedFiles = (group: string) => Promise<Pick<InventoryFile, 'path' 
 
 export interface InventoryRequest {
   method?: 'HEAD'
+  /** With HEAD: the request asks whether a document exists. Default: it asks for the date of a file, which verification leaves out. */
+  isProbe?: true
   headers?: Record<string, string>
   /** What a token is for, where the registry demands one for each package. */
   subject?: string

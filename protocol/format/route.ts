@@ -100,7 +100,8 @@ export interface RouteCall<P = Record<string, string>> {
   /**
    * Asks every upstream behind the repository a question that only an upstream can answer. The results are in the order of the members;
    * without upstreams there are none. `names`: packages that the question is about; `consult` receives those that the upstream may be
-   * told. Throws `unavailable` when an upstream cannot be asked. Only for routes with `asksUpstreams`.
+   * told. Throws `unavailable` when an upstream cannot be asked. Only for routes with `asksUpstreams`, and for `ask` routes, which a
+   * node passes to the primary once their handler has called this.
    */
   consult<T>(names: readonly string[], consult: Consult<T>): Promise<T[]>
 }

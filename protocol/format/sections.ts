@@ -29,6 +29,11 @@ export interface OutlinedPackage {
 export interface SectionSupport {
   /** The section that all clients read. It is fetched when somebody asks about a package without naming a section. */
   readonly common: string
+  /**
+   * Every section that an upstream can have. A virtual repository reads them all before it lets a later upstream answer for a name. Default:
+   * those that clients have asked for.
+   */
+  readonly all?: readonly string[]
   /** The section whose index would name the file. */
   sectionOf(path: string): string | undefined
   /** The paths at which an upstream may have the index, in order of preference. Their endings tell the compression. */

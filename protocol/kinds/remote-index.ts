@@ -101,6 +101,12 @@ export class RemoteIndex {
     return Promise.resolve(known).then(() => this.#refuseUnscreened(name, one))
   }
 
+  async readAllSections(): Promise<void> {
+    const { all = [] } = this.#parts?.upstream.listing?.sections ?? {}
+    await Promise.all(all.map((section) => this.refreshIfOld(section)))
+    await this.sections?.requireDirectories()
+  }
+
   /** A request that began before the repository got its first validator has rules that ignore reviews, but its lookup can bring one. */
   async #refuseUnscreened(name: string, reference: string): Promise<void> {
     if (!this.#predatesReviews) return

@@ -45,6 +45,7 @@ const NOWHERE: RepositoryOrigin = {
 export class RemoteRepository extends RecordedRepository {
   readonly identify: SingleRepository['identify']
   readonly askDates: SingleRepository['askDates']
+  readonly readAllSections: SingleRepository['readAllSections']
   readonly licenceOf: SingleRepository['licenceOf']
   readonly #parts: RemoteParts | undefined
   readonly #nameOf: Grammar['name']
@@ -78,6 +79,7 @@ export class RemoteRepository extends RecordedRepository {
     this.identify = plain ? plain.identify : parts?.upstream.identify && ((file, path) => this.#identify(file, path))
     this.licenceOf = parts?.upstream.factsIn && ((file, isReserved) => this.#licenceOf(file, isReserved))
     this.askDates = this.#parts?.origin.askDates && ((name, path) => this.#askDates(name, path))
+    this.readAllSections = this.#index.sections && (() => this.#index.readAllSections())
     this.#dateQuestions = plain ? plain.#dateQuestions : new DateQuestions(parts?.nowMs ?? (() => 0))
   }
 

@@ -189,6 +189,10 @@ export class RestrictedRepository implements SingleRepository, MemberRestriction
     return this.whole.identify
   }
 
+  get readAllSections(): SingleRepository['readAllSections'] {
+    return this.whole.readAllSections
+  }
+
   freshness(name: string, reference?: string): UpstreamFreshness | undefined {
     return this.#hides(name) ? undefined : this.whole.freshness?.(name, reference)
   }

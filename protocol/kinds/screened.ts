@@ -251,6 +251,10 @@ export class ScreenedRepository implements SingleRepository {
     return this.#inner.identify
   }
 
+  get readAllSections(): SingleRepository['readAllSections'] {
+    return this.#inner.readAllSections
+  }
+
   get askDates(): SingleRepository['askDates'] {
     return this.#inner.askDates
   }

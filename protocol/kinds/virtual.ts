@@ -158,13 +158,22 @@ export class VirtualRepository implements Repository {
     const results: T[] = []
     for (const member of this.#remote) {
       if (this.#leftOut.includes(member)) break
-      const found = await find(member).catch((error: unknown) => {
+      const found = await this.#inAnySection(member, find).catch((error: unknown) => {
         if (results.length === 0 || !isOutage(error)) throw error
       })
       if (found !== undefined) results.push(found)
       if (results.length > 0 && !this.record.mergesUpstreams) break
     }
     return results
+  }
+
+  /** Before a later upstream may answer for a name, this one must lack it in all its sections, also in those that nobody has asked for. */
+  async #inAnySection<T>(member: Repository, find: Find<T>): Promise<T | undefined> {
+    const found = await find(member)
+    const isPassedOver = found === undefined && !this.record.mergesUpstreams && member !== this.#remote.at(-1)
+    if (!isPassedOver || !member.readAllSections) return found
+    await member.readAllSections()
+    return find(member)
   }
 
   freshness(name: string, reference?: string): UpstreamFreshness | undefined {
@@ -384,7 +393,7 @@ export class VirtualRepository implements Repository {
       }
       // The first remote member that has the package provides all of it.
       const isMerged = this.record.mergesUpstreams || this.#parts.merges(name)
-      if (!isMerged && (await member.package(name))) return undefined
+      if (!isMerged && (await this.#inAnySection(member, (one) => one.package(name)))) return undefined
     }
     return undefined
   }
@@ -407,7 +416,7 @@ export class VirtualRepository implements Repository {
     if (local.length > 0) return (await first(local, find))?.found
     if (await this.#isHidden(name)) return undefined
     for (const member of this.#remote) {
-      const found = await find(member)
+      const found = await this.#inAnySection(member, find)
       // The package was published here while the upstream was asked.
       if (await this.#isOurs(name)) return this.#lookUp(name, find)
       if (found !== undefined) return found

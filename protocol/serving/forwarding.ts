@@ -14,6 +14,7 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import { ReplayableStream } from '../runtime/replayable.js'
 import { asPending } from './pending-reply.js'
 import type { RequestTarget } from './resolver.js'
+import { isIncomplete } from './upstream-questions.js'
 
 /** The primary as a node's registry uses it. */
 export interface PrimaryForwarder {
@@ -87,7 +88,10 @@ export class Forwarding {
       return isQuestion ? thereOrHere(request, subject, primary, here) : primary.forward(request, subject)
     }
     if (!isKnown) return this.send(request)
-    if (!route.writes) return here(request)
+    if (!route.writes) {
+      const mayNeedUpstream = route.method === 'POST' && primary.reachable && this.#hasUpstream(record)
+      return mayNeedUpstream ? hereUnlessIncomplete(request, subject, primary, here) : here(request)
+    }
     const publish: Answer = async (asked) => {
       const reply = await here(asked)
       const isListedLater = target.format.indexSets !== undefined && !primary.reachable
@@ -136,6 +140,24 @@ async function thereOrHere(
     if (!(error instanceof RegistryError) || error.kind !== 'unavailable' || !body.canReplay) throw error
     return here(again())
   }
+}
+
+/** A query that this node can answer from what it holds does not cross the line. The primary answers one that turns out to need an upstream. */
+async function hereUnlessIncomplete(
+  request: HttpRequest,
+  subject: ChangeSubject,
+  primary: PrimaryForwarder,
+  here: Answer,
+): Promise<Reply> {
+  const body = new ReplayableStream(request.body, REPLAYED_BYTES)
+  const again = (): HttpRequest => ({ ...withRequestView(request), body: body.read() })
+  try {
+    const reply = await here(again())
+    if (!isIncomplete(reply) || !body.canReplay) return reply
+  } catch (error) {
+    if (!(error instanceof RegistryError) || error.code !== 'cut_off' || !body.canReplay) throw error
+  }
+  return thereOrHere(again(), subject, primary, here)
 }
 
 /** The package's name stands in the body: this node reads it, and forwards the request if the name is not its own to publish. */

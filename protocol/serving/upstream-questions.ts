@@ -88,10 +88,15 @@ export async function consultUpstreams<T>(
   }
 }
 
+const INCOMPLETE = '299 - "This answer lacks that of an upstream, which cannot be asked"'
+
 /** For a reply that was made although an upstream could not be asked. A warning of the handler itself is kept. */
 export function asIncomplete(reply: Reply): Reply {
-  const warning = '299 - "This answer lacks that of an upstream, which cannot be asked"'
-  return { ...reply, headers: { warning, ...reply.headers } }
+  return { ...reply, headers: { warning: INCOMPLETE, ...reply.headers } }
+}
+
+export function isIncomplete({ headers }: Reply): boolean {
+  return headers?.warning === INCOMPLETE
 }
 
 /** Clients ask such questions by the way. Some would wait for as long as Retry-After says before they go on with an installation. */

@@ -13,7 +13,7 @@ import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { admittingFleet } from '../primary/packages/admission/admitting-fleet.js'
 import { batchOf, lfsPath, lfsPost, pointerOf } from '../support/lfs-object.js'
 import { access, grant, MemoryFleet, type Send, user } from '../support/memory-fleet.js'
-import { bytes, scriptedUpstream } from '../support/upstream.js'
+import { bytes, scriptedUpstream, status } from '../support/upstream.js'
 
 interface LockReply {
   status: number
@@ -205,6 +205,47 @@ describe('Git LFS', () => {
     assert.match(await fetched(lfsPath('a'), { error: { code: 404 } }), /^404 /)
     assert.match(await fetched(lfsPath('b'), { error: { code: 403, message: 'Over budget' } }), /^502 .*Over budget/)
     assert.match(await fetched(lfsPath('c'), at('no address')), /^502 /)
+  })
+
+  it('a batch offers only objects that are stored or that the upstream has, and asks the upstream once', async (t) => {
+    const host = await scriptedUpstream(bytes(Buffer.from('moss')))
+    t.after(() => {
+      fleet.cutOff = false
+      return host.close()
+    })
+    const objects = [
+      { ...pointerOf('moss'), actions: { download: { href: host.url } } },
+      { ...pointerOf('fern'), error: { code: 404, message: 'Object does not exist' } },
+    ]
+    host.answer('/hill/objects/batch', (_, reply) => {
+      reply.end(JSON.stringify({ objects: host.asked.length === 4 ? objects.slice(0, 1) : objects }))
+    })
+    await fleet.repository('source', 'gitlfs', { type: 'remote', upstream: host.url })
+    await fleet.repository('front', 'gitlfs', { type: 'virtual', members: ['open', 'source'] })
+    await push('open/hill', 'reed')
+    const download = (key: string, ...contents: string[]) => batch(bob, `${key}/hill`, 'download', ...contents)
+    assert.deepEqual(await download('source', 'moss', 'fern'), ['download', 404])
+    assert.deepEqual(await download('front', 'moss', 'fern', 'reed'), ['download', 404, 'download'])
+    assert.deepEqual(await download('front', 'moss', 'unmentioned'), ['download', 502])
+    assert.equal(host.asked.length, 3)
+    assert.equal(await (await bob(`/repository/source/hill/${lfsPath('moss')}`)).text(), 'moss')
+
+    host.answer('/hill/objects/batch', status(503))
+    for (const isCutOff of [false, true]) {
+      fleet.cutOff = isCutOff
+      for (const key of ['source', 'front']) {
+        assert.equal(await download(key, 'fern'), 503)
+        assert.deepEqual(await download(key, 'moss', 'fern'), ['download', 503])
+      }
+    }
+  })
+
+  it('a batch does not offer an object whose bytes the primary has lost', async () => {
+    await fleet.repository('over', 'gitlfs', { type: 'virtual', members: ['open'] })
+    await push('open', 'gone')
+    await fleet.blobs.delete(pointerOf('gone').oid as Digest)
+    for (const key of ['open', 'over'])
+      assert.deepEqual(await batch(fleet.client('primary'), key, 'download', 'gone'), [404])
   })
 
   it('a rule that can match no object of Git LFS is refused', () => {

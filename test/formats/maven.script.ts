@@ -170,14 +170,16 @@ export const mavenScript: Script = {
       run: async (place) => stored(place, '/org/matrix/plugins/7/plugins-7.pom', pom('org.matrix', 'plugins', '7')),
     },
     {
-      name: 'removes a version with all its files, and accepts only the same bytes again',
+      name: 'removes a version file by file, and accepts only the same bytes again',
       run: async (place) => {
         const path = `${APP}/9.0/app-9.0`
         await stored(place, `${path}.jar`, content)
         await stored(place, `${path}.pom`, pom('org.matrix', 'app', '9.0'))
-        assert.equal((await send(place, `${path}.jar`, { method: 'DELETE' })).status, 204)
-        for (const extension of ['jar', 'pom'])
-          assert.equal((await read(place, `${path}.${extension}`, 'writeTo')).status, 404)
+        for (const file of [`${path}.jar`, `${path}.pom`]) {
+          assert.equal((await read(place, file, 'writeTo')).status, 200)
+          assert.equal((await send(place, file, { method: 'DELETE' })).status, 204)
+          assert.equal((await read(place, file, 'writeTo')).status, 404)
+        }
         assert.equal((await send(place, `${path}.jar`, { method: 'DELETE' })).status, 404)
         assert.equal((await put(place, `${path}.jar`, 'other')).status, 409)
       },

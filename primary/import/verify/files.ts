@@ -102,6 +102,23 @@ async function compareItem(files: ComparedFiles, item: SourceItem): Promise<void
   const file = named ?? markSeen(files, await fileByDigest(files, item, digest))
   findings.counts.files++
   await compareServed(files, item, digest, file)
+  if (file) await compareEntry(files, item, file)
+}
+
+/** For formats whose indexes may correct what a package says. */
+async function compareEntry(
+  { run, pair }: ComparedFiles,
+  { path, entry }: SourceItem,
+  file: FileRecord,
+): Promise<void> {
+  const { support, record, place, bases, once } = pair
+  if (!support.followEntry || entry === undefined) return
+  // With an old address, the index is counted when it is compared as a whole.
+  if (!bases && once.add(`entries ${path.slice(0, -fileNameOf(path).length)}`)) run.findings.counts.indexes++
+  const { meta = '' } = (await run.parts.metadata.version(record.scope, file.package, file.version)) ?? {}
+  if (support.followEntry(meta, file, entry) === meta) return
+  const message = `Cairn's index has another entry for the file than the source's, which says ${entry.slice(0, 300)}`
+  await run.findings.difference('index', { ...place, path }, message)
 }
 
 async function compareServed(
@@ -225,7 +242,8 @@ function listedDigest({ digests = {} }: SourceItem, file: FileRecord | undefined
 
 function noteIndexSet({ pair, fronts }: ComparedFiles, item: SourceItem): void {
   const { inventoryFolder = () => '' } = pair.support
-  const folder = pair.format.upstream?.indexSets && inventoryFolder(item)
+  const { indexSets, listing } = pair.format.upstream ?? {}
+  const folder = (indexSets ?? listing?.sections) && inventoryFolder(item)
   if (folder !== undefined) for (const { setFolders } of [pair, ...fronts]) setFolders.add(folder)
 }
 

@@ -122,10 +122,13 @@ export async function readWith<T>(
   read: (registry: OtherRegistry) => Promise<T | undefined>,
 ): Promise<SideAnswer<T>> {
   let lastStatus = 200
-  const document = async (address: string | URL, request: InventoryRequest = {}) => {
+  const document = async (address: string | URL, { method, isProbe, ...request }: InventoryRequest = {}) => {
     // Inventories ask for the date of each file, which is not compared.
-    if (request.method === 'HEAD') return undefined
-    const whole = async (reply: UpstreamReply) => ({ ...reply, body: await readDocument(reply, DOCUMENT_BYTES) })
+    if (method === 'HEAD' && !isProbe) return undefined
+    const whole = async (reply: UpstreamReply) => {
+      if (isProbe) await discard(reply)
+      return { ...reply, body: isProbe ? Buffer.alloc(0) : await readDocument(reply, DOCUMENT_BYTES) }
+    }
     const { status, value } = await side(new URL(address, url), { subject, ...request }, whole)
     lastStatus = status
     return value

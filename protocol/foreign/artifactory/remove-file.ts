@@ -14,7 +14,7 @@ export async function removeFile(call: RepositoryCall, route: FormatRoute, targe
   call.onCommit = async (steps) => {
     for (const step of steps) {
       const paths = await pathsRemovedBy(call, step)
-      // Other clients rely on removing a whole version by naming one of its files.
+      // Some formats remove the parts of a package together with it, such as the sources of a .dsc file.
       if (isJf(call) && paths.includes(path)) refuseOtherFiles(path, paths)
       if (!target.through) continue
       for (const removed of paths) {

@@ -16,11 +16,14 @@ export async function mergedOutline(
   { members, hidden, merges }: OutlinedMembers,
   section: string,
 ): Promise<Outline> {
+  const upstreams = members.filter(({ record }) => record.type !== 'local')
+  // A name in any section of an upstream keeps it from the later ones, whichever sections clients have asked for so far.
+  if (!mergesUpstreams) await Promise.all(upstreams.slice(0, -1).map((member) => member.readAllSections?.()))
   const read = (all: readonly Repository[]) =>
     Promise.all(all.map(async (member) => ({ key: member.key, ...(await member.outline(section)) })))
   const [local, remote, unread] = await Promise.all([
     read(members.filter(({ record }) => record.type === 'local')),
-    read(members.filter(({ record }) => record.type !== 'local')),
+    read(upstreams),
     read(hidden),
   ])
   const providing = (name: string): Outline[] => {

@@ -94,6 +94,12 @@ export class RemoteSections {
     }
   }
 
+  /** Throws `unavailable` at a node that is cut off and cannot tell the names in every section. */
+  async requireDirectories(): Promise<void> {
+    const rows = await this.#currentRows()
+    await Promise.all([...rows.keys()].map((section) => this.#packages(section, rows)))
+  }
+
   /** undefined: no section has the package. */
   async stamp(name: string): Promise<string | undefined> {
     const places = await this.#placesOf(name)

@@ -161,6 +161,22 @@ describe('a hosted Maven repository', () => {
     assert.equal((await ann(at('one', 'g/a/maven-metadata.xml'))).status, 404)
   })
 
+  it('removes only the file that a delete names, and stops listing a version without its POM', async () => {
+    const { ann } = await setting()
+    const path = (rest: string) => at('one', `g/a/1.0/a-1.0${rest}`)
+    const suffixes = ['.pom', '.jar', '-sources.jar']
+    const statuses = () => Promise.all(suffixes.map(async (rest) => (await ann(path(rest))).status))
+    const isListed = async () => (await ann(at('one', 'g/a/maven-metadata.xml'))).ok
+    for (const rest of suffixes) await stores(ann, path(rest), pom('g', 'a', '1.0'))
+    assert.equal((await ann(path('-sources.jar'), { method: 'DELETE' })).status, 204)
+    assert.deepEqual([await statuses(), await isListed()], [[200, 200, 404], true])
+    assert.equal((await ann(path('.pom'), { method: 'DELETE' })).status, 204)
+    assert.deepEqual([await statuses(), await isListed()], [[404, 200, 404], false])
+    await stores(ann, path('-sources.jar'), 'other sources', 409)
+    await stores(ann, path('.pom'), pom('g', 'a', '1.0'))
+    assert.equal(await isListed(), true)
+  })
+
   it('accepts a deleted release again with the same files and new signatures', async () => {
     const { ann } = await setting()
     const path = (rest: string) => at('one', `g/a/1.0/a-1.0${rest}`)

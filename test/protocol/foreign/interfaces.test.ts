@@ -206,14 +206,14 @@ describe('the interfaces of Artifactory and Nexus', () => {
     assert.deepEqual(await names({ repo: 'scratch', $or: [{ path: 'top' }, { name: 'top2' }] }), ['top2'])
   })
 
-  it('jf cannot remove a whole version by deleting one of its files, but other clients can', async () => {
+  it('deleting one Maven file leaves the other files of its version, with jf as with curl', async () => {
     const sources = jar('pair', '1', '-sources.jar')
     for (const path of [jar('pair', '1'), sources, jar('pair', '2')]) await put(`/artifactory/maven2/${path}`, path)
     const remove = (path: string, client: string) =>
       status(`/artifactory/maven2/${path}`, 'admin', { method: 'DELETE', headers: { 'user-agent': client } })
-    assert.equal(await remove(sources, 'jfrog-cli-go/2.94.0'), 400)
+    assert.equal(await remove(sources, 'jfrog-cli-go/2.94.0'), 204)
     assert.equal(await remove(jar('pair', '2'), 'jfrog-cli-go/2.94.0'), 204)
-    assert.equal(await remove(sources, 'curl/8.0.0'), 204)
+    assert.equal(await remove(jar('pair', '1'), 'curl/8.0.0'), 204)
   })
 
   it('the upload of a package file needs the right to publish that package, and the checksum that it states', async () => {

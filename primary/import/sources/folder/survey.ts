@@ -8,6 +8,7 @@ import { lru } from '../../../../protocol/runtime/lru.js'
 import type { SourceItem } from '../../source.js'
 import { aptItems, suitesIn } from './apt-tree.js'
 import { type RecognizedArchive, recognizeApk, recognizeTar, recognizeZip } from './archives.js'
+import { condaIndexIn, condaItems, isCondaPackage } from './conda-subdir.js'
 import { type FoundFile, itemOf } from './found-file.js'
 import { LAYOUT_FILES, layoutItems } from './image-layout.js'
 import { lfsItemPath } from './lfs-store.js'
@@ -58,6 +59,11 @@ export class FolderSurvey {
       if (model !== undefined) {
         yield* cachedFiles(tree, folder, model)
         folder.folders = []
+      }
+      const repodata = condaIndexIn(folder)
+      if (repodata) {
+        yield* inLayout('conda', folder, condaItems(tree, repodata, folder))
+        folder.files = folder.files.filter((file) => !isCondaPackage(file))
       }
       const suites = await suitesIn(tree, folder)
       if (suites.length > 0) {

@@ -8,6 +8,7 @@ import { ARCHITECTURES, INDEX, NOARCH } from '../../../../formats/alpine/name.js
 import { offers } from '../../../../formats/alpine/upstream.js'
 import { indexReader, readBuild } from '../../../../formats/conda/index-reader.js'
 import { SUBDIRS } from '../../../../formats/conda/name.js'
+import { entryOf } from '../../../../formats/conda/source-records.js'
 import { optionList } from '../../../../formats/text/inventory.js'
 import { entriesOfList } from '../../../../protocol/catalogue/list-entries.js'
 import type { OtherRegistry } from '../../../../protocol/format/inventory.js'
@@ -20,7 +21,10 @@ import { allOf, urlPath } from '../product/api.js'
 interface PlatformIndexes {
   /** What both the API and the indexes tell about a file. */
   keyOf(upload: SourceItem): string
-  listed(registry: OtherRegistry, uploads: readonly SourceItem[]): AsyncIterable<{ key: string; path: string }>
+  listed(
+    registry: OtherRegistry,
+    uploads: readonly SourceItem[],
+  ): AsyncIterable<{ key: string; path: string; entry?: string | undefined }>
   refusal: string
 }
 
@@ -54,8 +58,10 @@ const CONDA: PlatformIndexes = {
       for (const channel of channels) {
         const index = await registry.document(urlPath(`${channel}${subdir}/repodata.json`))
         for await (const entries of index ? indexReader.entries(singleChunk(index.body), () => undefined) : [])
-          for (const { file, promised } of entries.flatMap((entry) => readBuild(entry) ?? []))
-            yield { key: `${channel}${file} ${promised.sha256}`, path: `${channel}${subdir}/${file}` }
+          for (const build of entries.flatMap((entry) => readBuild(entry) ?? [])) {
+            const key = `${channel}${build.file} ${build.promised.sha256}`
+            yield { key, path: `${channel}${subdir}/${build.file}`, entry: entryOf(build) }
+          }
       }
   },
   refusal: 'The index of no platform that Cairn knows lists it',
@@ -72,14 +78,14 @@ export async function* locatedByPlatform(
   const sought = new Map<string, { alike: SourceItem[]; found: number }>()
   for (const upload of uploads)
     sought.set(keyOf(upload), { alike: [...(sought.get(keyOf(upload))?.alike ?? []), upload], found: 0 })
-  for await (const { key, path } of listed(otherRegistry(place, new URL(root, place.url)), uploads)) {
+  for await (const { key, path, entry } of listed(otherRegistry(place, new URL(root, place.url)), uploads)) {
     const group = sought.get(key)
     // A package that was deleted in Gitea's web interface stays in its indexes.
     if (!group) continue
     const sums = [...new Set(group.alike.map(({ digests }) => digests?.sha256))].sort()
     // Builds for two architectures may have the same name and size. Which digest belongs to which is unknown then.
     const unsure = sums.length > 1 && { digests: undefined, revision: sums.join() }
-    yield { ...group.alike[0], ...unsure, path, location: root + urlPath(path) }
+    yield { ...group.alike[0], ...unsure, path, entry, location: root + urlPath(path) }
     if (++group.found === group.alike.length) sought.delete(key)
     if (sought.size === 0) return
   }

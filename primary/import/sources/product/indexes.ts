@@ -4,6 +4,8 @@ import { LRUCache } from 'lru-cache'
 import { z } from 'zod'
 import { indexPath } from '../../../../formats/cargo/name.js'
 import { formats } from '../../../../formats/index.js'
+import { normalName } from '../../../../formats/pypi/name.js'
+import { parsePage } from '../../../../formats/pypi/upstream-page.js'
 import { eachOf, unreadFile } from '../../../../formats/text/inventory.js'
 import { pace } from '../../../../protocol/reading/pace.js'
 import { jsonIn, longJsonIn } from '../../../../protocol/runtime/json-in.js'
@@ -11,6 +13,7 @@ import type { SourceAddress, SourceItem } from '../../source.js'
 import { refusalOf } from '../../source-http.js'
 import { otherRegistry } from '../own-protocol.js'
 import { maybe } from './api.js'
+import { withChannelRecords } from './channels.js'
 
 type VersionFacts = Partial<SourceItem>
 /** The keys are the names of the versions' files. */
@@ -29,7 +32,7 @@ const crateLine = z.object({ name: z.string(), vers: z.string(), yanked: z.boole
 
 const INDEXES: Record<
   string,
-  { nameIn: RegExp; at(name: string): string; read(body: Buffer, name: string): Promise<PackageFacts> }
+  { nameIn: RegExp; at(name: string): string; read(body: Buffer, name: string, url: URL): Promise<PackageFacts> }
 > = {
   npm: {
     nameIn: /^((?:@[^/]+\/)?[^/]+)\/-\//,
@@ -37,6 +40,8 @@ const INDEXES: Record<
     read: npmFacts,
   },
   cargo: { nameIn: /(?<![\w-])([\w-]+?)-\d+\.\d+\.\d[^/]{0,255}\.crate$/, at: indexPath, read: cargoFacts },
+  // This is the layout of Nexus. Artifactory marks yanked files with a property.
+  pypi: { nameIn: /^packages\/([\w.-]+)\//, at: (name) => `simple/${normalName(name)}/`, read: pypiFacts },
 }
 
 /** `root`: the address of the repository's index. The files of a package without an index are passed on unchanged. */
@@ -46,6 +51,7 @@ export function withIndexFacts(
   root: string,
   items: AsyncIterable<SourceItem>,
 ): AsyncIterable<SourceItem> {
+  if (format === 'conda') return withChannelRecords(http, root, items)
   const index = INDEXES[format]
   if (!index) return items
   const known = new LRUCache<string, { facts?: PackageFacts; refusal?: string | undefined; bytes: number }>({
@@ -57,7 +63,7 @@ export function withIndexFacts(
         const reply = await http.get(root + index.at(name))
         if (reply.status !== 200 && reply.status !== 404) throw refusalOf(reply)
         return {
-          facts: reply.status === 200 ? await index.read(reply.body, name) : new Map(),
+          facts: reply.status === 200 ? await index.read(reply.body, name, reply.url) : new Map(),
           bytes: reply.body.length,
         }
       } catch (error) {
@@ -126,4 +132,9 @@ async function cargoFacts(body: Buffer): Promise<PackageFacts> {
       facts.set(`${line.name}-${line.vers}.crate`.toLowerCase(), { entry, yanked: line.yanked ? '' : undefined })
   }
   return facts
+}
+
+async function pypiFacts(body: Buffer, name: string, url: URL): Promise<PackageFacts> {
+  const { links } = parsePage(normalName(name), body, url)
+  return new Map(links.map(({ file, yanked }) => [file.toLowerCase(), { yanked }]))
 }

@@ -1,0 +1,99 @@
+/**
+ * Ivy, sbt and old versions of Maven send the files of a snapshot without a build, in any order, and say nowhere when a publish begins or
+ * ends. A file joins the newest build, unless that has other bytes under its name. It then begins the next build, which takes over the files
+ * that were sent before it in the same publish, the POM and the main file. Readers therefore get what was sent last, all from one build.
+ *
+ * The entry notes when each file was last sent, and the longest pause tells where the publish began. Without a clear pause, all files are
+ * taken over. That costs further builds if they turn out to have changed too, but never hides a file.
+ */
+import { isAttachment } from '../../protocol/format/attachment.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
+import type { Repository } from '../../protocol/repository.js'
+import { isMainFile, SIGNATURE } from './announced.js'
+import { readSendTimes, type SendTimes } from './entry.js'
+import { type ArtifactPath, artifactAt, buildVersion, isSnapshot, pathInBuild } from './layout.js'
+import { buildsOf } from './snapshot.js'
+
+export interface AssignedBuild {
+  at: ArtifactPath
+  sentAt: SendTimes
+  /** The build has taken the file over from the one before, and gets it from a client for the first time. */
+  isFirstSending?: boolean
+  /** Set if the file begins a build: the build before it, and its files under their new paths. */
+  inherited?: { from: VersionRecord; files: RecordedFile[] }
+}
+
+const LEAST_PAUSE_MS = 1000
+
+export function needsBuild({ base, version }: ArtifactPath): boolean {
+  return isSnapshot(base) && version === base
+}
+
+/** `isImported`: an import sends only the files that have changed at its source. */
+export async function assignBuild(
+  repository: Repository,
+  sent: ArtifactPath,
+  stored: StoredBlob,
+  { now, isImported }: { now: string; isImported: boolean },
+): Promise<AssignedBuild> {
+  const builds = await buildsOf(repository, sent.package, sent.base)
+  const inBuild = (version: string): ArtifactPath => ({ ...sent, version, path: pathInBuild(sent, version) })
+  const number = 1 + builds.reduce((most, { build }) => Math.max(most, build.number), 0)
+  const timestamp = `${now.slice(0, 10).replaceAll('-', '')}.${now.slice(11, 19).replaceAll(':', '')}`
+  const next = inBuild(buildVersion(sent.base, { timestamp, number }))
+  const nowMs = Date.parse(now)
+  const newest = builds[0]?.version
+  // The files of a rejected build must not come back in another one without being sent again.
+  if (!newest || newest.review?.state === 'rejected') return { at: next, sentAt: { [sent.rest]: nowMs } }
+  const files = filesOf(newest)
+  const before = {
+    ...Object.fromEntries(files.map(({ at }) => [at.rest, Date.parse(newest.publishedAt)])),
+    ...readSendTimes(newest.meta),
+  }
+  const sentAt = { ...before, [sent.rest]: nowMs }
+  const joined = inBuild(newest.version)
+  const there = files.find(({ file }) => file.path === joined.path)
+  if (!there || there.file.digest === stored.digest)
+    return { at: joined, sentAt, isFirstSending: (before[sent.rest] ?? 0) < Date.parse(newest.publishedAt) }
+  const beganMs = isImported ? Number.NEGATIVE_INFINITY : beginningOfPublish(before, sent.rest, nowMs)
+  const isTakenOver = (rest: string): boolean => (before[rest] ?? 0) >= beganMs || isNeededBeside(sent.rest, rest)
+  const kept = files.filter((one) => one !== there && isTakenOver(one.at.rest))
+  const copies = kept.map(({ at, file: { digest, size, root, hashes } }) => ({
+    path: pathInBuild(at, next.version),
+    digest,
+    size,
+    root,
+    hashes,
+  }))
+  const suffixes = new Set([sent.rest, ...kept.map(({ at }) => at.rest)])
+  return {
+    at: next,
+    sentAt: Object.fromEntries(Object.entries(sentAt).filter(([rest]) => suffixes.has(rest))),
+    inherited: { from: newest, files: copies },
+  }
+}
+
+function filesOf({ files }: VersionRecord): { at: ArtifactPath; file: RecordedFile }[] {
+  return files.flatMap((file) => {
+    const at = isAttachment(file) ? undefined : artifactAt(file.path)
+    return at && !('offered' in file) ? [{ at, file }] : []
+  })
+}
+
+/** A publish sends each file once, so it began after the file with this suffix was last sent. */
+function beginningOfPublish(before: SendTimes, rest: string, nowMs: number): number {
+  let previousMs = before[rest] ?? 0
+  let [beganMs, pauseMs] = [Number.NEGATIVE_INFINITY, LEAST_PAUSE_MS]
+  for (const ms of [...Object.values(before).filter((ms) => ms > previousMs), nowMs].sort((a, b) => a - b)) {
+    if (ms - previousMs > pauseMs) [beganMs, pauseMs] = [ms, ms - previousMs]
+    previousMs = ms
+  }
+  return beganMs
+}
+
+/** A script may send a single file, and its build must be usable all the same. Only a new POM waits for its main file (announced.ts). */
+function isNeededBeside(changed: string, other: string): boolean {
+  const unsigned = other.replace(SIGNATURE, '')
+  return changed !== '.pom' && unsigned !== changed && (unsigned === '.pom' || isMainFile(unsigned))
+}

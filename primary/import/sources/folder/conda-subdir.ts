@@ -1,0 +1,27 @@
+/** Lists the folder of one platform of a conda channel. Its index has corrected dependencies, and names the builds that were removed. */
+import { parseFileName } from '../../../../formats/conda/name.js'
+import { withRecords } from '../../../../formats/conda/source-records.js'
+import { unreadFile } from '../../../../formats/text/inventory.js'
+import { unpackStream } from '../../../../protocol/catalogue/unpack-list.js'
+import type { SourceItem } from '../../source.js'
+import { itemOf } from './found-file.js'
+import type { Tree, TreeFile, TreeFolder } from './tree.js'
+
+const INDEXES = ['repodata.json', 'repodata.json.zst', 'repodata.json.bz2']
+
+export function condaIndexIn({ files }: TreeFolder): TreeFile | undefined {
+  return INDEXES.flatMap((wanted) => files.filter(({ name, size }) => name === wanted && size > 0))[0]
+}
+
+export function isCondaPackage({ name }: TreeFile): boolean {
+  return parseFileName(name) !== undefined
+}
+
+export async function* condaItems(tree: Tree, index: TreeFile, folder: TreeFolder): AsyncIterable<SourceItem> {
+  const files = new Map(folder.files.filter(isCondaPackage).map((file) => [file.name, itemOf(file)]))
+  try {
+    yield* withRecords(unpackStream(index.name, tree.read(index.path)), files)
+  } catch (error) {
+    for (const item of files.values()) yield { ...item, ...unreadFile(error, item.path, item.path) }
+  }
+}

@@ -1,0 +1,31 @@
+/** Completes the conda packages in the tree of a product with the records of its indexes. Only the list of packages is kept in memory. */
+import { withRecords } from '../../../../formats/conda/source-records.js'
+import { unreadFile } from '../../../../formats/text/inventory.js'
+import { RegistryError } from '../../../../protocol/errors.js'
+import { fileNameOf } from '../../placed-item.js'
+import type { SourceItem } from '../../source.js'
+import type { SourceHttp } from '../../source-http.js'
+import { urlPath } from './api.js'
+
+/** The packages in a folder without an index are passed on unchanged. */
+export async function* withChannelRecords(
+  http: SourceHttp,
+  root: string,
+  items: AsyncIterable<SourceItem>,
+): AsyncIterable<SourceItem> {
+  const folders = new Map<string, Map<string, SourceItem>>()
+  for await (const item of items) {
+    const name = fileNameOf(item.path)
+    const folder = item.path.slice(0, -name.length)
+    if (item.refusal !== undefined) yield item
+    else folders.set(folder, (folders.get(folder) ?? new Map()).set(name, item))
+  }
+  for (const [folder, files] of folders) {
+    try {
+      yield* withRecords(http.bytes(root + urlPath(`${folder}repodata.json`)), files)
+    } catch (error) {
+      const isAbsent = error instanceof RegistryError && error.kind === 'missing'
+      for (const item of files.values()) yield isAbsent ? item : { ...item, ...unreadFile(error, item.path, item.path) }
+    }
+  }
+}
