@@ -4,18 +4,23 @@ import { pace } from '../../protocol/reading/pace.js'
 import { foldersOf } from './name.js'
 
 export const MOST_GITIGNORE_BYTES = 32 * 1024
-/** For one request, counted as in the worst case. */
-const MOST_COMPARISONS = 2e9
+/** For one request: about half a second. A thousand paths against the usual two hundred rules take a quarter of them. */
+const MOST_COMPARISONS = 50_000_000
 /** A set in brackets, an escaped character, or a plain one. */
 const TOKENS = /\[[^\]]{1,64}\]|\\?./gu
 
+/** One character of a glob: a plain one, or a set, to which `?` belongs, too. */
+type CharacterTest = string | { isNegated: boolean; ranges: (readonly [from: string, to: string])[] }
+type GlobToken = CharacterTest | typeof STAR
+type ComparisonBudget = Budget<'comparisons'>
+
+const STAR = Symbol('*')
+
 interface IgnoreRule {
-  /** In characters. */
-  length: number
   isException: boolean
   isForFolders: boolean
   /** The tokens of each segment. */
-  segments: string[][]
+  segments: GlobToken[][]
 }
 
 export function gitignore(text: string): (path: string) => Promise<boolean> {
@@ -27,9 +32,8 @@ export function gitignore(text: string): (path: string) => Promise<boolean> {
     const names = path.split('/').map((name) => Array.from(name))
     let isIgnored = false
     for (const rule of rules) {
-      budget.spend('comparisons', (1 + path.length) * rule.length)
       if (pace.isDue) await pace.rest()
-      if ((isFolder || !rule.isForFolders) && fitsPath(rule, names)) isIgnored = !rule.isException
+      if ((isFolder || !rule.isForFolders) && fitsPath(rule, names, budget)) isIgnored = !rule.isException
     }
     return isIgnored
   }
@@ -47,24 +51,40 @@ function ruleOf(line: string): IgnoreRule {
   const glob = line.replace(/^!|\/$/g, '').replace(/\/\*\*$/, '/**/*')
   const segments = (glob.includes('/') ? glob.replace(/^\//, '') : `**/${glob}`).split('/')
   return {
-    length: line.length,
     isException: line.startsWith('!'),
     isForFolders: line.endsWith('/'),
-    segments: segments.map((segment) => segment.match(TOKENS) ?? []),
+    segments: segments.map((segment) => (segment.match(TOKENS) ?? []).map(tokenOf)),
   }
 }
 
-function fitsPath({ segments }: IgnoreRule, names: readonly string[][]): boolean {
-  const isStar = (token: string) => token === '*'
-  const isAnyDepth = (tokens: string[]) => tokens.length === 2 && tokens.every(isStar)
-  return fits(segments, names, isAnyDepth, (tokens, name) => fits(tokens, name, isStar, fitsCharacter))
+function tokenOf(text: string): GlobToken {
+  if (text === '*') return STAR
+  if (text === '?') return { isNegated: true, ranges: [] }
+  if (!text.startsWith('[') || text === '[') return text.replace('\\', '')
+  const isNegated = /^\[[!^]/.test(text)
+  const ranges = [...text.slice(isNegated ? 2 : 1, -1).matchAll(/(.)(?:-(.))?/gu)]
+  return { isNegated, ranges: ranges.map(([, from = '', to = from]) => [from, to]) }
 }
 
-function fitsCharacter(token: string, character: string): boolean {
-  if (!token.startsWith('[') || token === '[') return token === '?' || token.replace('\\', '') === character
-  const isNegated = /^\[[!^]/.test(token)
-  const ranges = [...token.slice(isNegated ? 2 : 1, -1).matchAll(/(.)(?:-(.))?/gu)]
-  return isNegated !== ranges.some(([, from = '', to = from]) => from <= character && character <= to)
+function fitsPath({ segments }: IgnoreRule, names: readonly string[][], budget: ComparisonBudget): boolean {
+  let comparisons = 0
+  const isStar = (token: GlobToken) => {
+    comparisons += typeof token === 'object' ? 1 + token.ranges.length : 1
+    return token === STAR
+  }
+  const isAnyDepth = (tokens: GlobToken[]) => {
+    budget.spend('comparisons', 1 + comparisons)
+    comparisons = 0
+    return tokens.length === 2 && tokens[0] === STAR && tokens[1] === STAR
+  }
+  const isFit = fits(segments, names, isAnyDepth, (tokens, name) => fits(tokens, name, isStar, fitsCharacter))
+  budget.spend('comparisons', comparisons)
+  return isFit
+}
+
+function fitsCharacter(token: GlobToken, character: string): boolean {
+  if (typeof token !== 'object') return token === character
+  return token.isNegated !== token.ranges.some(([from, to]) => from <= character && character <= to)
 }
 
 /** Matches a pattern with wildcards. It only ever returns to the last wildcard, so no pattern takes exponential time. */
@@ -79,9 +99,14 @@ function fits<P, T>(
   for (let item = items[i]; item !== undefined; item = items[i]) {
     const part = pattern[p]
     if (part !== undefined && isWild(part)) retry = { p: ++p, i }
-    else if (part !== undefined && fitsOne(part, item)) [p, i] = [p + 1, i + 1]
-    else if (retry) [p, i] = [retry.p, ++retry.i]
-    else return false
+    else if (part !== undefined && fitsOne(part, item)) {
+      p++
+      i++
+    } else if (retry) {
+      p = retry.p
+      i = ++retry.i
+    } else return false
   }
-  return pattern.slice(p).every(isWild)
+  for (let part = pattern[p]; part !== undefined; part = pattern[++p]) if (!isWild(part)) return false
+  return true
 }

@@ -17,8 +17,9 @@ const MAX_QUERY = 2000
 export async function search(call: RouteCall<{ kind: string }>): Promise<Reply> {
   const { kind } = call.params
   const query = new URLSearchParams(call.request.query.slice(0, MAX_QUERY))
-  const wordsOf = (...keys: string[]) =>
-    keys.flatMap((key) => query.getAll(key).join(' ').toLowerCase().match(/\S+/g) ?? [])
+  const wordsOf = (...keys: string[]) => [
+    ...new Set(keys.flatMap((key) => query.getAll(key).join(' ').toLowerCase().match(/\S+/g) ?? [])),
+  ]
   // The catalogue has hyphens for underscores.
   const textsOf = (...keys: string[]) => wordsOf(...keys).map((word) => word.replaceAll('_', '-'))
   const [owners, tags] = [textsOf('author'), textsOf('filter', 'pipeline_tag')]

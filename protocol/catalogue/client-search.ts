@@ -24,7 +24,7 @@ export async function searchForClient(
 ): Promise<ClientMatches> {
   await catalogue.settled(PATIENCE_MS)
   const nothing = { version: undefined, licences: [], keywords: [], depends: [], properties: [], file: undefined }
-  const query = { ...nothing, ...conditions, checksum: undefined, words: words.map(fold), texts: texts.map(fold) }
+  const query = { ...nothing, ...conditions, checksum: undefined, words: distinct(words), texts: distinct(texts) }
   const members = (repository.members ?? [repository]).filter(({ record }) => withRemote || record.type === 'local')
   if (members.length > 0 && !catalogue.isComplete)
     throw new RegistryError('unavailable', 'The catalogue for searches is being made. Try again in a moment', {
@@ -43,6 +43,11 @@ export async function searchForClient(
   const unique = best.values().filter(({ name }) => names.size < names.add(name).size)
   const found = members.some((member) => 'judge' in member) ? await usable(repository.held(), unique, signal) : unique
   return { found, total: best.count - best.values().length + found.length }
+}
+
+/** Each word is compared with every package until one does not match, so a word that is repeated a thousand times must count once. */
+function distinct(words: readonly string[]): string[] {
+  return [...new Set(words.map(fold))]
 }
 
 async function usable(

@@ -4,19 +4,34 @@ import type { Reply } from '../http/reply.js'
 import { pace } from '../reading/pace.js'
 import type { Slots } from '../runtime/slots.js'
 import { laidOut } from './layout.js'
+import type { StepCounter } from './wildcards.js'
 
-export const SEARCH_LIMITS = { files: 500_000, results: 100_000, replyBytes: 64 * 1024 * 1024, ms: 60_000 }
+export const SEARCH_LIMITS = {
+  files: 500_000,
+  results: 100_000,
+  replyBytes: 64 * 1024 * 1024,
+  ms: 60_000,
+  /** The steps of comparison that a request begins with, and the most that it can save up: about a quarter of a second. */
+  steps: 50_000_000,
+  /** The further steps that each file brings when it is read. They suffice for the longest list of exact names that a query may have. */
+  stepsPerFile: 40_000,
+  /** The same for a caller without a log-in. They suffice for some dozens of patterns. */
+  anonymousStepsPerFile: 4000,
+}
 export type SearchLimits = typeof SEARCH_LIMITS
 
-/** A request that has read more files than this needs one of a few slots, which bounds the memory of all requests together. */
-const FEW_FILES = 5000
+/** A request that has done more than this needs one of a few slots, which bounds the memory and the work of all requests together. */
+const [FEW_FILES, FEW_STEPS] = [5000, 10_000_000]
 
-export class SearchBudget {
+export class SearchBudget implements StepCounter {
   readonly #limits: SearchLimits
   readonly #slots: Slots
   readonly #signal: AbortSignal
   readonly #beganMs = performance.now()
   #files = 0
+  #steps = 0
+  #stepsLeft: number
+  #stepsPerFile: number
   #slot: Promise<void> | undefined
   #isClosed = false
 
@@ -24,13 +39,29 @@ export class SearchBudget {
     this.#limits = limits
     this.#slots = slots
     this.#signal = signal
+    this.#stepsLeft = limits.steps
+    this.#stepsPerFile = limits.anonymousStepsPerFile
+  }
+
+  /** Allows more comparisons, once the caller has turned out to have an account. */
+  raiseForAccount(): void {
+    this.#stepsPerFile = this.#limits.stepsPerFile
+  }
+
+  spendSteps(steps: number): void {
+    this.#steps += steps
+    this.#stepsLeft -= steps
+    if (this.#stepsLeft < 0)
+      throw tooWide('needs too many comparisons for each file', 'Use fewer and shorter criteria, or split the search')
   }
 
   /** Counts records that were read, and lets other requests in. Throws `too_large` or `throttled`. */
   async spend(files = 0): Promise<void> {
     this.#files += files
     if (this.#files > this.#limits.files) throw tooWide(`looks at more than ${this.#limits.files} files`)
-    if (this.#files > FEW_FILES && !this.#isClosed) this.#slot ??= this.#slots.enter(this.#signal)
+    this.#stepsLeft = Math.min(this.#limits.steps, this.#stepsLeft + files * this.#stepsPerFile)
+    const isLarge = this.#files > FEW_FILES || this.#steps > FEW_STEPS
+    if (isLarge && !this.#isClosed) this.#slot ??= this.#slots.enter(this.#signal)
     await this.#slot
     if (pace.isDue) await pace.rest()
     this.#signal.throwIfAborted()
@@ -73,7 +104,8 @@ export class SearchBudget {
   }
 }
 
-function tooWide(how: string): RegistryError {
-  const sentence = `This search ${how}. Name a repository and a narrower folder, or page through GET /api/v1/search/artifacts`
-  return new RegistryError('too_large', sentence, { code: 'search_too_wide' })
+const NARROW = 'Name a repository and a narrower folder, or page through GET /api/v1/search/artifacts'
+
+function tooWide(how: string, remedy = NARROW): RegistryError {
+  return new RegistryError('too_large', `This search ${how}. ${remedy}`, { code: 'search_too_wide' })
 }

@@ -77,6 +77,7 @@ async function answer(
   const credentials = commonCredentials(request)
   const principal =
     credentials === undefined ? parts.gate.anonymous : await parts.gate.authenticate(credentials, request.remote)
+  if (principal.user) budget.raiseForAccount()
   const forwarded = parts.forwarded?.(request, principal, route.writes === true)
   if (forwarded) return forwarded
   if (request.query.includes('%00')) throw new RegistryError('invalid', 'The query must not hold NUL')

@@ -4,18 +4,42 @@ import { matches } from '../runtime/glob.js'
 /** Matching with `?` takes time in proportion to the product of both lengths. */
 export const LONGEST_PATTERN = 1024
 
-export function matchesWildcards(pattern: string, text: string): boolean {
+/** Counts the work of comparisons. A step takes about as long as comparing two characters in a loop. */
+export interface StepCounter {
+  /** Throws `too_large`. */
+  spendSteps(steps: number): void
+}
+
+/** The engine's own search for a text passes this many characters in the time of one step. */
+const CHARACTERS_PER_STEP = 4
+const [STAR, QUESTION_MARK] = ['*'.charCodeAt(0), '?'.charCodeAt(0)]
+
+export function matchesWildcards(pattern: string, text: string, counter?: StepCounter): boolean {
+  counter?.spendSteps(pattern.length + text.length / CHARACTERS_PER_STEP)
   if (!pattern.includes('?')) return matches(pattern, text)
-  const [wanted, given] = [Array.from(pattern), Array.from(text)]
-  let [inPattern, inText, afterStar, starEnd] = [0, 0, -1, 0]
-  while (inText < given.length) {
-    const next = wanted[inPattern++]
-    if (next === '*') [afterStar, starEnd] = [inPattern, inText]
-    else if (next === '?' || next === given[inText]) inText++
-    else if (afterStar < 0) return false
-    else [inPattern, inText] = [afterStar, ++starEnd]
+  let [inPattern, inText, afterStar, starEnd, steps] = [0, 0, -1, 0, 0]
+  for (; inText < text.length; steps++) {
+    const next = pattern.charCodeAt(inPattern++)
+    if (next === STAR) {
+      afterStar = inPattern
+      starEnd = inText
+    } else if (next === QUESTION_MARK) inText += widthAt(text, inText)
+    else if (next === text.charCodeAt(inText)) inText++
+    else if (afterStar < 0) break
+    else {
+      starEnd += widthAt(text, starEnd)
+      inPattern = afterStar
+      inText = starEnd
+    }
   }
-  return wanted.slice(inPattern).every((left) => left === '*')
+  counter?.spendSteps(steps)
+  while (pattern.charCodeAt(inPattern) === STAR) inPattern++
+  return inText === text.length && inPattern >= pattern.length
+}
+
+/** A character outside the basic plane takes two code units. */
+function widthAt(text: string, at: number): number {
+  return (text.codePointAt(at) ?? 0) > 0xffff ? 2 : 1
 }
 
 /** What every text that matches the pattern begins with. */

@@ -6,15 +6,18 @@ export function matches(glob: string, text: string): boolean {
   const star = glob.indexOf('*')
   if (star < 0) return glob === text
   if (star === glob.length - 1) return text.startsWith(glob.slice(0, -1))
-  const parts = glob.split('*')
-  const [first = '', ...rest] = parts
-  const last = rest.pop() ?? ''
+  const lastStar = glob.lastIndexOf('*')
+  const [first, last] = [glob.slice(0, star), glob.slice(lastStar + 1)]
   if (text.length < first.length + last.length || !text.startsWith(first) || !text.endsWith(last)) return false
   let at = first.length
-  for (const part of rest) {
+  // The parts are cut out one by one, so that a glob with hundreds of them costs little where the first one is missing.
+  for (let from = star + 1; from < lastStar; from++) {
+    if (glob[from] === '*') continue
+    const part = glob.slice(from, glob.indexOf('*', from))
     const found = text.indexOf(part, at)
     if (found < 0) return false
     at = found + part.length
+    from += part.length
   }
   return at <= text.length - last.length
 }

@@ -516,6 +516,14 @@ describe('Hugging Face', () => {
     for (let i = 0; i < 20; i++) assert.equal(await isIgnored(folder + i), false)
   })
 
+  it('.gitignore is refused once its comparisons are spent, however short its rules are', async () => {
+    const isIgnored = gitignore(`*[${'b'.repeat(63)}a]x\n`.repeat(20))
+    const judgeAll = async () => {
+      for (let i = 0; i < 1000; i++) await isIgnored('a'.repeat(200) + i)
+    }
+    await assert.rejects(judgeAll(), /The work for .gitignore has more than 50,000,000 comparisons/)
+  })
+
   it('.gitignore leaves out the files that `git check-ignore` names', async () => {
     const isIgnored = gitignore('# a\n.env\n*.py[cod]\n/top\nlogs/\n!logs/a\nrun-?/**\n**/x/*.k\n!keep.pyc\n[!a-c].t\n')
     for (const path of '.env a/.env a.pyc top top/a logs/a a/logs/b run-1/a/b x/a.k a/b/x/a.k d.t'.split(' '))

@@ -1,21 +1,25 @@
 /** Decides whether an item meets the criteria of a query, and where such items can be. */
 import { prefixesToSearch, withoutNestedPrefixes } from '../../access/path.js'
-import { literalPrefix, matchesWildcards } from '../wildcards.js'
+import { literalPrefix, matchesWildcards, type StepCounter } from '../wildcards.js'
 import type { AqlComparison, AqlCriterion } from './aql.js'
 
 /** The values of a field or a property; undefined: they have not been read. */
 export type FieldValues = (field: string) => readonly string[] | undefined
 
+/** The steps that it costs to visit a criterion, or to compare two texts for equality. */
+const VISIT_STEPS = 10
+
 /** undefined: it depends on values that have not been read. A negated comparison holds if no value matches. */
-export function meets(criterion: AqlCriterion, valuesOf: FieldValues): boolean | undefined {
+export function meets(criterion: AqlCriterion, valuesOf: FieldValues, counter: StepCounter): boolean | undefined {
+  counter.spendSteps(VISIT_STEPS)
   if ('field' in criterion) {
     const values = valuesOf(criterion.field)
-    return values && values.some((value) => isMatch(criterion, value)) !== criterion.isNegated
+    return values && values.some((value) => isMatch(criterion, value, counter)) !== criterion.isNegated
   }
   const decisive = criterion.join === '$or'
   let result: boolean | undefined = !decisive
   for (const part of criterion.of) {
-    const met = meets(part, valuesOf)
+    const met = meets(part, valuesOf, counter)
     if (met === decisive) return met
     if (met === undefined) result = undefined
   }
@@ -33,23 +37,30 @@ export function exclusionsIn(criterion: AqlCriterion): AqlCriterion[] {
 }
 
 /** Prefixes that cover the paths of all matching items, in a repository with these names. */
-export function prefixesOf(criterion: AqlCriterion, names: readonly string[]): string[] {
+export function prefixesOf(criterion: AqlCriterion, names: readonly string[], counter: StepCounter): string[] {
+  counter.spendSteps(VISIT_STEPS)
   if ('field' in criterion) {
-    if (criterion.field === 'repo') return meets(criterion, () => names) ? [''] : []
-    const isAnywhere = criterion.field !== 'path' || criterion.isNegated || isMatch(criterion, '.')
+    if (criterion.field === 'repo') return meets(criterion, () => names, counter) ? [''] : []
+    const isAnywhere = criterion.field !== 'path' || criterion.isNegated || isMatch(criterion, '.', counter)
     return [isAnywhere ? '' : beginningOf(criterion)]
   }
-  const parts = criterion.of.map((part) => prefixesOf(part, names))
+  const parts = criterion.of.map((part) => prefixesOf(part, names, counter))
   if (criterion.join === '$or') return withoutNestedPrefixes(parts.flat())
   const required = criterion.of.filter((part): part is AqlComparison => 'field' in part && !part.isNegated)
   const folder = required.find(({ field, isPattern }) => field === 'path' && !isPattern)
   const name = required.find(({ field }) => field === 'name')
   const inFolder = folder ? (folder.value === '.' ? '' : `${folder.value}/`) + (name ? beginningOf(name) : '') : ''
-  return parts.reduce((common, part) => common.flatMap((one) => prefixesToSearch(part, one, undefined)), [inFolder])
+  let common = [inFolder]
+  for (const part of parts) {
+    counter.spendSteps(VISIT_STEPS * common.length * part.length)
+    common = common.flatMap((one) => prefixesToSearch(part, one, undefined))
+  }
+  return common
 }
 
-function isMatch({ value, isPattern }: AqlComparison, text: string): boolean {
-  return isPattern ? matchesWildcards(value, text) : value === text
+function isMatch({ value, isPattern }: AqlComparison, text: string, counter: StepCounter): boolean {
+  counter.spendSteps(1)
+  return isPattern ? matchesWildcards(value, text, counter) : value === text
 }
 
 function beginningOf({ value, isPattern }: AqlComparison): string {

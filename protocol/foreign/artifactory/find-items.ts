@@ -5,6 +5,7 @@ import type { Reply } from '../../http/reply.js'
 import { pace } from '../../reading/pace.js'
 import type { RepositoryRecord } from '../../records/repositories.js'
 import { byBytes } from '../../runtime/byte-order.js'
+import type { SearchBudget } from '../budget.js'
 import type { ForeignCall } from '../call.js'
 import type { FileScan, ScannedRepository } from '../scan.js'
 import { firstSorted } from '../sorted.js'
@@ -16,6 +17,8 @@ import { type PropertyLists, propertyListsIn } from './property-lists.js'
 
 const QUERY_BYTES = 128 * 1024
 const ENTRIES_AT_ONCE = 8
+/** The steps that it costs to look a property up, besides the comparisons of its name. */
+const PROPERTY_STEPS = 50
 
 const FIELDS: Readonly<Record<string, (item: StoredItem) => string | number | undefined>> = {
   repo: ({ repository }) => repository.name,
@@ -66,8 +69,10 @@ async function* sliced(
 async function* matching(scan: FileScan, criterion: AqlCriterion): AsyncGenerator<StoredItem> {
   const possible = candidates(scan, criterion)
   if (!comparisonsIn(criterion).some(({ field }) => field.startsWith('@'))) return yield* possible
-  for await (const [item, lists] of withProperties(possible, true))
-    if (meets(criterion, valuesIn(item, lists))) yield item
+  for await (const [item, lists] of withProperties(possible, true)) {
+    if (pace.isDue) await scan.budget.spend()
+    if (isMet(criterion, item, lists, scan.budget)) yield item
+  }
 }
 
 /** The items that match unless their properties say otherwise. Only a query that names a type finds folders. */
@@ -76,19 +81,24 @@ async function* candidates(scan: FileScan, criterion: AqlCriterion): AsyncGenera
   const exclusions = exclusionsIn(criterion)
   for (const repository of repositoriesFor(scan, criterion)) {
     await scan.budget.spend()
-    for await (const item of itemsIn(repository, prefixesOf(criterion, namesOf(repository.record)), withFolders)) {
+    const prefixes = prefixesOf(criterion, namesOf(repository.record), scan.budget)
+    for await (const item of itemsIn(repository, prefixes, withFolders)) {
       if (pace.isDue) await scan.budget.spend()
-      if (meets(criterion, valuesIn(item, undefined)) === false) continue
-      if (item.file || exclusions.length === 0 || !(await holdsExcluded(item, exclusions))) yield item
+      if (isMet(criterion, item, undefined, scan.budget) === false) continue
+      if (item.file || exclusions.length === 0 || !(await holdsExcluded(item, exclusions, scan.budget))) yield item
     }
   }
 }
 
 /** `jf rt delete` deletes each folder that it finds as a whole, so a folder with an excluded file must not be found. */
-async function holdsExcluded({ repository, path }: StoredItem, exclusions: AqlCriterion[]): Promise<boolean> {
+async function holdsExcluded(
+  { repository, path }: StoredItem,
+  exclusions: AqlCriterion[],
+  budget: SearchBudget,
+): Promise<boolean> {
   for await (const item of itemsIn(repository, [`${path}/`], false)) {
-    if (pace.isDue) await pace.rest()
-    if (!meets({ join: '$and', of: exclusions }, valuesIn(item, undefined))) return true
+    if (pace.isDue) await budget.spend()
+    if (!isMet({ join: '$and', of: exclusions }, item, undefined, budget)) return true
   }
   return false
 }
@@ -102,7 +112,10 @@ function repositoriesFor(scan: FileScan, criterion: AqlCriterion): ScannedReposi
   const isPossible = (record: RepositoryRecord) => {
     // A former name that several repositories share leads to one of them only.
     const others = namesOf(record).filter((name) => !names.includes(name))
-    return !named.has(record.key) && meets(criterion, (field) => (field === 'repo' ? others : undefined)) !== false
+    return (
+      !named.has(record.key) &&
+      meets(criterion, (field) => (field === 'repo' ? others : undefined), scan.budget) !== false
+    )
   }
   return [...named.values(), ...scan.all(isPossible)]
 }
@@ -125,12 +138,26 @@ async function* withProperties(
   yield* await Promise.all(waiting.map(read))
 }
 
-function valuesIn(item: StoredItem, properties: PropertyLists | undefined): FieldValues {
+/** undefined: it depends on the properties, which were not given. Each field is worked out once, however many criteria name it. */
+function isMet(
+  criterion: AqlCriterion,
+  item: StoredItem,
+  properties: PropertyLists | undefined,
+  budget: SearchBudget,
+): boolean | undefined {
+  const known = new Map<string, readonly string[] | undefined>()
+  const read = valuesIn(item, properties, budget)
+  return meets(criterion, (field) => known.get(field) ?? known.set(field, read(field)).get(field), budget)
+}
+
+function valuesIn(item: StoredItem, properties: PropertyLists | undefined, budget: SearchBudget): FieldValues {
   return (field) => {
     if (field === 'repo') return namesOf(item.repository.record)
     if (field.startsWith('@')) {
+      if (!properties) return undefined
+      budget.spendSteps(PROPERTY_STEPS + field.length)
       const name = field.includes('*') ? field.slice(1) : propertyName(field.slice(1))
-      return properties?.flatMap(([key, values]) => (matchesWildcards(name, key) ? values : []))
+      return properties.flatMap(([key, values]) => (matchesWildcards(name, key, budget) ? values : []))
     }
     const value = FIELDS[field]?.(item)
     return value === undefined ? [] : field === 'type' ? [String(value), 'any'] : [String(value)]

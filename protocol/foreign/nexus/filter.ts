@@ -2,7 +2,7 @@
 import { RegistryError } from '../../errors.js'
 import type { Format } from '../../format.js'
 import type { ScannedRepository } from '../scan.js'
-import { LONGEST_PATTERN, literalPrefix, matchesWildcards } from '../wildcards.js'
+import { LONGEST_PATTERN, literalPrefix, matchesWildcards, type StepCounter } from '../wildcards.js'
 import type { NexusAsset } from './assets.js'
 import { pathPrefix } from './naming.js'
 
@@ -42,7 +42,11 @@ export function checkFilter(query: URLSearchParams): void {
     throw new RegistryError('invalid', '"prerelease" must be true or false')
 }
 
-export async function filterFor(query: URLSearchParams, repository: ScannedRepository): Promise<AssetFilter> {
+export async function filterFor(
+  query: URLSearchParams,
+  repository: ScannedRepository,
+  counter: StepCounter,
+): Promise<AssetFilter> {
   const { format } = repository
   const patterns: [Coordinate, string][] = []
   for (const [parameter, [coordinate, only = format.name]] of Object.entries(COORDINATES)) {
@@ -55,19 +59,18 @@ export async function filterFor(query: URLSearchParams, repository: ScannedRepos
   // nexus3-cli asks for a folder or a file with its path as a quoted keyword.
   const [, folder] = /^"\/?([^"]*)"$/.exec(query.get('keyword') ?? '') ?? []
   const text = [query.get('q'), folder === undefined ? query.get('keyword') : ''].join(' ')
-  const words = text.toLowerCase().split(/[\s"]/).filter(Boolean)
+  const words = [...new Set(text.toLowerCase().split(/[\s"]/).filter(Boolean))].map((word) => `*${word}*`)
   const isMatch = (asset: NexusAsset) => {
     const { file, path, group, version, isPrerelease = false } = asset
+    const texts = words.length === 0 ? [] : [path, group, file.package, version].map((part) => part.toLowerCase())
     return (
       patterns.every(([coordinate, pattern]) =>
-        valuesOf(asset, coordinate).some((value) => matchesWildcards(pattern, value)),
+        valuesOf(asset, coordinate).some((value) => matchesWildcards(pattern, value, counter)),
       ) &&
       sums.every((sum) => sum === file.digest || Object.values(file.hashes).includes(sum)) &&
       (!prerelease || prerelease === String(isPrerelease)) &&
-      (folder === undefined || matchesWildcards(`${folder}*`, path)) &&
-      words.every((word) =>
-        [path, group, file.package, version].some((part) => matchesWildcards(`*${word}*`, part.toLowerCase())),
-      )
+      (folder === undefined || matchesWildcards(`${folder}*`, path, counter)) &&
+      words.every((word) => texts.some((part) => matchesWildcards(word, part, counter)))
     )
   }
   const { group, name } = Object.fromEntries(patterns)

@@ -80,7 +80,7 @@ async function* results(
 ): AsyncGenerator<NexusAsset> {
   const [startKey = '', startPath] = (!order && after) || []
   for (const repository of repositoriesFor(call).filter(({ record }) => record.key >= startKey)) {
-    const { prefixes, isMatch } = await filterFor(call.query, repository)
+    const { prefixes, isMatch } = await filterFor(call.query, repository, call.scan.budget)
     const reader = new AssetReader(repository)
     const isFirst = async (asset: NexusAsset) =>
       asset.hasComponent && (await reader.beside(asset)).find(isMatch)?.path === asset.path
@@ -117,7 +117,8 @@ function repositoriesFor({ query, scan, parts }: ForeignCall): ScannedRepository
   if (!name.includes('*')) return [scan.named(name)].filter(({ record }) => hasFormat(record))
   return scan.all(
     (record) =>
-      hasFormat(record) && [record.key, ...(record.formerNames ?? [])].some((one) => matchesWildcards(name, one)),
+      hasFormat(record) &&
+      [record.key, ...(record.formerNames ?? [])].some((one) => matchesWildcards(name, one, scan.budget)),
   )
 }
 

@@ -6,6 +6,7 @@ import { parseAql } from '../../../protocol/foreign/artifactory/aql.js'
 import { SEARCH_LIMITS, type SearchLimits } from '../../../protocol/foreign/budget.js'
 import { foreignInterfaces } from '../../../protocol/foreign/interfaces.js'
 import { matchesWildcards } from '../../../protocol/foreign/wildcards.js'
+import type { HttpRequest } from '../../../protocol/http/request.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 import { requestOf } from '../../support/request.js'
 
@@ -26,9 +27,9 @@ for (const [query, sentence] of [
 it('wildcards match what the same regular expression matches', () => {
   const all = (letters: string[], length: number): string[] =>
     length === 0 ? [''] : ['', ...all(letters, length - 1).flatMap((rest) => letters.map((first) => first + rest))]
-  for (const pattern of all(['a', 'b', '?', '*'], 4)) {
-    const expression = new RegExp(`^${pattern.replaceAll('?', '.').replaceAll('*', '.*')}$`)
-    for (const text of all(['a', 'b'], 5))
+  for (const pattern of all(['a', '😀', '?', '*'], 4)) {
+    const expression = new RegExp(`^${pattern.replaceAll('?', '.').replaceAll('*', '.*')}$`, 'u')
+    for (const text of all(['a', '😀'], 5))
       assert.equal(matchesWildcards(pattern, text), expression.test(text), `${pattern} ${text}`)
   }
 })
@@ -37,10 +38,11 @@ it('a search beyond a limit, or over stale records, is refused instead of cut', 
   const fleet = await MemoryFleet.open()
   t.after(() => fleet.close())
   await fleet.repository('files', 'generic', { public: true })
-  const send = fleet.client('primary', `Bearer ${await fleet.token('ann')}`)
+  const authorization = `Bearer ${await fleet.token('ann')}`
+  const send = fleet.client('primary', authorization)
   for (const path of ['a/1', 'b/1', 'b/2', 'b/3'])
     await send(`/repository/files/${path}`, { method: 'PUT', body: path })
-  const status = async (body: string, limits: Partial<SearchLimits>) => {
+  const statusOf = async (request: HttpRequest, limits: Partial<SearchLimits>) => {
     const answer = foreignInterfaces({
       metadata: fleet.ledger.state,
       gate: fleet.nodeGate,
@@ -51,14 +53,30 @@ it('a search beyond a limit, or over stale records, is refused instead of cut', 
       api: () => undefined,
       limits: { ...SEARCH_LIMITS, ...limits },
     })
-    return (await answer(requestOf('POST', '/artifactory/api/search/aql', { body })))?.status
+    return (await answer(request))?.status
   }
+  const status = (body: string, limits: Partial<SearchLimits>, headers: Record<string, string> = {}) =>
+    statusOf(requestOf('POST', '/artifactory/api/search/aql', { body, headers }), limits)
   for (const limits of [{ files: 3 }, { results: 3 }, { replyBytes: 600 }]) {
     assert.equal(await status('items.find()', limits), 413)
     assert.equal(await status('items.find({"path":"a"})', limits), 200)
   }
   assert.equal(await status('items.find().sort({"$desc":["name"]}).limit(1)', { results: 3 }), 200)
   assert.equal(await status('items.find()', { ms: -1 }), 413)
+
+  await send(`/repository/files/c/${'a'.repeat(200)}`, { method: 'PUT', body: 'long' })
+  const costly = `*${'?'.repeat(100)}b`
+  const few = { steps: 20_000 }
+  const patterns = (count: number) => `items.find({"$or":[${Array(count).fill(`{"name":{"$match":"${costly}"}}`)}]})`
+  assert.deepEqual([await status(patterns(1), few), await status(patterns(3), few)], [200, 413])
+  const words = (count: number) => Array.from({ length: count }, (_, i) => `${'a'.repeat(i)}?`)
+  const nexus = (q: string[]) => statusOf(requestOf('GET', `/service/rest/v1/search?q=${encodeURIComponent(q.join(' '))}`), { steps: 1000 })
+  assert.deepEqual([await nexus(words(1)), await nexus(words(30))], [200, 413])
+  // Each folder is read by itself, and its files bring new steps.
+  const folders = `items.find({"$or":[${['a', 'b', 'c'].map((path) => `{"path":"${path}"}`)}]})`
+  const perFile = { steps: 170, anonymousStepsPerFile: 0 }
+  assert.deepEqual([await status(folders, perFile), await status(folders, perFile, { authorization })], [413, 200])
+
   fleet.stale.add('files')
   assert.equal(await status('items.find()', {}), 503)
 })
