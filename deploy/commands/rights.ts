@@ -6,6 +6,7 @@
 import { Command, Option } from 'commander'
 import { namesOne, writtenPath } from '../../protocol/access/path.js'
 import { ACTIONS } from '../../protocol/access/roles.js'
+import { ANONYMOUS_DENY } from '../../protocol/api/shapes/grants.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { groupResource } from '../../protocol/resources/group.js'
 import { roleResource } from '../../protocol/resources/role.js'
@@ -108,9 +109,14 @@ interface GrantFlags extends ClientFlags, UnknownNameFlags {
 }
 
 function createGrant(terminal: Terminal): Command {
-  return clientCommand('create', 'allow or deny actions to a user or group; the user "anonymous" stands for everybody')
+  return clientCommand('create', 'allow or deny actions to a user or group')
     .argument('<repository>', 'repository key, or a pattern with "*"')
-    .addOption(new Option('--user <name>').conflicts(['group', 'token']))
+    .addOption(
+      new Option(
+        '--user <name>',
+        '"anonymous" stands for everybody, but with --deny only for visitors without a log-in',
+      ).conflicts(['group', 'token']),
+    )
     .addOption(new Option('--group <name>').conflicts(['user', 'token']))
     .addOption(new Option('--token <id>', 'only with --deny').conflicts(['user', 'group']))
     .addOption(new Option('--role <name>').conflicts('action'))
@@ -126,6 +132,7 @@ function createGrant(terminal: Terminal): Command {
       const made = record(await sendRights(await connect(flags, terminal), 'POST', '/api/v1/grants', draft, flags))
       const covered = writtenPath(String(made.path ?? ''), made.is_exact === true)
       if (/[^/]\*$/.test(covered)) terminal.err.write(`It covers all paths that begin with ${covered.slice(0, -1)}\n`)
+      if (user === 'anonymous' && flags.deny) terminal.err.write(`${ANONYMOUS_DENY}\n`)
       print(terminal, flags, made, () => `Created ${String(made.id)}`)
     })
 }

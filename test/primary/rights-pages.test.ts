@@ -73,6 +73,12 @@ describe('the pages about rights', () => {
     await withdrawAll()
   })
 
+  it('say that a deny for everybody stops only visitors without a log-in', async () => {
+    const { location } = await give({ who: 'everybody', repository: 'other', effect: 'deny' })
+    assert.match(words(await admin.get(location)), /only visitors without a log-in\. Every account keeps/)
+    await withdrawAll()
+  })
+
   it('ask what is meant by a name with two meanings', async () => {
     for (const name of ['ann', 'everybody']) {
       await fleet.api('POST', '/api/v1/groups', { name })

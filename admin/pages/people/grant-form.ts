@@ -1,7 +1,7 @@
 /** The form that gives rights: who, where, and what. Every page that lists grants has it, with its own answers filled in. */
 import { namesOne } from '../../../protocol/access/path.js'
 import { folderShape } from '../../../protocol/api/shapes/contents.js'
-import { grantShape } from '../../../protocol/api/shapes/grants.js'
+import { ANONYMOUS_DENY, grantShape } from '../../../protocol/api/shapes/grants.js'
 import { artifactShape } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { FieldChoice } from '../../fields.js'
@@ -62,7 +62,10 @@ export function grantCreation(context: PageContext, start: GrantStart): Pick<Pag
     }),
     fields.radios('level', 'May', LEVELS, 'developer'),
     fields.more('More: denials, single actions, roles, tokens', [
-      fields.check('effect', 'Deny it instead', { value: 'deny', hint: 'A denial overrides all other rights' }),
+      fields.check('effect', 'Deny it instead', {
+        value: 'deny',
+        hint: 'A denial overrides all other rights. For “everybody” it stops only visitors without a log-in',
+      }),
       fields.checks('action', 'Only these actions', ACTION_CHOICES),
       fields.choose('role', 'Or this role', 'role'),
       fields.text('token', 'Token', { hint: 'The ID of a token to deny it to, in place of “Who”' }),
@@ -82,7 +85,8 @@ export function grantHandlers(back: (params: Record<string, string>) => string):
       const draft = { ...(await holderOf(submission)), ...rightsIn(form), is_exact: true }
       if (!form.has('anyway')) await refuseMistakes(submission, draft)
       const made = await rest.send('POST', api`/grants`, draft, { unknown: form.has('anyway') ? 'accept' : 'refuse' })
-      return { redirect: back(params), notice: grantNotice(grantShape.parse(made)) }
+      const caveat = draft.user === ANONYMOUS && draft.effect === 'deny' ? ` ${ANONYMOUS_DENY}` : ''
+      return { redirect: back(params), notice: grantNotice(grantShape.parse(made)) + caveat }
     },
     withdraw: async ({ rest, params, of }) => {
       const grant = await rest.find(api`/grants/${of}`, grantShape)
@@ -109,12 +113,10 @@ function effectOf(typed: URLSearchParams): Content {
   const [who, token] = [filledValue(typed, 'who'), filledValue(typed, 'token')]
   if (repository === '' || (who ?? token) === undefined) return undefined
   const everybody = effect === 'deny' ? 'Visitors without a log-in' : 'Everybody, even without a log-in,'
-  const holder =
-    who === EVERYBODY || who === ANONYMOUS
-      ? everybody
-      : (who?.replace(/^(?=(?:user|group) )/, 'The ') ?? `The token ${token}`)
+  const isEverybody = who === EVERYBODY || who === ANONYMOUS
+  const holder = isEverybody ? everybody : (who?.replace(/^(?=(?:user|group) )/, 'The ') ?? `The token ${token}`)
   const permission = actions ? permissionOf(effect, actions) : `may ${effect === 'deny' ? 'not ' : ''}act as ${role}`
-  return html`<strong>${holder}</strong> ${permission} ${placeOf(repositoriesOf(repository), path, true)}.`
+  return html`<strong>${holder}</strong> ${permission} ${placeOf(repositoriesOf(repository), path, true)}.${isEverybody && effect === 'deny' && ` ${ANONYMOUS_DENY}`}`
 }
 
 /** One field takes users and groups. "user NAME" and "group NAME" tell them apart where both exist. */

@@ -103,7 +103,7 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
       method: 'POST',
       path: `${API}/grants`,
       summary:
-        'Allows a user or group to act on repositories, or denies it to a user, group or token. The user "anonymous" stands for everyone',
+        'Allows a user or group to act on repositories, or denies it to a user, group or token. The user "anonymous" stands for everyone, but in a deny only for requests without a log-in',
       access: 'administrator',
       query: unknownNames,
       body: draft,

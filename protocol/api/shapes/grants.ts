@@ -5,7 +5,14 @@ import { actions } from '../shapes.js'
 
 export const effect = z
   .enum(['allow', 'deny'])
-  .meta({ description: 'A deny overrides every allow, but does not affect system administrators' })
+  .meta({
+    description:
+      'A deny overrides every allow, but does not affect system administrators. For the user "anonymous" it affects only requests without a log-in',
+  })
+
+/** Said wherever somebody denies something to the user `anonymous`, since that is easily taken for a deny to everybody. */
+export const ANONYMOUS_DENY =
+  'This stops only visitors without a log-in. Every account keeps what a public repository or a grant allows it.'
 
 export const grantShape = z
   .object({
