@@ -18,11 +18,16 @@ export function upstreamCommand(terminal: Terminal): Command {
       },
     }),
     rest('check <key>', 'POST /upstreams/{key}/check', {
-      summary: 'send a request to an upstream, with the credentials of the repository',
+      summary: 'find out whether an upstream can be used, with the credentials of the repository',
       arguments: { key: 'repository' },
-      says: ({ status }, { key }) => (status === null ? '' : `The upstream of ${key} answers ${status}`),
-      after: ({ status, reason }, { key }) => {
+      says: ({ status, is_usable, finding }, { key }) =>
+        status === null || is_usable === false
+          ? ''
+          : `The upstream of ${key} answers ${status}${finding ? `. ${finding}` : ''}`,
+      after: ({ status, reason, is_usable, finding }, { key }) => {
         if (status === null) throw new RegistryError('unavailable', `The upstream of ${key} does not answer: ${reason}`)
+        if (is_usable === false)
+          throw new RegistryError('upstream', `The upstream of ${key} cannot be used: ${finding}`)
       },
     }),
   ])

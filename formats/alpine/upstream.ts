@@ -59,6 +59,9 @@ const indexSets: UpstreamIndexSupport = {
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'A line of /etc/apk/repositories, without the branch and what follows it',
+  probe: {
+    entry: { paths: ['latest-stable/main/x86_64/APKINDEX.tar.gz', 'x86_64/APKINDEX.tar.gz'], pattern: /^.\x8b/s },
+  },
   listing: {
     ask: () => undefined,
     parse: () => {

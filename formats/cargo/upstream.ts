@@ -29,6 +29,7 @@ export const upstream: UpstreamProtocol = {
     return factsOf({ licence: bytes && (await readCargoToml(bytes, undefined, { client: 'upstreams' })).licence })
   },
   whereToFind: 'https:// and the host that a folder in ~/.cargo/registry/index is named after',
+  probe: { entry: { paths: ['config.json'], pattern: /"dl"\s{0,9}:\s{0,9}"/, isRequired: () => true } },
   listing: {
     ask: (name) => (NAME.test(name) ? { path: indexPath(name) } : undefined),
     parse: parseIndex,

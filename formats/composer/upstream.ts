@@ -24,6 +24,7 @@ const BEGINNING = '1970-01-01T00:00:00.000Z'
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“composer config --global repositories” prints it',
+  probe: { entry: { paths: [ROOT], pattern: /^\s*\{/, isRequired: () => true } },
   entry: ROOT,
   listing: {
     locate,

@@ -25,6 +25,7 @@ const REVISION = /^[\w+.-]{1,100}$/
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“conan remote list” prints it',
+  probe: { entry: { paths: ['search?q=zlib'], pattern: /"results"/ } },
   root: 'v2/conans',
   listing: {
     ask: (name) => {

@@ -5,6 +5,13 @@ import { channelPath, parsePath, SUBDIRS } from './name.js'
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“conda info” prints it among the channel URLs; leave out the platform at its end',
+  probe: {
+    entry: {
+      paths: ['', '.zst', '.bz2'].map((ending) => `noarch/repodata.json${ending}`),
+      pattern: /^(?:\s*\{|\(\xb5\/\xfd|BZh)/,
+      isRequired: () => true,
+    },
+  },
   listing: {
     ask: () => undefined,
     parse: () => {

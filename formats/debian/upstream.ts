@@ -83,6 +83,12 @@ const indexSets: UpstreamIndexSupport = {
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'The URIs in /etc/apt/sources.list.d',
+  probe: {
+    entry: {
+      paths: ['dists/stable/InRelease', 'dists/stable/Release', 'InRelease', 'Release'],
+      pattern: /^(?:Suite|Codename|Date|SHA256|MD5Sum):/m,
+    },
+  },
   listing: {
     ask: () => undefined,
     parse: () => {

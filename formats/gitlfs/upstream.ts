@@ -31,6 +31,16 @@ const manyAnswers = z.object({ objects: z.array(answer.extend({ oid: z.string() 
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'git lfs env prints it as Endpoint',
+  probe: {
+    entry: {
+      paths: ['objects/batch'],
+      pattern: /"objects"/,
+      query: {
+        headers: { accept: LFS_TYPE, 'content-type': LFS_TYPE },
+        body: JSON.stringify({ operation: 'download', objects: [{ oid: '0'.repeat(64), size: 1 }] }),
+      },
+    },
+  },
   isUndated: true,
   locateFile,
 }

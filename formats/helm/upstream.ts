@@ -21,6 +21,7 @@ interface OfferedChart {
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'The address that the documentation of a chart gives to “helm repo add”',
+  probe: { entry: { paths: [INDEX], pattern: /^(?:apiVersion|entries):|"entries"/m, isRequired: () => true } },
   replacesFiles: true,
   listing: {
     ask: () => ({ path: INDEX }),

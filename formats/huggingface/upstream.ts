@@ -56,6 +56,7 @@ const treeShape = z.array(
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'the value of HF_ENDPOINT, or else the address of the hub in a browser',
+  probe: { entry: { paths: ['api/models?limit=1'], pattern: /^\s*\[/ } },
   // The hub tells only the date of a commit, which its author chooses.
   isUndated: true,
   listing: {

@@ -22,6 +22,7 @@ import { readUpstreamMetadata } from './maven-metadata.reader.js'
 export const upstream: UpstreamProtocol = {
   factsIn,
   whereToFind: '“mvn help:effective-pom” prints it as the url of the repository “central”',
+  probe: { sample: 'junit:junit' },
   listing: {
     ask: (name) => {
       const folder = folderOf(name)

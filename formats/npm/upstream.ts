@@ -9,6 +9,7 @@ import { parseLargePackument, readUpstreamPackument } from './packument.reader.j
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“npm config get registry” prints the one that npm uses',
+  probe: { sample: 'ms' },
   listing: {
     ask: (name) =>
       isName(name) ? { path: name.replace('/', '%2f'), headers: { accept: 'application/json' } } : undefined,

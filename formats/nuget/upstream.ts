@@ -25,6 +25,7 @@ const UNLISTED = /^1900-/
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“dotnet nuget list source” prints it',
+  probe: { entry: { paths: [SERVICE_INDEX], pattern: /"resources"/, isRequired: () => true } },
   entry: SERVICE_INDEX,
   listing: {
     locate: async (source) => {

@@ -28,6 +28,9 @@ export function listedSubject(reference: string): string | undefined {
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'https:// and the host of the registry, such as https://registry.example',
+  probe: {
+    entry: { paths: [''], pattern: /^\s*(?:\{|true|$)/, isRequired: ({ pathname }) => pathname.endsWith('/v2/') },
+  },
   isUndated: true,
   listing: {
     ask: (name) => (isName(name) ? { path: `${name}/tags/list?n=${TAGS_AT_ONCE}` } : undefined),

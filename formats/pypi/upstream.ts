@@ -15,6 +15,7 @@ export const ACCEPT =
 export const upstream: UpstreamProtocol = {
   factsIn,
   whereToFind: '“pip install --help” names it as the default of --index-url',
+  probe: { sample: 'six' },
   listing: {
     /** The upstream URL is the value of pip's --index-url. If it has no path, /simple/ is added. */
     ask: (name, { pathname }) =>

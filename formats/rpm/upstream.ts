@@ -60,6 +60,7 @@ const indexSets: UpstreamIndexSupport = {
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“dnf repolist -v” prints it as Repo-baseurl',
+  probe: { entry: { paths: ['repodata/repomd.xml'], pattern: /<repomd/ } },
   listing: {
     ask: () => undefined,
     parse: () => {

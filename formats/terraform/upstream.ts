@@ -40,6 +40,7 @@ const MIRRORED_MODULE: TerraformEntry = { gaps: ["the configuration of an upstre
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'It is https:// and the host with which the providers in .terraform.lock.hcl begin',
+  probe: { entry: { paths: [DISCOVERY], pattern: /"(?:providers|modules)\.v1"/ } },
   listing: {
     locate: serviceOf,
     ask: (name, service) => (kindOf(name) ? { path: new URL(`${name}/versions`, service).href } : undefined),

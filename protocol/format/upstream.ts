@@ -87,6 +87,8 @@ export interface UpstreamProtocol {
   readonly isUndated?: boolean
   /** Where administrators find the address of the registry that their clients use so far. */
   readonly whereToFind?: string
+  /** What the check of an upstream reads. Default: nothing, and the check says that it cannot tell. */
+  readonly probe?: UpstreamProbe
   /** The name of a document with which this ecosystem's users end an upstream's address. The address itself is the folder of it. */
   readonly entry?: string
   /**
@@ -129,6 +131,22 @@ export interface UpstreamProtocol {
   dateBeside?(path: string): DatingDocument | undefined
   /** Where the upstream publishes a file's hash as text, for replies without a hash in their headers. Default: nowhere. */
   sumBeside?(path: string): { path: string; hash: keyof PromisedHashes } | undefined
+}
+
+/** Shows whether an address leads to a registry of the ecosystem. */
+export interface UpstreamProbe {
+  entry?: {
+    /** Documents that clients read before any package, relative to the upstream's URL. The first one that exists is judged. */
+    paths: readonly string[]
+    /** Matches within the first 256 KiB of such a document, read as Latin-1. */
+    pattern: RegExp
+    /** Whether an upstream with this address is useless without one of the documents. Default: no. */
+    isRequired?(upstream: URL): boolean
+    /** Asks by POST. */
+    query?: { headers: Record<string, string>; body: string }
+  }
+  /** A small package that the ecosystem's public registry has. Its listing is read if there is no entry document. */
+  sample?: string
 }
 
 export interface FileLocator extends Pick<DocumentSource, 'base' | 'read'> {

@@ -786,6 +786,19 @@ describe('identity providers, trust rules and access', () => {
     assert.match(err, /^cairn: There is no group later; if it is still to come, add --create-anyway$/m)
   })
 
+  it('a deny for anonymous says that accounts are not affected', async () => {
+    answering(200, { id: 'id-1' })
+    const { err } = await run(...'grant create files --user anonymous --action read --deny'.split(' '))
+    assert.match(err, /only visitors without a log-in\. Every account keeps/)
+  })
+
+  it('upstream check fails for an upstream that answers, but cannot be used', async () => {
+    answering(200, { status: 200, reason: null, is_usable: false, finding: 'The upstream feed has no index.json' })
+    const { code, out, err } = await run('upstream', 'check', 'choco')
+    assert.deepEqual([code === 0, out.trim()], [false, ''])
+    assert.match(err, /choco cannot be used: The upstream feed has no index\.json/)
+  })
+
   it('grants that cover all paths with a beginning are listed and created as such', async () => {
     const grant = { id: 'id-1', effect: 'allow', user: 'ann', role: 'reader', repository: 'files', path: 'lib-' }
     answering(200, grant)

@@ -98,12 +98,13 @@ ${addressSection(known, context)}${status && [credentialSection(status.has_crede
   handlers: {
     check: async ({ rest, params }) => {
       const key = params.repository ?? ''
-      const { status, reason } = await checkUpstream(rest, key)
+      const { status, reason, is_usable, finding } = await checkUpstream(rest, key)
       const { items } = await rest.get(api`/upstreams`, upstreamList, { repository: key })
       // Some addresses are refused before a request is sent, which is no problem of the other side.
       const isKnown = status !== null || items.some(({ hosts: [first] }) => first && first.problem !== null)
       if (!isKnown) throw new RegistryError('upstream', reason ?? 'It does not answer')
-      return { redirect: `${tabOf(key)}?${CHECKED}=yes`, notice: `Asked the upstream of ${key}.` }
+      const found = is_usable === false || finding === undefined ? '' : ` ${finding}.`
+      return { redirect: `${tabOf(key)}?${CHECKED}=yes`, notice: `Asked the upstream of ${key}.${found}` }
     },
     edit: async ({ rest, params, form }) => {
       const [ttl, mirrors] = [filledValue(form, 'ttl'), linesOf(form, 'mirrors')]
@@ -138,10 +139,11 @@ ${addressSection(known, context)}${status && [credentialSection(status.has_crede
 
 export const upstreamPages: readonly AdminPage[] = [list, one]
 
-/** Many registries answer 404 at their own address, so only silence and failures are problems. undefined: there is none. */
+/** Many registries answer 404 at their own address, so that is no problem. undefined: there is none. */
 export async function upstreamProblem(rest: Pick<RestClient, 'send'>, key: string): Promise<string | undefined> {
-  const { status, reason } = await checkUpstream(rest, key)
+  const { status, reason, is_usable, finding } = await checkUpstream(rest, key)
   if (status === null) return `The upstream of ${key} does not answer${reason === null ? '' : `: ${reason}`}`
+  if (is_usable === false) return `The upstream of ${key} cannot be used: ${finding}`
   return status >= 500 ? `The upstream of ${key} answered ${status}` : undefined
 }
 

@@ -77,22 +77,21 @@ async function probe(
 ): Promise<string | undefined> {
   if (late.aborted) return lastFailure(record, upstreams)
   try {
-    // Many registries answer 403 or 404 at their root.
-    const status = await abortable(upstreams.origin.probe(record), late)
-    return status === 401 || status === 407 ? `It answered ${status}: it wants other credentials` : undefined
+    const { status, isUsable } = await abortable(upstreams.origin.probe(record), late)
+    if (isUsable === false && (status === 401 || status === 407))
+      return `It answered ${status}: it wants other credentials`
+    return upstreams.origin.unusable.of(record)?.sentence
   } catch (error) {
     return lastFailure(record, upstreams) ?? reasonOf(error)
   }
 }
 
 /** undefined while the upstream or one of its mirrors works. */
-function lastFailure(
-  { upstream, mirrors = [] }: RepositoryRecord,
-  { client }: UpstreamParts['upstreams'],
-): string | undefined {
+function lastFailure(record: RepositoryRecord, { client, origin }: UpstreamParts['upstreams']): string | undefined {
+  const { upstream, mirrors = [] } = record
   const known = [upstream ?? [], mirrors]
     .flat()
     .map((url) => (URL.canParse(url) ? client.status(new URL(url)) : undefined))
   const isDown = known.every((host) => host && (host.failed > 0 || host.pausedUntilMs !== undefined))
-  return isDown ? known[0]?.problem?.sentence : undefined
+  return isDown ? known[0]?.problem?.sentence : origin.unusable.of(record)?.sentence
 }

@@ -22,12 +22,14 @@ import { UpstreamFiles } from './files.js'
 import { UpstreamIndexSets } from './index-sets.js'
 import { checkListing, type ListingCheck } from './listing.js'
 import { lookUp } from './lookup.js'
+import { type ProbeResult, probeUpstream } from './probe.js'
 import { ReplacedFiles } from './replaced-files.js'
 import { GONE, requireFound } from './reply.js'
 import { UpstreamRequests, type UpstreamRequestsParts } from './requests.js'
 import { UpstreamSections } from './sections.js'
 import { SideDocuments } from './side-documents.js'
 import { checkSplitListing } from './split-listing.js'
+import { UnusableAnswers } from './unusable-answers.js'
 import { WholeDocuments } from './whole-documents.js'
 
 export interface UpstreamOriginParts extends UpstreamRequestsParts {
@@ -50,6 +52,7 @@ const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
 const BY = 'upstream'
 
 export class UpstreamOrigin implements RepositoryOrigin {
+  readonly unusable: UnusableAnswers
   readonly #parts: UpstreamOriginParts & { maxDocumentBytes: number; by: string; replaced: ReplacedFiles }
   readonly #requests: UpstreamRequests
   readonly #sideDocuments: SideDocuments
@@ -68,6 +71,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
       replaced: new ReplacedFiles({ ...given, by: BY }),
     }
     const requests = new UpstreamRequests(parts)
+    this.unusable = new UnusableAnswers(parts.now)
     this.#parts = parts
     this.#requests = requests
     this.#sideDocuments = new SideDocuments({ ...parts, requests, nowMs: () => Date.parse(parts.now()) })
@@ -85,7 +89,10 @@ export class UpstreamOrigin implements RepositoryOrigin {
   }
 
   check(repository: RepositoryRecord, name: string, reference?: string): Promise<OriginCheck> {
-    return reference === undefined ? this.#checkPackage(repository, name) : this.#lookUp(repository, name, reference)
+    const checking =
+      reference === undefined ? this.#checkPackage(repository, name) : this.#lookUp(repository, name, reference)
+    this.unusable.watch(repository, checking, ({ known, stale }) => known && !stale)
+    return checking
   }
 
   askDates(repository: RepositoryRecord, name: string, path?: string): Promise<void> {
@@ -96,20 +103,30 @@ export class UpstreamOrigin implements RepositoryOrigin {
     return this.#requests.isSilent(repository, name)
   }
 
-  /** Asks for the repository's upstream address itself, with its credentials, and returns the status. Throws if there is no answer. */
-  async probe(repository: RepositoryRecord): Promise<number> {
-    const url = this.#requests.baseOf(repository)
-    const reply = await this.#requests.get(repository, { subject: '', url, headers: {} })
-    reply.cancel()
-    return reply.status
+  /** Finds out whether the upstream can be used, with the repository's credentials. Throws if there is no answer. */
+  async probe(repository: RepositoryRecord): Promise<ProbeResult> {
+    const parts = { requests: this.#requests, sideDocuments: this.#sideDocuments, metadata: this.#parts.metadata }
+    const result = await probeUpstream(parts, repository)
+    if (result.isUsable === false) this.unusable.note(repository, result.finding)
+    else if (result.isUsable) this.unusable.clear(repository)
+    return result
   }
 
   async fetch(repository: RepositoryRecord, wanted: OriginFileRequest): Promise<Arrival | undefined> {
     // A file of an index set is recorded together with the files that it must agree with.
-    if (await this.#indexSets.fetch(repository, wanted.path)) return undefined
+    const inSet = this.#indexSets.fetch(repository, wanted.path)
+    this.unusable.watch(repository, inSet, (isFetched) => isFetched)
+    if (await inSet) return undefined
     const { upstream = {} } = this.#requests.formatOf(repository)
     const request = repository.snapshot ? await this.#late.request(repository, upstream, wanted) : wanted
-    const arrival = request && (await this.#files.fetch(repository, request))
+    if (!request) return undefined
+    const fetching = this.#files.fetch(repository, request)
+    this.unusable.watch(
+      repository,
+      fetching.then((arriving) => arriving?.done),
+      (file) => file !== undefined,
+    )
+    const arrival = await fetching
     if (this.#parts.isJudged?.(repository, wanted.package)) await arrival?.done
     return arrival
   }

@@ -25,12 +25,12 @@ export interface UpstreamEndpointsParts {
   upstreams: {
     client: Pick<UpstreamClient, 'status'>
     credentials: Pick<PostgresCredentials, 'all'>
-    origin: Pick<UpstreamOrigin, 'probe'>
+    origin: Pick<UpstreamOrigin, 'probe' | 'unusable'>
   }
 }
 
 export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsParts): ApiEndpoint[] {
-  const { client, credentials, origin } = upstreams
+  const { credentials, origin } = upstreams
   return [
     endpoint({
       name: 'upstreams.list',
@@ -40,14 +40,17 @@ export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsPart
       access: 'auditor',
       query: pageQuery.extend({
         repository: z.string().max(63).optional(),
-        troubled: z.enum(['true', 'false']).default('false').meta({ description: 'Only those that do not answer' }),
+        troubled: z
+          .enum(['true', 'false'])
+          .default('false')
+          .meta({ description: 'Only those that do not answer, or whose answers cannot be used' }),
       }),
       reply: upstreamList,
       handle: async ({ query }) => {
         const remote = metadata.repositories().filter(({ type, key, snapshot }) => {
           return type === 'remote' && !snapshot && (query.repository === undefined || query.repository === key)
         })
-        const known = remote.map((record) => ({ record, hosts: hostsOf(record, client) }))
+        const known = remote.map((record) => ({ record, hosts: hostsOf(record, upstreams) }))
         const chosen = query.troubled === 'true' ? known.filter(({ hosts }) => isTroubled(hosts)) : known
         const { items, next } = pageFrom(chosen, ({ record }) => record.key, query)
         const kept = await credentials.all(items.map(({ record }) => record.scope))
@@ -72,17 +75,18 @@ export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsPart
       name: 'upstreams.check',
       method: 'POST',
       path: `${API}/upstreams/{key}/check`,
-      summary: 'Sends a request to the address of an upstream, with the credentials of the repository',
+      summary: "Reads the format's entry document at an upstream, with the credentials of the repository",
       access: 'administrator',
       reply: upstreamCheckShape,
       handle: async ({ params }) => {
         const record = metadata.repositories().find(({ key }) => key === params.key)
         if (record?.type !== 'remote') throw new RegistryError('missing', `There is no remote repository ${params.key}`)
         try {
-          return { status: await origin.probe(record), reason: null }
+          const { status, isUsable = null, finding } = await origin.probe(record)
+          return { status, reason: null, is_usable: isUsable, finding }
         } catch (error) {
           if (!(error instanceof RegistryError)) throw error
-          return { status: null, reason: error.message }
+          return { status: null, reason: error.message, is_usable: false, finding: error.message }
         }
       },
     }),
@@ -91,9 +95,15 @@ export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsPart
 
 type Host = z.input<typeof hostShape>
 
-function hostsOf({ upstream, mirrors = [] }: RepositoryRecord, client: Pick<UpstreamClient, 'status'>): Host[] {
+function hostsOf(record: RepositoryRecord, { client, origin }: UpstreamEndpointsParts['upstreams']): Host[] {
+  const { upstream, mirrors = [] } = record
   const urls = upstream === undefined ? mirrors : [upstream, ...mirrors]
-  return urls.map((url) => hostJson(url, URL.canParse(url) ? client.status(new URL(url)) : undefined))
+  const hosts = urls.map((url) => hostJson(url, URL.canParse(url) ? client.status(new URL(url)) : undefined))
+  const [first] = hosts
+  const unusable = origin.unusable.of(record)
+  if (!first || !unusable || isTroubled([first])) return hosts
+  const { at, sentence, failures } = unusable
+  return hosts.with(0, { ...first, state: 'fails', problem: { at, sentence }, failures })
 }
 
 function hostJson(url: string, status: HostStatus | undefined): Host {

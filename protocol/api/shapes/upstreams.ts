@@ -11,7 +11,7 @@ export const hostShape = z.object({
   url: z.string(),
   state: states.meta({
     description:
-      'throttled: it limits some requests; fails: the last request failed; paused: it is asked again at `paused_until`',
+      'throttled: it limits some requests; fails: the last request failed, or its answer could not be used; paused: it is asked again at `paused_until`',
   }),
   answered_at: time.nullable().meta({ description: 'Health is known since the start of the primary only' }),
   problem: z.object({ at: time, sentence: z.string() }).nullable().meta({ description: 'The last failure' }),
@@ -46,4 +46,9 @@ export const upstreamCheckShape = z.object({
     .nullable()
     .meta({ description: 'Status of the reply. Many upstreams answer 404 at their own address' }),
   reason: z.string().nullable().meta({ description: 'Why there was no reply' }),
+  is_usable: z.boolean().nullable().optional().meta({
+    description:
+      "Whether Cairn can read the format's entry document there. Null: the upstream has no document that would tell",
+  }),
+  finding: z.string().optional().meta({ description: 'What was read, or what is wrong' }),
 })

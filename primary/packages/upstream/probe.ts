@@ -1,0 +1,175 @@
+/**
+ * Finds out whether Cairn can use an upstream, by reading what the format would read first (`UpstreamProtocol.probe`). Nothing is stored.
+ * An upstream counts as usable only if one of its documents has shown that.
+ */
+import { RegistryError } from '../../../protocol/errors.js'
+import type { UpstreamProbe, UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { recordedSets } from '../index-sets/packages.js'
+import type { UpstreamReply } from './client.js'
+import { invalidReply, readDocument } from './document.js'
+import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
+import { blamingUpstream, GONE, REFUSALS, requireFound } from './reply.js'
+import type { UpstreamRequests } from './requests.js'
+import type { SideDocuments } from './side-documents.js'
+import { beginsAsPage, WebPageError } from './web-page.js'
+
+export interface UpstreamProbeParts {
+  requests: Pick<UpstreamRequests, 'get' | 'baseOf' | 'formatOf'>
+  sideDocuments: Pick<SideDocuments, 'sourceOf' | 'contextOf' | 'forget'>
+  metadata: Pick<Metadata, 'allVersions' | 'packages'>
+}
+
+export interface ProbeResult {
+  /** The status at the upstream's own address. */
+  status: number
+  /** undefined: the upstream has no document that would tell. */
+  isUsable: boolean | undefined
+  /** A sentence that says what was read, or what is wrong. */
+  finding: string
+}
+
+type ProbeVerdict = Omit<ProbeResult, 'status'>
+
+/** An index may have hundreds of megabytes, so only its beginning is read. */
+const HEAD_BYTES = 256 * 1024
+const SAMPLE_BYTES = 16 * 1024 * 1024
+
+/** Throws if the upstream does not answer. */
+export async function probeUpstream(parts: UpstreamProbeParts, repository: RepositoryRecord): Promise<ProbeResult> {
+  const { requests, sideDocuments } = parts
+  const base = requests.baseOf(repository)
+  const root = await requests.get(repository, { subject: '', url: base, headers: {} })
+  root.cancel()
+  const { status } = root
+  const { upstream = {} } = requests.formatOf(repository)
+  sideDocuments.forget(repository)
+  try {
+    const verdict = await verdictOn(parts, repository, upstream)
+    // Registries that give out tokens answer 401 at their own address, also to those who may pull.
+    const wantsLogin = status === 407 || (status === 401 && !upstream.tokens)
+    if (verdict.isUsable === undefined && wantsLogin)
+      return { status, isUsable: false, finding: `The upstream ${base.host} wants other credentials` }
+    return { status, ...verdict }
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error
+    return { status, isUsable: false, finding: error.message }
+  }
+}
+
+/** Throws if an answer cannot be used. */
+async function verdictOn(
+  parts: UpstreamProbeParts,
+  repository: RepositoryRecord,
+  upstream: UpstreamProtocol,
+): Promise<ProbeVerdict> {
+  const { entry, sample } = upstream.probe ?? {}
+  const base = parts.requests.baseOf(repository)
+  const absent: string[] = []
+  if (entry) {
+    let isRefused = false
+    for (const path of new Set([...(await documentsInUse(parts, repository, upstream)), ...entry.paths])) {
+      const status = await readEntry(parts, repository, entry, path)
+      if (status === 200) {
+        await blamingUpstream(base, () => upstream.listing?.locate?.(parts.sideDocuments.sourceOf(repository, '')))
+        return { isUsable: true, finding: `Cairn can read its ${path || base.pathname}` }
+      }
+      isRefused ||= REFUSALS.has(status)
+      absent.push(path || base.pathname)
+    }
+    if (entry.isRequired?.(base) && !(isRefused && upstream.tokens)) {
+      const what = isRefused ? `wants other credentials for ${absent[0]}, or has none` : `has no ${absent[0]}`
+      throw new RegistryError('upstream', `The upstream ${base.host} ${what}`)
+    }
+  }
+  if (sample !== undefined) {
+    const known = await parts.metadata.packages(repository.scope, { limit: 1, withListed: true })
+    for (const name of new Set([...known.map((one) => one.name), sample]))
+      if (await readSample(parts, repository, upstream, name))
+        return { isUsable: true, finding: `Cairn can read its versions of ${name}` }
+    absent.push(`package ${sample}`)
+  }
+  const lacking =
+    absent.length > 0 ? `It has no ${absent[0]}` : 'Such an upstream has no document that Cairn could check'
+  return {
+    isUsable: undefined,
+    finding: `${lacking}, so only a client's request will show whether the address is right`,
+  }
+}
+
+/** Clients choose the suites and branches of a distribution, so only their earlier requests tell where its indexes are. */
+async function documentsInUse(
+  { metadata }: UpstreamProbeParts,
+  repository: RepositoryRecord,
+  { indexSets }: UpstreamProtocol,
+): Promise<readonly string[]> {
+  if (!indexSets) return []
+  for await (const { package: name, files } of recordedSets(metadata, repository)) {
+    const documents = name === REPLACED_FILES ? [] : indexSets.documents(name)
+    const held = documents.find((path) => files.some((file) => file.path === path))
+    if (held !== undefined) return [held]
+  }
+  return []
+}
+
+/** Returns the status. Throws `upstream` for a document of another kind. */
+async function readEntry(
+  { requests }: UpstreamProbeParts,
+  repository: RepositoryRecord,
+  { pattern, query }: NonNullable<UpstreamProbe['entry']>,
+  path: string,
+): Promise<number> {
+  const reply = await requests.get(repository, {
+    subject: '',
+    url: new URL(`./${path}`, requests.baseOf(repository)),
+    headers: { 'accept-encoding': 'identity', ...query?.headers },
+    ...(query && { body: Buffer.from(query.body) }),
+  })
+  if (isAbsent(reply)) return reply.status
+  const head = await headOf(reply)
+  if (beginsAsPage(head)) throw new WebPageError(path || reply.url.pathname, reply.url)
+  // Some servers compress whatever they are asked for, and the beginning of such a reply says nothing.
+  const isEncoded = (reply.headers.get('content-encoding') ?? 'identity') !== 'identity'
+  if (isEncoded || pattern.test(head.toString('latin1'))) return reply.status
+  throw invalidReply(reply.url, `something else than ${path || reply.url.pathname} of a ${repository.format} registry`)
+}
+
+/** False: the upstream has no versions of the package. Throws `upstream` for a document that the format cannot read. */
+async function readSample(
+  { requests, sideDocuments }: UpstreamProbeParts,
+  repository: RepositoryRecord,
+  { listing }: UpstreamProtocol,
+  name: string,
+): Promise<boolean> {
+  const base = requests.baseOf(repository)
+  const located = await blamingUpstream(base, () => listing?.locate?.(sideDocuments.sourceOf(repository, name), name))
+  const question = listing?.ask(name, located ?? base)
+  if (!listing || !question) return false
+  const headers = { 'accept-encoding': 'gzip', ...question.headers }
+  const reply = await requests.get(repository, { subject: name, url: new URL(question.path, base), headers })
+  if (isAbsent(reply)) return false
+  const document = await readDocument(reply, SAMPLE_BYTES)
+  const source = sideDocuments.contextOf(repository, name, reply, question.headers)
+  const { versions, tags } = await blamingUpstream(reply.url, () => listing.parse(name, document, source))
+  return versions.length > 0 || Object.keys(tags).length > 0
+}
+
+/** Ends a reply that has no document. Throws `upstream` for a status that means neither yes nor no. */
+function isAbsent(reply: UpstreamReply): boolean {
+  if (GONE.has(reply.status)) reply.cancel()
+  else requireFound(reply)
+  return reply.status !== 200
+}
+
+async function headOf(reply: UpstreamReply): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  for await (const chunk of reply.body) {
+    chunks.push(Buffer.from(chunk))
+    bytes += chunk.length
+    if (bytes >= HEAD_BYTES) break
+  }
+  reply.cancel()
+  return Buffer.concat(chunks)
+}

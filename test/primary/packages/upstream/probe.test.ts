@@ -1,0 +1,97 @@
+/** The check of an upstream approves only what Cairn has read, in every format. */
+import assert from 'node:assert/strict'
+import { after, before, describe, it } from 'node:test'
+import { formats } from '../../../../formats/index.js'
+import { MemoryFleet } from '../../../support/memory-fleet.js'
+import { ORIGIN } from '../../../support/request.js'
+import { type Answer, bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
+
+const text = (content: string): Answer => bytes(Buffer.from(content))
+const PAGE = text('<!DOCTYPE html>\n<html><body>Welcome</body></html>\n')
+/** The address of a NuGet feed of version 2 answers like this. */
+const FEED = text('<?xml version="1.0"?><service xmlns="http://www.w3.org/2007/app"><workspace/></service>')
+const RESOURCES = '{"resources":[{"@id":"http://registry.test/all/","@type":"RegistrationsBaseUrl"}]}'
+
+/** The path and the content of a document that a real upstream of each format has. */
+const REAL: Readonly<Record<string, readonly [path: string, content: string | Buffer]>> = {
+  alpine: ['latest-stable/main/x86_64/APKINDEX.tar.gz', Buffer.from('1f8b0800', 'hex')],
+  cargo: ['config.json', '{"dl":"http://registry.test/crates"}'],
+  composer: ['packages.json', '{"packages":[],"metadata-url":"/p2/%package%.json"}'],
+  conan: ['v2/conans/search?q=zlib', '{"results":[]}'],
+  conda: ['noarch/repodata.json', '{"info":{"subdir":"noarch"},"packages":{}}'],
+  debian: ['dists/stable/Release', 'Suite: stable\nComponents: main\n'],
+  gitlfs: ['objects/batch', '{"objects":[{"error":{"code":404}}]}'],
+  go: ['golang.org/x/text/@v/list', 'v0.3.0\n'],
+  helm: ['index.yaml', 'apiVersion: v1\nentries: {}\n'],
+  huggingface: ['api/models?limit=1', '[{"id":"a/b"}]'],
+  maven: [
+    'junit/junit/maven-metadata.xml',
+    '<metadata><groupId>junit</groupId><artifactId>junit</artifactId><versioning><versions><version>4.13</version></versions></versioning></metadata>',
+  ],
+  npm: [
+    'ms',
+    '{"name":"ms","versions":{"2.1.3":{"name":"ms","version":"2.1.3","dist":{"tarball":"http://registry.test/ms/-/ms-2.1.3.tgz"}}}}',
+  ],
+  nuget: ['index.json', RESOURCES],
+  oci: ['v2/', '{}'],
+  pypi: ['six/', '<a href="six-1.16.0.tar.gz">six-1.16.0.tar.gz</a>'],
+  rpm: ['repodata/repomd.xml', '<?xml version="1.0"?>\n<repomd xmlns="http://linux.duke.edu/metadata/repo"/>'],
+  rubygems: ['versions', 'created_at: 2026-01-01T00:00:00Z\n---\n'],
+  terraform: ['.well-known/terraform.json', '{"providers.v1":"/v1/providers/"}'],
+}
+/** No client of these formats can work without the document. */
+const REQUIRED = ['cargo', 'composer', 'conda', 'helm', 'nuget', 'oci']
+
+describe('the check of an upstream', () => {
+  let upstream: ScriptedUpstream
+  let fleet: MemoryFleet
+  let usual: Answer
+  const recordOf = (key: string) => fleet.ledger.state.repository(key) ?? assert.fail(key)
+  const remote = (key: string, format: string, folder = key) =>
+    fleet.repository(key, format, { type: 'remote', upstream: `${upstream.url}${folder}/`, metadataTtlSeconds: 0 })
+
+  before(async () => {
+    upstream = await scriptedUpstream((...request) => usual(...request))
+    fleet = await MemoryFleet.open()
+  })
+  after(async () => {
+    await fleet.close()
+    await upstream.close()
+  })
+
+  for (const { name } of formats)
+    it(`approves a ${name} upstream only after reading one of its documents`, async () => {
+      await remote(name, name)
+      const isUsable = async (answer: Answer) => {
+        usual = answer
+        return (await fleet.origin.probe(recordOf(name))).isUsable
+      }
+      assert.equal(await isUsable(status(404)), REQUIRED.includes(name) ? false : undefined)
+      assert.equal(await isUsable(status(401)), name === 'oci' ? undefined : false)
+      for (const other of [PAGE, FEED]) assert.notEqual(await isUsable(other), true)
+      if (name === 'generic') return
+      assert.equal(await isUsable(PAGE), false)
+      const [path, content] = REAL[name] ?? assert.fail(`Add a document of ${name}`)
+      upstream.answer(`/${name}/${path}`, bytes(Buffer.from(content)))
+      assert.equal(await isUsable(status(404)), true)
+      assert.equal(fleet.origin.unusable.of(recordOf(name)), undefined)
+    })
+
+  it("remembers that a client's request got an unusable answer, until the address changes or an answer is usable", async () => {
+    usual = status(404)
+    await remote('old-feed', 'nuget')
+    const ask = async () =>
+      (await fleet.client('primary')(`${ORIGIN}/repository/old-feed/v3/package/git/index.json`)).status
+    const problem = () => fleet.origin.unusable.of(recordOf('old-feed'))?.sentence
+    assert.equal(await ask(), 502)
+    assert.match(problem() ?? '', /has no index\.json/)
+    assert.equal(fleet.origin.unusable.of({ ...recordOf('old-feed'), upstream: 'http://other.test/' }), undefined)
+
+    const leaf = { catalogEntry: { id: 'git', version: '1.0.0' }, packageContent: `${upstream.url}git.nupkg` }
+    upstream.answer('/old-feed/index.json', text(RESOURCES.replace('http://registry.test/', upstream.url)))
+    upstream.answer('/all/git/index.json', text(JSON.stringify({ items: [{ items: [leaf] }] })))
+    fleet.nowMs += 10_000
+    assert.equal(await ask(), 200)
+    assert.equal(problem(), undefined)
+  })
+})
