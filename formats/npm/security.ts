@@ -14,6 +14,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { clientOf } from '../../protocol/reading/reader.js'
+import type { Consult } from '../../protocol/serving/upstream-questions.js'
 import { AuditAnswers } from '../text/audit.js'
 import { decodedBody, readBody } from '../text/body.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
@@ -21,6 +22,7 @@ import { longJson } from '../text/long-json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
 import { AUDIT_BYTES, readAuditedTree, readAuditedVersions, readPublicTree } from './audit.reader.js'
 import { bulkEntries, NPM_SEVERITIES, treeReport } from './audit-report.js'
+import { lookUpOrigins } from './audited-origins.js'
 
 const NO_STORE = { 'cache-control': 'no-store' }
 const BULK = '-/npm/v1/security/advisories/bulk'
@@ -81,13 +83,13 @@ export async function readKeys(call: RouteCall<unknown>): Promise<Reply> {
   return json({ keys }, 200, { 'cache-control': 'public, max-age=300' })
 }
 
-function requestReports(
+async function requestReports(
   call: RouteCall<unknown>,
   path: string,
   names: string[],
   body: (told: readonly string[]) => Promise<Uint8Array>,
 ): Promise<AuditAnswers<JsonObject>> {
-  return AuditAnswers.of(call, names, async (ask, told) => {
+  const request: Consult<JsonObject | undefined> = async (ask, told) => {
     const report = await parseAnswer(
       await ask({
         path,
@@ -99,7 +101,24 @@ function requestReports(
     if (!isObject(report) || (path === BULK && !Object.values(report).every(Array.isArray)))
       throw new RegistryError('upstream', 'The upstream answered with something that is not an audit report')
     return report
+  }
+  // The upstreams are consulted in the order of the members.
+  const asked: Promise<JsonObject | undefined>[] = []
+  const answers = await AuditAnswers.of(call, names, (...given) => {
+    const report = request(...given)
+    asked.push(report)
+    return report
   })
+  if (answers.audit?.isComplete || answers.reports.length === 0) return answers
+  const reports = await Promise.all(asked)
+  const isAnyHidden = reports
+    .slice(
+      0,
+      reports.findLastIndex((report) => report !== undefined),
+    )
+    .includes(undefined)
+  const isOutdated = isAnyHidden && (await lookUpOrigins(call.repository, names, call.request.signal))
+  return isOutdated ? AuditAnswers.of(call, names, request) : answers
 }
 
 function mergeReports(one: JsonObject, other: JsonObject): JsonObject {

@@ -19,7 +19,7 @@ export const upstream: UpstreamProtocol = {
   },
 }
 
-function isName(name: string): boolean {
+export function isName(name: string): boolean {
   try {
     checkName(name)
     return true

@@ -62,6 +62,17 @@ describe('queries that only an upstream can answer', () => {
         assert.deepEqual(told, [{ left: ['1.0.0'] }])
       })
 
+  it('an audit is not clean for a package that nobody has requested yet, if an earlier member without audits has it', async () => {
+    await fleet.repository('vendor', 'npm', { type: 'remote', upstream: `${upstream.url}vendor/` })
+    await fleet.repository('both', 'npm', { type: 'virtual', members: ['vendor', 'remote'] })
+    const version = { name: 'tool', version: '1.0.0', dist: { tarball: `${upstream.url}vendor/tool/-/tool-1.0.0.tgz` } }
+    upstream.answer('/vendor/tool', replying({ name: 'tool', versions: { '1.0.0': version } }))
+    upstream.answer(BULK, replying({}))
+    assert.equal((await post(BULK, { left: ['1.0.0'] }, { key: 'both' })).status, 200)
+    const reply = await post(BULK, { left: ['1.0.0'], tool: ['1.0.0'] }, { key: 'both' })
+    assert.match(await reply.text(), /no upstream could be asked about tool: nothing was audited/)
+  })
+
   it('an audit does not tell the upstream the names of hosted packages and reserved names', async () => {
     const rules = {
       cooldownDays: 0,
