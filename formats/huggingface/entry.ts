@@ -65,6 +65,15 @@ export function entryOf({ meta, files: [file] }: Manifest): CommitEntry {
   return known.entry
 }
 
+const ofRecords = new WeakMap<Manifest, CommitEntry>()
+
+/** Like `entryOf`, but remembers the result only while the record lives, so that a page about many commits evicts nothing. */
+export function entryIn(commit: Manifest): CommitEntry {
+  const entry = ofRecords.get(commit) ?? decodeEntry(commit.meta)
+  ofRecords.set(commit, entry)
+  return entry
+}
+
 const licences = new Memo<string>((licence) => licence.length)
 
 /** Remembers the result, since a block by licence asks for it with each file of the commit. */

@@ -2,7 +2,7 @@
 import type { VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, readmeOr, spellingOf } from '../text/facts.js'
-import { decodeEntry } from './entry.js'
+import { entryIn } from './entry.js'
 
 /** Pickles, formats that can contain pickles, and Keras models, which can contain functions. */
 const RUNS_CODE = /\.(?:bin|pt[h2]?|pth\.tar|ckpt|pkl|pickle|joblib|dill|np[yz]|nemo|pdparams|h5|hdf5|keras)$/i
@@ -13,8 +13,9 @@ export function canRunCode(path: string): boolean {
   return RUNS_CODE.test(path) && !PLAIN_WEIGHTS.test(path)
 }
 
-export function facts({ package: recorded, meta }: Manifest): VersionFacts {
-  const { name, about, readme, files } = decodeEntry(meta)
+export function facts(commit: Manifest): VersionFacts {
+  const recorded = commit.package
+  const { name, about, readme, files } = entryIn(commit)
   if (name !== '' && name.toLowerCase() !== recorded) return { description: `Another name of ${name}` }
   const paths = files.map(({ path }) => path)
   const programs = paths.filter((path) => path.endsWith('.py'))

@@ -35,8 +35,20 @@ function siblingOf({ path, size, oid, sha256 }: TreeFile): object {
 /** The history ends before a commit that is removed or refused. A mirrored commit has no known parent. */
 export async function listCommits(call: ModelCall<{ revision: string }>): Promise<Reply> {
   const head = await requireCommit(call, call.params.revision)
+  if (!head.entry.log) return json(await historyOf(call, head), 200, head.headers)
+  // Reading all commits costs as much as their lists of files, so the result is kept until the model changes.
+  const reply = await call.index(head.name, `commits ${head.id}`, async () => ({
+    contentType: 'application/json',
+    body: JSON.stringify(await historyOf(call, head)),
+    modified: head.entry.date,
+  }))
+  return { ...reply, headers: { ...reply.headers, ...head.headers } }
+}
+
+async function historyOf({ repository }: ModelCall<unknown>, head: ModelCommit): Promise<object[]> {
   const known = new Map<string, { date: string; log: CommitEntry['log'] }>()
-  for await (const { version, meta, publishedAt } of call.repository.versions(head.name)) {
+  const only = head.entry.log ? undefined : await repository.version(head.name, head.id)
+  for await (const { version, meta, publishedAt } of only ? [only] : repository.versions(head.name)) {
     if (pace.isDue) await pace.rest()
     known.set(version, { date: publishedAt, log: decodeEntry(meta).log })
   }
@@ -47,5 +59,5 @@ export async function listCommits(call: ModelCall<{ revision: string }>): Promis
     known.delete(id)
     id = parent
   }
-  return json(history, 200, head.headers)
+  return history
 }

@@ -12,7 +12,7 @@ import type { PackageRecords, Repository } from '../../protocol/repository.js'
 import { eachVersion } from '../../protocol/retention.js'
 import { DAY_MS } from '../../protocol/rules/minimum-age.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { blobId, blobIds, decodeEntry } from './entry.js'
+import { blobId, blobIds, decodeEntry, entryIn } from './entry.js'
 import { blobPath, blobsOf, modelOf } from './name.js'
 import { gitTagsOf } from './notes.js'
 
@@ -26,7 +26,7 @@ export const parts: NonNullable<Format['parts']> = {
     },
     subjectOf: () => undefined,
     treeOf: (commit) =>
-      decodeEntry(commit.meta).files.map((file) => ({
+      entryIn(commit).files.map((file) => ({
         name: file.path,
         path: blobPath(commit.package, blobId(file)),
         size: file.size,
@@ -49,8 +49,10 @@ export async function retainable(
 ): Promise<RetainablePackage | undefined> {
   if (modelOf(name) !== name) return undefined
   const { versions } = await eachVersion(repository, name, {}, keep)
-  const needsOf = (commit: string) => async (held: PackageRecords) =>
-    blobsIn((await held.version(name, commit))?.meta ?? '').map((id) => blobPath(name, id))
+  const needsOf = (commit: string) => async (held: PackageRecords) => {
+    const record = await held.version(name, commit)
+    return record ? blobIds(entryIn(record)).map((id) => blobPath(name, id)) : []
+  }
   return {
     versions: versions.map((one) => ({ ...one, needs: needsOf(one.record.version) })),
     removal: (chosen) => removal(repository, name, [...chosen]),

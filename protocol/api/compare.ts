@@ -19,10 +19,11 @@ import { requireFile } from './artifacts.js'
 import { pairsOf, SAME_FILE, SAME_PATH } from './compare/pairs.js'
 import { archiveOf } from './contents.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
-import { filesOf, noPackage } from './packages.js'
+import { noPackage } from './packages.js'
 import { after, limit, pageFrom } from './page.js'
 import type { ReadOptions } from './read-options.js'
 import { comparisonShape } from './shapes/comparison.js'
+import { filesOf } from './version-files.js'
 
 type Changes = Pick<z.input<typeof comparisonShape>, 'items' | 'unchanged' | 'is_complete'>
 type Place = NonNullable<Changes['items'][number]['from']>

@@ -4,17 +4,17 @@ import { refuseStale } from '../access/refusal.js'
 import { firstTags } from '../catalogue/first-tags.js'
 import { listPackages } from '../catalogue/list.js'
 import { newestFirst } from '../catalogue/newest.js'
-import { inFull, type ShownVersion } from '../catalogue/reader.js'
-import { CatalogueView, ignoreRefusal, type KnownPackage } from '../catalogue/view.js'
+import type { ShownVersion } from '../catalogue/reader.js'
+import { CatalogueView, type KnownPackage } from '../catalogue/view.js'
 import { RegistryError } from '../errors.js'
 import type { GuideTarget } from '../format/client-guide.js'
-import { fileTreeOf, treeBytes, withNames } from '../format/file-tree.js'
+import { fileTreeOf, withNames } from '../format/file-tree.js'
 import { installsOf } from '../format/guide-text.js'
 import { encodePath } from '../http/path.js'
 import { siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import type { PackageFile, RecordedFile } from '../records/files.js'
+import type { PackageFile } from '../records/files.js'
 import type { Package } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
@@ -26,15 +26,10 @@ import { readProperties } from './properties.js'
 import { provenanceOf } from './provenance.js'
 import type { ReadOptions } from './read-options.js'
 import { refusalJson } from './refusal.js'
-import {
-  packageList,
-  packageShape,
-  type versionFileShape,
-  versionList,
-  type versionRowShape,
-  versionShape,
-} from './shapes/packages.js'
+import { packageList, packageShape, type versionFileShape, versionList, versionShape } from './shapes/packages.js'
 import { publisherOf, versionDetails } from './version-details.js'
+import { filesOf } from './version-files.js'
+import { isRecorded, rowOf, rowsOf, type VersionRowJson } from './version-rows.js'
 
 const name = z.string().min(1).max(1024)
 
@@ -161,6 +156,8 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
       query: z.strictObject({
         package: name,
         version: z.string().min(1).max(512).optional().meta({ description: 'Or a tag. Default: the newest version' }),
+        files_limit: z.coerce.number().int().min(1).max(20_000).optional().meta({ description: 'Default: all files' }),
+        files_after: z.string().max(4096).optional().meta({ description: 'The `files_next` of an earlier reply' }),
       }),
       reply: versionShape,
       handle: async ({ repository, principal, query, request }) => {
@@ -172,7 +169,12 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         const version = query.version === undefined ? found?.newest : await view.version(asked, query.version)
         if (!entry || !version)
           throw noPackage(repository, query.version === undefined ? asked : `${asked}@${query.version}`)
-        const files = await filesOf(view, version)
+        const { files_after: from, files_limit: most = Number.POSITIVE_INFINITY } = query
+        const window = await filesOf(view, version, { after: from, most: most + 1 })
+        const listed = window.slice(0, most)
+        const tree = fileTreeOf(view.format, version.record)
+        // Platforms and attestations may be anywhere among the files, but a tree has neither.
+        const files = tree || (from === undefined && window.length <= most) ? listed : await filesOf(view, version)
         if (pace.isDue) await pace.rest()
         const facts = view.format?.facts?.(version.record, entry) ?? {}
         const published = await publisherOf(reads, view, version.record)
@@ -188,9 +190,10 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
           facts: factsJson(facts),
           provenance: await provenanceOf(view, version.record, files),
           files: withNames(
-            files.map((file) => fileJson(file, repository.key, siteUrl(request))),
-            fileTreeOf(view.format, version.record),
+            listed.map((file) => fileJson(file, repository.key, siteUrl(request))),
+            tree,
           ),
+          ...(window.length > most && { files_next: listed.at(-1)?.path }),
           parts: await Promise.all(parts.map((part) => partOf(view, entry, part))),
           installs: version.refusal ? [] : installs(view, version, targetOf(source, principal, request)),
           installs_from: source.key,
@@ -239,49 +242,12 @@ function startOf(versions: readonly ShownVersion[], cursor: string | undefined):
   return found < 0 || id === '' ? Number(position) : found + 1
 }
 
-/** A few at a time, so that the entries and files of many versions are never all in memory. */
-async function rowsOf(view: CatalogueView, entry: Package, versions: readonly ShownVersion[]) {
-  const rows: z.input<typeof versionRowShape>[] = []
-  const read = async (version: ShownVersion) => rowOf(view, entry, await inFull(view.repository, version))
-  for (let at = 0; at < versions.length; at += ROWS_AT_ONCE)
-    rows.push(...(await Promise.all(versions.slice(at, at + ROWS_AT_ONCE).map(read))))
-  return rows
-}
-
-const ROWS_AT_ONCE = 4
-
-async function rowOf(
-  view: CatalogueView,
-  entry: Package,
-  version: ShownVersion,
-): Promise<z.input<typeof versionRowShape>> {
-  const { record, label, tags: named } = version
-  if (pace.isDue) await pace.rest()
-  const { deprecated = null, withdrawn = null, platforms = [] } = view.format?.facts?.(record, entry) ?? {}
-  const files = await filesOf(view, version)
-  return {
-    version: label,
-    id: record.version,
-    tags: [...named],
-    published_at: record.publishedAt || null,
-    ...(record.seenAt !== undefined && { first_seen_at: record.seenAt }),
-    bytes:
-      treeBytes(view.format, record) ??
-      (files.every(isRecorded) ? files.reduce((sum, { size }) => sum + size, 0) : null),
-    deprecated,
-    withdrawn,
-    platforms: [...platforms],
-    path: record.files.find(({ path }) => view.maySeeMetadata(path))?.path ?? null,
-    refusal: version.refusal ? refusalJson(version.refusal) : null,
-  }
-}
-
 async function partOf(view: CatalogueView, entry: Package, part: ShownVersion) {
   const { id, platforms, bytes } = await rowOf(view, entry, part)
   return { id, platforms, bytes, layers: factsJson(view.format?.facts?.(part.record, entry) ?? {}).layers }
 }
 
-function unknownRow(tag: string): z.input<typeof versionRowShape> {
+function unknownRow(tag: string): VersionRowJson {
   const nothing = {
     published_at: null,
     bytes: null,
@@ -294,35 +260,10 @@ function unknownRow(tag: string): z.input<typeof versionRowShape> {
   return { version: tag, id: tag, tags: [tag], ...nothing }
 }
 
-const FILES_AT_ONCE = 128
-
-/** The files of a version that the principal may see. */
-export async function filesOf(view: CatalogueView, version: ShownVersion): Promise<PackageFile[]> {
-  const { record, label } = version
-  const held = view.repository.held()
-  const revisions = view.format?.grammar?.revisions?.({ package: record.package, version: label })
-  const all: PackageFile[] = [...record.files]
-  if (revisions !== undefined) for await (const one of view.repository.versions(revisions)) all.push(...one.files)
-  const lookUp = (path: string) => held.file(path).catch(ignoreRefusal)
-  const found: (PackageFile | undefined)[] = await Promise.all(
-    all.map(async (file) => ('offered' in file ? ((await lookUp(file.path)) ?? file) : file)),
-  )
-  const needs = await version.needs()
-  for (let at = 0; at < needs.length; at += FILES_AT_ONCE) {
-    if (at > 0 && pace.isDue) await pace.rest()
-    found.push(...(await Promise.all(needs.slice(at, at + FILES_AT_ONCE).map(lookUp))))
-  }
-  return found.filter((file) => file !== undefined && view.maySeeMetadata(file.path)) as PackageFile[]
-}
-
 function installs(view: CatalogueView, { record, label }: ShownVersion, target: GuideTarget) {
   const { format } = view
   const files = record.files.map(({ path }) => path).filter((path) => view.maySeeMetadata(path))
   return format ? installsOf(format, { ...target, package: { name: record.package, version: label, files } }) : []
-}
-
-function isRecorded(file: PackageFile): file is RecordedFile {
-  return !('offered' in file)
 }
 
 function fileJson(file: PackageFile, key: string, origin: string): z.input<typeof versionFileShape> {

@@ -18,7 +18,16 @@ import { CatalogueView, describeKnown, ignoreRefusal, type ViewParts } from './v
 export interface CatalogueParts extends ViewParts {
   catalogue: Pick<
     Catalogue,
-    'texts' | 'needs' | 'seen' | 'largePackages' | 'offers' | 'recorded' | 'isComplete' | 'isCurrent' | 'catchUp'
+    | 'texts'
+    | 'needs'
+    | 'seen'
+    | 'largePackages'
+    | 'refusedVersions'
+    | 'offers'
+    | 'recorded'
+    | 'isComplete'
+    | 'isCurrent'
+    | 'catchUp'
   >
 }
 

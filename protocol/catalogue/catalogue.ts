@@ -63,6 +63,7 @@ export class Catalogue {
   /** Lines that were judged for principals who may see a part of a repository only. */
   readonly seen = seenBlocks()
   readonly largePackages = new LargePackages<ShownPackage>()
+  readonly refusedVersions = new LargePackages<Pick<ShownPackage, 'versions'>>()
   /** What upstreams list. */
   readonly offers: OfferedPackages
   readonly #options: CatalogueOptions

@@ -34,7 +34,10 @@ export interface ViewParts {
   /** Opens a repository as the principal sees it. */
   open: (record: RepositoryRecord, principal: Principal) => Repository
   /** Finds packages that only indexes of upstreams list, and versions that rules refuse. Default: they are not shown. */
-  catalogue?: RefusedParts & { largePackages: LargePackages<ShownPackage> }
+  catalogue?: RefusedParts & {
+    largePackages: LargePackages<ShownPackage>
+    refusedVersions: LargePackages<Pick<ReadPackage, 'versions'>>
+  }
 }
 
 export interface KnownPackage extends ShownPackage {
@@ -118,7 +121,11 @@ export class CatalogueView {
     if (sees === false) return undefined
     const large = sees ? this.#catalogue?.largePackages : undefined
     const read = () => this.#shown(name, sees)
-    return large ? large.get(this.repository, name, read) : read()
+    return large ? large.get(this.repository, name, read, this.#hasTrees) : read()
+  }
+
+  get #hasTrees(): boolean {
+    return this.format?.parts?.composition?.treeOf !== undefined
   }
 
   async #shown(name: string, sees: true | undefined): Promise<ShownPackage | undefined> {
@@ -160,11 +167,18 @@ export class CatalogueView {
 
   async #refused(name: string): Promise<ShownVersion[]> {
     const sees = this.maySee(name)
-    if (!this.#catalogue || sees === false) return []
+    const catalogue = this.#catalogue
+    if (!catalogue || sees === false) return []
     const refused: ShownVersion[] = []
     for (const member of await answeringFor(this, name)) {
       if (!mayRefusePackage(member, name)) continue
-      refused.push(...((await judgedVersions(this.#catalogue, this.format, member, name))?.refused ?? []))
+      const read = async () => ({
+        versions: (await judgedVersions(catalogue, this.format, member, name))?.refused ?? [],
+      })
+      const isKept = this.#hasTrees && !member.restriction
+      refused.push(
+        ...((await (isKept ? catalogue.refusedVersions.get(member, name, read, true) : read()))?.versions ?? []),
+      )
     }
     return sees ? refused : refused.filter(({ record }) => this.#sees(record))
   }

@@ -6,7 +6,10 @@ export interface Composition {
   linksOf(version: Manifest): VersionLinks
   /** The version that a tag says something about, as the tag of a signature does; undefined for the tags that people use. */
   subjectOf(tag: string): string | undefined
-  /** The parts of a version as people know them. It never throws. Default: they have no names. */
+  /**
+   * The parts of a version as people know them. It never throws. Lists remember the size and the facts of such a version by the digest of
+   * its first file. Default: the parts have no names.
+   */
   treeOf?(version: Manifest): NamedPart[]
 }
 

@@ -18,10 +18,10 @@ export function withNames<T extends { path: string }>(
   files: readonly T[],
   tree: readonly NamedPart[] = [],
 ): (T & { names?: string[] })[] {
-  const known = new Map(tree.map(({ path }): [string, string[]] => [path, []]))
+  const known = new Map(files.map(({ path }): [string, string[]] => [path, []]))
   for (const { path, name } of tree) known.get(path)?.push(name)
   return files.map((file) => {
     const names = known.get(file.path)
-    return names ? { ...file, names } : file
+    return names?.length ? { ...file, names } : file
   })
 }

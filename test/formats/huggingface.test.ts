@@ -5,6 +5,10 @@ import { address } from '../../admin/pages/address.js'
 import { gitignore } from '../../formats/huggingface/gitignore.js'
 import { huggingface } from '../../formats/huggingface.js'
 import { approve, reject } from '../../primary/packages/admission/decisions.js'
+import { filesOf } from '../../protocol/api/version-files.js'
+import { rowsOf } from '../../protocol/api/version-rows.js'
+import { LargePackages } from '../../protocol/catalogue/large-packages.js'
+import { CatalogueView, type ViewParts } from '../../protocol/catalogue/view.js'
 import { sizeOf } from '../../protocol/http/reply.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { RepositoryRecord, RepositoryRules } from '../../protocol/records/repositories.js'
@@ -508,6 +512,45 @@ describe('Hugging Face', () => {
       ['config.json', true],
       ['*.gguf', false],
     ])
+  })
+
+  it('a second look at a model reads none of its commits, and a page looks up only its own files', async (t) => {
+    await fleet.repository('shown', 'huggingface', { public: true })
+    for (const name of ['a', 'b', 'c']) await commit('shown', 'we/large', { [name]: name.repeat(10) })
+    const parts: ViewParts = {
+      gate: fleet.nodeGate,
+      formats: [huggingface],
+      open: (record, principal) => fleet.node.repository(record, principal),
+      catalogue: {
+        largePackages: new LargePackages(),
+        refusedVersions: new LargePackages(),
+        recorded: (record) => fleet.node.recorded(record),
+        offers: { versions: async () => [] },
+      },
+    }
+    const view = CatalogueView.of(parts, recorded('shown').record, fleet.nodeGate.anonymous)
+    const known = async () => (await view.knownPackage('we/large')) ?? assert.fail()
+    const sizes = async () =>
+      known().then(async (one) => (await rowsOf(view, one.entry, one.versions)).map(({ bytes }) => bytes))
+    const history = async () => JSON.parse(await text('shown/api/models/we/large/commits/main')).length
+    assert.deepEqual([await sizes(), await history()], [[10, 20, 30], 3])
+    const reads = [t.mock.method(fleet.ledger.state, 'versions'), t.mock.method(huggingface, 'facts' as never)]
+    assert.deepEqual([await sizes(), await history()], [[10, 20, 30], 3])
+    assert.deepEqual(
+      reads.map(({ mock }) => mock.callCount()),
+      [0, 0],
+    )
+    await commit('shown', 'we/large', { a: null })
+    assert.deepEqual([await sizes(), await history()], [[10, 20, 30, 20], 4])
+
+    const { newest } = await known()
+    const paths = async (after: string | undefined, most: number) =>
+      (await filesOf(view, newest, { after, most })).map(({ path }) => path)
+    const all = await paths(undefined, 9)
+    assert.deepEqual(
+      [all.length, await paths(undefined, 2), await paths(all[1], 2)],
+      [3, all.slice(0, 2), all.slice(2)],
+    )
   })
 
   it('a folder counts once against the budget of .gitignore', async () => {

@@ -1,6 +1,6 @@
 /** The files of a version, with their checksums. */
 import { type Html, html } from '../../html.js'
-import { numbers, row, table } from '../../table.js'
+import { numbers, pager, row, table } from '../../table.js'
 import { bytes } from '../../units.js'
 import { address } from '../address.js'
 import type { PageContext } from '../page.js'
@@ -8,7 +8,8 @@ import type { OpenPackage } from './head.js'
 
 const SIGNATURE = /\.(?:asc|sig|prov|sigstore|sigstore\.json|intoto\.jsonl|attestation)$/
 
-export function filesTab(_: PageContext, { version: { repository, files } }: OpenPackage): Html {
+export function filesTab({ path: page, query }: PageContext, { version }: OpenPackage): Html {
+  const { repository, files, id, files_next: next = null } = version
   const rows = files.map(({ path, names = [path], size, checksums, held }) =>
     row(
       held ? html`<a class="path" href="${address.files(repository, path)}">${names.join(', ')}</a>` : path,
@@ -19,5 +20,5 @@ export function filesTab(_: PageContext, { version: { repository, files } }: Ope
         : 'fetched from the upstream when somebody asks for it',
     ),
   )
-  return table(['File', numbers('Size'), 'Checksum', ''], rows, 'There are no files that you may see.')
+  return html`${table(['File', numbers('Size'), 'Checksum', ''], rows, 'There are no files that you may see.')}${pager(page, { tab: 'files', version: id }, { next }, query.get('after'))}`
 }

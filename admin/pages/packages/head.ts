@@ -38,20 +38,29 @@ export interface OpenPackage {
 }
 
 const IN_MENU = '12'
+/** The files of a version that a page knows. The tab Files continues with the others. */
+const FILES = '500'
 
 /**
  * Returns the refusal for a package that is missing or forbidden. A repository that cannot be seen has no page about its packages.
- * `prefersStored`: a public package opens at its newest version that was downloaded here.
+ * `prefersStored`: a public package opens at its newest version that was downloaded here. `filesAfter`: where its files begin.
  */
 export async function openPackage(
   { rest, params, query, hasAccounts }: PageContext,
   name: string,
   asked?: string,
-  { prefersStored = false } = {},
+  { prefersStored = false, filesAfter }: { prefersStored?: boolean; filesAfter?: string | undefined } = {},
 ): Promise<OpenPackage | RegistryError> {
   const key = params.repository ?? ''
   const read = (version?: string) =>
-    rest.get(api`/repositories/${key}/version`, versionShape, { package: name, version }).catch(refusalOf)
+    rest
+      .get(api`/repositories/${key}/version`, versionShape, {
+        package: name,
+        version,
+        files_limit: FILES,
+        files_after: filesAfter,
+      })
+      .catch(refusalOf)
   const wanted = await read(asked)
   const failed = wanted instanceof RegistryError && asked ? { version: asked, error: wanted } : undefined
   const usual = failed ? await read() : wanted

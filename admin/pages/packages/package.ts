@@ -32,9 +32,10 @@ export const packagePages: readonly AdminPage[] = [
     show: async (context) => {
       const { params, query } = context
       const [name, asked] = [params.name ?? '', query.get('version') || undefined]
-      const open = await openPackage(context, name, asked, { prefersStored: true })
-      if (open instanceof RegistryError) return absent(context, open, asked)
       const wanted = query.get('tab') ?? ''
+      const filesAfter = (wanted === 'files' && query.get('after')) || undefined
+      const open = await openPackage(context, name, asked, { prefersStored: true, filesAfter })
+      if (open instanceof RegistryError) return absent(context, open, asked)
       const tab = isTab(wanted) ? wanted : 'overview'
       const { failed } = open
       if (!failed || tab === 'versions' || tab === 'history')

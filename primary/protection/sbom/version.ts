@@ -1,6 +1,6 @@
 /** The SBOM of one version: the facts from its index entry and its files, its declared dependencies, and the packages inside it. */
 import { readVisible } from '../../../protocol/api/artifacts.js'
-import { filesOf } from '../../../protocol/api/packages.js'
+import { filesOf } from '../../../protocol/api/version-files.js'
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
 import type { CatalogueView } from '../../../protocol/catalogue/view.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'

@@ -138,6 +138,7 @@ export const versionShape = versionRowShape
     facts: factsShape,
     provenance: provenanceShape,
     files: z.array(versionFileShape),
+    files_next: z.string().optional().meta({ description: 'Set if `files_limit` has left files out' }),
     parts: z
       .array(z.object({ id: z.string(), platforms: z.array(z.string()), bytes, layers }))
       .meta({ description: 'The images for single platforms that an image consists of' }),
