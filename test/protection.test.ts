@@ -18,6 +18,13 @@ import { zip } from './support/zip-writer.js'
 /** What a primary answers to a request that its version does not have. */
 const UNKNOWN_ROUTE = JSON.stringify({ detail: 'There is nothing at this address', code: 'missing' })
 const DAMAGED_WAR = zip([{ name: 'WEB-INF/lib/broken.jar', content: 'PK\x03\x04 and nothing more' }])
+const LONG_AGO = { 'last-modified': 'Mon, 01 Jan 2024 00:00:00 GMT' }
+const DATABASE = JSON.stringify({
+  schemaVersion: 2,
+  mediaType: 'application/vnd.oci.image.manifest.v1+json',
+  config: { mediaType: 'application/vnd.aquasec.trivy.config.v1+json', digest: `sha256:${'0'.repeat(64)}`, size: 2 },
+  layers: [],
+})
 
 describe('the area Protection', () => {
   let staged: StagedFleet
@@ -52,11 +59,14 @@ describe('the area Protection', () => {
     ])
     const files: Record<string, Buffer | string> = {
       '/osv/npm/all.zip': archive,
+      '/a/b/1.0/b-1.0.jar': 'undated',
+      '/a/b/2.0/b-2.0.jar': 'dated',
+      '/v2/aquasecurity/trivy-db/manifests/2': DATABASE,
       '/osv/ecosystems.txt': 'Go\ncrates.example\nnpm\n',
       '/osv/crates.example/all.zip': archiveOf(wholeEcosystems('crates.example')),
     }
     mirror = createServer(({ url = '' }, reply) =>
-      reply.writeHead(files[url] ? 200 : 404).end(files[url] ?? UNKNOWN_ROUTE),
+      reply.writeHead(files[url] ? 200 : 404, /2\.0|trivy/.test(url) ? LONG_AGO : {}).end(files[url] ?? UNKNOWN_ROUTE),
     )
     await once(mirror.listen(0, '127.0.0.1'), 'listening')
     mirrorUrl = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`
@@ -204,8 +214,10 @@ describe('the area Protection', () => {
       /403/,
     )
     assert.deepEqual(await stoppedBy('plugins'), ['weed@1.0.0 in own'])
+    assert.deepEqual((await guard('plugins')).observed, [{ repository: 'own', judged: 1, passed_without_data: 0 }])
 
     await create('signed', 'npm')
+    await staged.fleet.api('PUT', '/repository/signed/early', publishDocument({ name: 'early', version: '1.0.0' }))
     const signers = [{ issuer: 'https://ci.example', source: 'https://git.example/acme/*' }]
     await staged.fleet.api('PUT', '/api/v1/repositories/signed/signature-policy', { signers })
     await assert.rejects(
@@ -214,6 +226,7 @@ describe('the area Protection', () => {
     )
     assert.deepEqual(await stoppedBy('signatures'), ['bare@1.0.0 in signed'])
     assert.match(await diagnoses(), /warning There is no trust root/)
+    await until(async () => /signed: 1 version without a valid signature can be/.test(await gapsOf('signatures')))
 
     await admin.refused('release promote spring --dry-run')
     assert.deepEqual(await stoppedBy('stages'), [])
@@ -223,6 +236,7 @@ describe('the area Protection', () => {
 
   it('the overview lists reserved names that were kept from an upstream, but not the missing files of own packages', async () => {
     await create('central', 'maven', { repo_type: 'remote', upstream_url: mirrorUrl })
+    assert.match(await gapsOf('reserved_names'), /Your own names @acme\/\* are not reserved/)
     await create('all-jars', 'maven', { repo_type: 'virtual', members: ['jars', 'central'] })
     for (const [format, name] of [
       ['npm', '@acme/*'],
@@ -230,6 +244,7 @@ describe('the area Protection', () => {
       ['oci', 'acme/*'],
     ])
       await staged.fleet.api('POST', '/api/v1/rules/reserved-names', { format, name })
+    assert.equal(await gapsOf('reserved_names'), '')
     const absent = [
       'public/@acme%2fghost',
       'public/other',
@@ -243,6 +258,38 @@ describe('the area Protection', () => {
       'acme/ghost in hub',
       'g:ghost in all-jars',
     ])
+  })
+
+  it('the overview counts the versions that passed the minimum age without a date, whatever their format', async () => {
+    await admin.run('safeguards set --thaw')
+    const download = async (version: string) => {
+      const reply = await fetch(`${staged.fleet.primaryUrl}/repository/central/a/b/${version}/b-${version}.jar`)
+      assert.equal(reply.status, 200, await reply.text())
+    }
+    const counts = async (name: GuardRow['guard']) => (await guard(name, ' --repository central')).observed
+    await download('2.0')
+    assert.deepEqual(await counts('minimum_age'), [{ repository: 'central', judged: 1, passed_without_data: 0 }])
+    assert.equal(await gapsOf('minimum_age', ' --repository central'), '')
+    await download('1.0')
+    assert.equal(
+      await gapsOf('minimum_age', ' --repository central'),
+      'central: 1 of 2 versions came without a date, and did not have to wait.',
+    )
+    assert.deepEqual(await counts('malware'), [{ repository: 'central', judged: 0, passed_without_data: 2 }])
+    assert.match(await admin.run('protection --repository central'), /Judged: 1 in central; 1 passed for lack of data/)
+    assert.match(
+      (await session.get('/admin/protection?repository=central')).text,
+      /Judged 1 version; 1 passed for lack of data/,
+    )
+  })
+
+  it("the overview names a scanner's database that the minimum age keeps old, until it has an exception", async () => {
+    const reply = await fetch(`${staged.fleet.primaryUrl}/v2/hub/aquasecurity/trivy-db/manifests/2`)
+    assert.equal(reply.status, 200, await reply.text())
+    const gaps = await gapsOf('minimum_age', ' --repository hub')
+    assert.match(gaps, /^Scanners get an old database from aquasecurity\/trivy-db in hub, [^\n]*$/)
+    await admin.run('safeguards set --except @acme/* --except aquasecurity/trivy-db')
+    assert.equal(await gapsOf('minimum_age', ' --repository hub'), '')
   })
 
   it('a command says that a primary which does not know it must be upgraded', async () => {

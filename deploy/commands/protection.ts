@@ -52,12 +52,26 @@ function showCommand(terminal: Terminal): Command {
     })
 }
 
-function guardText({ title, state, summary, repositories, stopped, gaps }: Fields): string {
+/** With many repositories, only those with missing data are named. */
+function observedLines(counts: readonly Fields[]): string[] {
+  const sum = (some: readonly Fields[]) => some.reduce((all, { judged }) => all + Number(judged), 0)
+  const whole = counts.length > NAMED_REPOSITORIES ? counts.filter((one) => one.passed_without_data === 0) : []
+  const named = counts
+    .filter((one) => !whole.includes(one))
+    .map(
+      ({ repository, judged, passed_without_data: passed }) =>
+        `Judged: ${judged} in ${repository}${passed === 0 ? '' : `; ${passed} passed for lack of data`}`,
+    )
+  return whole.length === 0 ? named : [...named, `Judged: all ${sum(whole)} in ${whole.length} more repositories`]
+}
+
+function guardText({ title, state, summary, repositories, stopped, gaps, observed }: Fields): string {
   const keys = Array.isArray(repositories) ? repositories : []
   const where = keys.length > NAMED_REPOSITORIES ? `${keys.length} repositories` : keys.join(', ')
   const details = [
     summary,
     ...(where === '' ? [] : [`In: ${where}`]),
+    ...observedLines(records(observed)),
     ...records(stopped).map(({ what, repository, at }) => `Stopped: ${what} in ${repository}, ${at}`),
     ...records(gaps).map(({ reason }) => `Not covered: ${reason}`),
   ]

@@ -2,15 +2,15 @@
 import { type GuardRow, guardList } from '../../../protocol/api/shapes/protection.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { ago } from '../../table.js'
-import { count } from '../../units.js'
+import { ago, numbers, row, table } from '../../table.js'
+import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage } from '../page.js'
 import { inboxSection } from './inbox.js'
 import { START_PATH } from './start.js'
 
 /** Longer lists continue in a closed section. */
-const SHOWN = { repositories: 4, gaps: 3 }
+const SHOWN = { repositories: 4, gaps: 3, counts: 50 }
 
 const STATES: Readonly<Record<GuardRow['state'], { text: string; look: string }>> = {
   on: { text: 'On', look: 'online' },
@@ -39,10 +39,13 @@ export const protectionPages: readonly AdminPage[] = [
 /** The guards that "Start protection" switches on. */
 const STARTED: readonly GuardRow['guard'][] = ['malware', 'minimum_age']
 
-function guardItem({ title, state, summary, repositories, stopped, gaps, page }: GuardRow, nowMs: number): Html {
+function guardItem(
+  { title, state, summary, repositories, stopped, gaps, page, observed = [] }: GuardRow,
+  nowMs: number,
+): Html {
   const { text, look } = STATES[state]
   return html`<li><div><h2><a href="${page}">${title}</a></h2><span class="state ${look}">${text}</span></div>
-<div><p>${summary}</p>${whereList(repositories)}${stoppedList(stopped, nowMs)}</div>
+<div><p>${summary}</p>${whereList(repositories)}${observedList(observed)}${stoppedList(stopped, nowMs)}</div>
 <div>${gapList(gaps)}</div></li>`
 }
 
@@ -50,6 +53,21 @@ function whereList(keys: readonly string[]): Content {
   const links = keys.map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}/rules">${key}</a>`)
   if (keys.length <= SHOWN.repositories) return keys.length > 0 && html`<p class="note">In ${links}</p>`
   return html`<details><summary>In ${keys.length} repositories</summary><p class="note">${links}</p></details>`
+}
+
+function observedList(counts: NonNullable<GuardRow['observed']>): Content {
+  const sum = (field: 'judged' | 'passed_without_data') => counts.reduce((all, one) => all + one[field], 0)
+  const passed = sum('passed_without_data')
+  const rows = counts
+    .toSorted((a, b) => b.passed_without_data - a.passed_without_data)
+    .slice(0, SHOWN.counts)
+    .map((one) => row(one.repository, grouped(one.judged), grouped(one.passed_without_data)))
+  const more =
+    counts.length > rows.length && html`<p class="note">And ${counts.length - rows.length} more repositories.</p>`
+  return (
+    counts.length > 0 &&
+    html`<details><summary>Judged ${count(sum('judged'), 'version')}${passed > 0 && `; ${grouped(passed)} passed for lack of data`}</summary>${table(['Repository', numbers('Judged'), numbers('Passed without data')], rows, '')}${more}</details>`
+  )
 }
 
 function stoppedList(stopped: GuardRow['stopped'], nowMs: number): Content {

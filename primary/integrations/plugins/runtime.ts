@@ -1,10 +1,12 @@
 /** The plugins that are enabled, and what is handed to them. */
+
 import type { DownloadCount } from '../../../protocol/observe/tally.js'
 import type { Validator } from '../../packages/admission/validator.js'
 import type { EnabledPlugin, PluginFailure } from './enabled-plugin.js'
 import type { ShownOnPage } from './page-facts.js'
 import { type InstalledPlugin, sees } from './plugin.js'
 import type { PluginFact } from './runner.js'
+import type { ValidatorRuns } from './validator.js'
 
 export interface PluginRuntimeParts {
   enable: (plugin: InstalledPlugin) => Promise<EnabledPlugin>
@@ -17,6 +19,8 @@ const DISABLED = { verdict: 'hold', reason: 'The plugin was disabled during the 
 export class PluginRuntime {
   readonly #parts: PluginRuntimeParts
   readonly #enabled = new Map<string, EnabledPlugin>()
+  /** By the scope of the repository. */
+  readonly #runs = new Map<string, ValidatorRuns>()
 
   constructor(parts: PluginRuntimeParts) {
     this.#parts = parts
@@ -57,6 +61,11 @@ export class PluginRuntime {
     return this.#enabled.get(name)?.failure
   }
 
+  /** Since the start of this process. */
+  runsIn(scope: string): ValidatorRuns {
+    return this.#runs.get(scope) ?? { judged: 0, unexamined: 0 }
+  }
+
   get failing(): number {
     return [...this.#enabled.values()].filter(({ failure }) => failure).length
   }
@@ -65,6 +74,11 @@ export class PluginRuntime {
     const enabled = await this.#parts.enable(plugin)
     await enabled.start()
     return enabled
+  }
+
+  #countRun(scope: string, outcome: keyof ValidatorRuns): void {
+    const runs = this.runsIn(scope)
+    this.#runs.set(scope, { ...runs, [outcome]: runs[outcome] + 1 })
   }
 
   #sorted(): EnabledPlugin[] {
@@ -81,8 +95,14 @@ export class PluginRuntime {
         readsFacts: plugin.manifest.upstreamFacts === true,
         appliesTo: ({ key }) => sees(plugin, key),
         // A request may hold on to this object while the plugin is replaced or disabled.
-        validate: async (candidate) =>
-          (await this.#enabled.get(plugin.name)?.validator?.validate(candidate)) ?? { verdict: 'pass' },
+        validate: async (candidate) => {
+          const count = (outcome: keyof ValidatorRuns) => this.#countRun(candidate.repository.scope, outcome)
+          return (
+            (await this.#enabled.get(plugin.name)?.validator?.validate(candidate, undefined, count)) ?? {
+              verdict: 'pass',
+            }
+          )
+        },
         validateStrictly: async (candidate) =>
           (await this.#enabled.get(plugin.name)?.validator?.validate(candidate, STRICT)) ?? DISABLED,
       }))

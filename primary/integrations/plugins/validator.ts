@@ -13,6 +13,12 @@ const THREADS = 4
 const PASS: ValidatorVerdict = { verdict: 'pass' }
 const WOULD = { refuse: 'Would refuse', hold: 'Would quarantine', wait: 'Would wait for more files of' }
 
+/** How often validators came to a verdict, and how often a version passed because one of them was broken. */
+export interface ValidatorRuns {
+  judged: number
+  unexamined: number
+}
+
 export class PluginValidator {
   readonly #plugin: InstalledPlugin
   readonly #runner: PluginRunner
@@ -40,6 +46,7 @@ export class PluginValidator {
   async validate(
     candidate: AdmissionCandidate,
     { whenBroken, onlyReports }: Pick<InstalledPlugin, 'whenBroken' | 'onlyReports'> = this.#plugin,
+    count?: (outcome: keyof ValidatorRuns) => void,
   ): Promise<ValidatorVerdict> {
     const { name, manifest, deadlineMs } = this.#plugin
     const run = this.#runner.validate(subjectOf(candidate, manifest), deadline(deadlineMs))
@@ -50,12 +57,14 @@ export class PluginValidator {
     if ('value' in outcome) {
       const { value } = outcome
       this.#report('validate', about, outcome)
+      count?.('judged')
       if (!onlyReports) return value
       if (value.verdict !== 'pass') this.#print(`${WOULD[value.verdict]} ${oneLine(about)}: ${value.reason}`)
       return PASS
     }
     const passes = onlyReports || whenBroken === 'pass'
     this.#report('validate', passes ? `${about}, which passed unchecked` : about, outcome)
+    if (passes) count?.('unexamined')
     if (passes) return PASS
     // The cause may name internal servers, so only the plugin's log has it.
     const reason = `The check could not be made. An administrator sees why with: cairn plugin logs ${name}`

@@ -4,12 +4,12 @@
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { UpstreamProbe, UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { recordedSets } from '../index-sets/packages.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply, readDocument } from './document.js'
-import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
 import { blamingUpstream, GONE, REFUSALS, requireFound } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 import type { SideDocuments } from './side-documents.js'

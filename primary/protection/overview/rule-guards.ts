@@ -1,10 +1,9 @@
 /** The rows of the overview for the guards that administrators write as rules: minimum age, emergency stop, blocks and reserved names. */
 import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
 import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
-import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { tellsDates } from '../../../protocol/rules/undated.js'
+import { matchesAny } from '../../../protocol/runtime/glob.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import {
   type GuardedRepositories,
@@ -17,7 +16,6 @@ import {
 
 export interface RuleGuardParts {
   metadata: Pick<Metadata, 'access'>
-  formats: readonly Format[]
   settings: Pick<PrimarySettings, 'strictMirror'>
 }
 
@@ -31,7 +29,7 @@ export function ruleGuards(parts: RuleGuardParts, { repositories, rules }: Guard
       page,
       rules: ofKind('minimum_age', 'minimum_age_exception'),
       whenOff: 'New versions from other registries can be used at once.',
-      gaps: ageGaps(parts, remotes, ofKind('minimum_age')),
+      gaps: ageGaps(remotes, ofKind('minimum_age')),
     }),
     rowOfRules({
       guard: 'emergency_stop',
@@ -54,32 +52,31 @@ export function ruleGuards(parts: RuleGuardParts, { repositories, rules }: Guard
       page,
       rules: ofKind('reserved_name'),
       whenOff: 'Other registries are asked for every name that no local repository has.',
+      gaps: ownNameGaps(parts, remotes, ofKind('reserved_name')),
     }),
   ]
 }
 
-function ageGaps(
-  { metadata, formats }: RuleGuardParts,
+function ageGaps(remotes: readonly RepositoryRecord[], rules: readonly RuleInForce[]): GuardGap[] {
+  const guarded = new Set(keysOf(rules.filter(({ only_reports }) => !only_reports)))
+  const open = guarded.size === 0 ? [] : remotes.map(({ key }) => key).filter((key) => !guarded.has(key))
+  return gapAbout(open, page, (names) => `Clients that read ${names} directly get new versions at once.`)
+}
+
+/** Own names need not wait, and notices of malware do not block them, so a package that is planted under such a name passes both guards. */
+function ownNameGaps(
+  { metadata }: RuleGuardParts,
   remotes: readonly RepositoryRecord[],
   rules: readonly RuleInForce[],
 ): GuardGap[] {
-  if (rules.length === 0) return []
-  const guarded = new Set(keysOf(rules.filter(({ only_reports }) => !only_reports)))
-  const isUndated = ({ format }: RepositoryRecord) => formats.some((one) => one.name === format && !tellsDates(one))
-  const open = guarded.size === 0 ? [] : remotes.filter(({ key }) => !guarded.has(key))
-  const undated = remotes.filter((one) => guarded.has(one.key) && isUndated(one))
-  // Where undated versions are allowed, the rule itself has that gap.
-  const isAllowed = metadata.access('safeguards', 'registry')?.undated === 'allow'
-  const keys = (records: readonly RepositoryRecord[]) => records.map(({ key }) => key)
-  return [
-    ...gapAbout(keys(open), page, (names) => `Clients that read ${names} directly get new versions at once.`),
-    ...gapAbout(
-      isAllowed ? [] : keys(undated),
-      page,
-      (names) =>
-        `Upstreams like those of ${names} seldom give dates, so even old versions wait when they are first asked for.`,
-    ),
-  ]
+  const reserved = rules.flatMap(({ name, only_reports }) => (only_reports ? [] : (name ?? [])))
+  const own = remotes.length === 0 ? [] : (metadata.access('advisoryPolicy', 'policy')?.ownNames ?? [])
+  return gapAbout(
+    own.filter((name) => !matchesAny(reserved, name)),
+    page,
+    (names) =>
+      `Your own names ${names} are not reserved, so somebody else can plant a package under them in another registry.`,
+  )
 }
 
 /** A container runtime that is refused by its mirror asks the original registry next. */

@@ -120,7 +120,7 @@ async function setMinimumAge(parts: ProtectionStartParts, choices: StartChoices,
       ? `A minimum age of ${counted(days, 'day')} only reports what it would refuse, until you enforce it.`
       : `New versions from other registries wait ${counted(days, 'day')}.`,
     undated === 'allow'
-      ? `Versions without a date from their upstream, as is usual for ${dateless}, do not wait.`
+      ? `Versions without a date from their upstream do not wait. That is usual for ${dateless}, and happens with some proxies; the overview counts them.`
       : `Versions without a date from their upstream, as is usual for ${dateless}, wait from their first request, even old ones.`,
   ]
 }
@@ -141,8 +141,11 @@ async function addOwnNames(
     by,
   )
   await commit(parts, { kind: 'access', subject: 'advisoryPolicy', id: policy.id, record: { ...policy, ownNames } }, by)
+  const stricter = parts.metadata.repositories().filter(({ rules }) => (rules?.cooldownDays ?? 0) > 0)
+  const except =
+    stricter.length === 0 ? '' : `, except in ${someOf(stricter.map(({ key }) => key))}, whose own minimum age stays`
   return [
-    `${someOf(names)} need not wait. If you never publish such names in other registries, reserve them, so that nobody else can plant a package there.`,
+    `${someOf(names)} need not wait${except}. If you never publish such names in other registries, reserve them, so that nobody else can plant a package there.`,
   ]
 }
 

@@ -65,11 +65,11 @@ function signedListGaps({ name, upstream }: Format): Gap[] {
 }
 
 function ageGaps({ metadata }: RuleGapParts, format: Format): Gap[] {
-  if (tellsDates(format) || metadata.access('safeguards', 'registry')?.undated !== 'allow') return []
-  return [
-    {
-      kind: 'uncertain',
-      reason: `Most ${format.name} upstreams tell no dates, and versions without one are served at once.`,
-    },
-  ]
+  const isAllowed = metadata.access('safeguards', 'registry')?.undated === 'allow'
+  return isAllowed && !tellsDates(format) ? [{ kind: 'uncertain', reason: undatedForecast(format) }] : []
+}
+
+/** What can be said about versions without a date before any has arrived. The overview replaces it by what it has observed. */
+export function undatedForecast(format: Format): string {
+  return `Most ${format.name} upstreams tell no dates, and versions without one are served at once.`
 }

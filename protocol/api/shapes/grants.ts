@@ -3,12 +3,10 @@ import { z } from 'zod'
 import { pageOf } from '../page.js'
 import { actions } from '../shapes.js'
 
-export const effect = z
-  .enum(['allow', 'deny'])
-  .meta({
-    description:
-      'A deny overrides every allow, but does not affect system administrators. For the user "anonymous" it affects only requests without a log-in',
-  })
+export const effect = z.enum(['allow', 'deny']).meta({
+  description:
+    'A deny overrides every allow, but does not affect system administrators. For the user "anonymous" it affects only requests without a log-in',
+})
 
 /** Said wherever somebody denies something to the user `anonymous`, since that is easily taken for a deny to everybody. */
 export const ANONYMOUS_DENY =

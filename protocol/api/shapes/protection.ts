@@ -33,6 +33,20 @@ const guardShape = z
       .meta({ description: 'The last versions that the guard stopped, the newest first' }),
     gaps: z.array(z.object({ reason: z.string(), page })).meta({ description: 'What the guard does not cover' }),
     page,
+    observed: z
+      .array(
+        z.object({
+          repository: z.string(),
+          judged: z.number().meta({ description: 'Versions for which the guard had what it needs' }),
+          passed_without_data: z
+            .number()
+            .meta({ description: 'Versions that passed for lack of a date, of advisories or the like' }),
+        }),
+      )
+      .optional()
+      .meta({
+        description: 'The stored versions of each repository. For plugins: their runs since the start of the primary',
+      }),
   })
   .meta({ id: 'Guard' })
 

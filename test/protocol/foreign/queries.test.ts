@@ -70,7 +70,8 @@ it('a search beyond a limit, or over stale records, is refused instead of cut', 
   const patterns = (count: number) => `items.find({"$or":[${Array(count).fill(`{"name":{"$match":"${costly}"}}`)}]})`
   assert.deepEqual([await status(patterns(1), few), await status(patterns(3), few)], [200, 413])
   const words = (count: number) => Array.from({ length: count }, (_, i) => `${'a'.repeat(i)}?`)
-  const nexus = (q: string[]) => statusOf(requestOf('GET', `/service/rest/v1/search?q=${encodeURIComponent(q.join(' '))}`), { steps: 1000 })
+  const nexus = (q: string[]) =>
+    statusOf(requestOf('GET', `/service/rest/v1/search?q=${encodeURIComponent(q.join(' '))}`), { steps: 1000 })
   assert.deepEqual([await nexus(words(1)), await nexus(words(30))], [200, 413])
   // Each folder is read by itself, and its files bring new steps.
   const folders = `items.find({"$or":[${['a', 'b', 'c'].map((path) => `{"path":"${path}"}`)}]})`

@@ -1,0 +1,209 @@
+/**
+ * Counts the stored versions of each repository, and those that lack a date or a licence. The counts follow from the records, so downloads
+ * do no work for them, and they cover what nodes have served. They are made when somebody asks, and only for the packages that have changed.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import type pg from 'pg'
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import { isIndexSet } from '../../../protocol/format/index-set.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import { pace } from '../../../protocol/reading/pace.js'
+import type { FileRecord, VersionKey } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { SingleRepository } from '../../../protocol/repository.js'
+import { LONG_QUERY } from '../../database/postgres/pool.js'
+
+export interface VersionTallyParts {
+  pool: Pick<pg.Pool, 'query'>
+  metadata: Pick<Metadata, 'head'>
+  formats: readonly Format[]
+  /** Opens a repository without its rules. */
+  recorded: (record: RepositoryRecord) => SingleRepository
+  ending: AbortSignal
+  onFault: (error: unknown) => void
+}
+
+export interface TalliedVersions {
+  versions: number
+  /** Versions with a file for which the upstream has told no date. */
+  undated: number
+  /** Versions that name no licence. They are counted only on request. */
+  unlicensed: number
+}
+
+export interface TallyRequest {
+  /** A local or remote repository. */
+  record: RepositoryRecord
+  withLicences: boolean
+}
+
+export interface Tallies {
+  /** Repositories without a stored version may be absent. */
+  byScope: ReadonlyMap<string, TalliedVersions>
+  /** False: the counting goes on in the background, and some numbers are too low. */
+  isCurrent: boolean
+}
+
+interface ChangedPackage {
+  scope: string
+  name: string
+}
+
+const BRIEF_WAIT_MS = 2000
+/** The entries of the log that one search for changes covers, and the packages whose files are in memory together. */
+const [ENTRIES_AT_ONCE, PACKAGES_AT_ONCE] = [20_000, 50]
+export const NO_VERSIONS: TalliedVersions = { versions: 0, undated: 0, unlicensed: 0 }
+
+/** A file of an upstream is recorded without a change to the row of its package, so both kinds of rows are searched. */
+const CHANGED = `
+  select distinct scope, name from (
+    select scope, (value::json ->> 'package') collate "C" as name, since from record
+    where kind = 'file' and until is null and scope = any($1) and since > $2 and since <= $3
+    union all
+    select scope, name, since from record where kind = 'package' and until is null and scope = any($1) and since > $2 and since <= $3
+  ) as r
+  where not exists (select from package_tally as t where t.scope = r.scope and t.package = r.name and t.number >= r.since)`
+
+export class VersionTally {
+  readonly #parts: VersionTallyParts
+  /** The end of the last count. Counts take turns, and a later one finds done what an earlier one did. */
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(parts: VersionTallyParts) {
+    this.#parts = parts
+  }
+
+  async of(requests: readonly TallyRequest[]): Promise<Tallies> {
+    const { pool, ending, onFault } = this.#parts
+    const counting = this.#last
+      .then(() => this.#countChanged(requests))
+      .then(
+        () => true,
+        (error: unknown) => {
+          if (!ending.aborted) onFault(error)
+          return false
+        },
+      )
+    this.#last = counting
+    const isCurrent = await Promise.race([counting, delay(BRIEF_WAIT_MS, false, { ref: false })])
+    const { rows } = await pool.query<TalliedVersions & { scope: string }>(
+      `select scope, sum(versions)::int as versions, sum(undated)::int as undated, sum(unlicensed)::int as unlicensed
+       from package_tally where scope = any($1) group by scope`,
+      [requests.map(({ record }) => record.scope)],
+    )
+    return { byScope: new Map(rows.map(({ scope, ...counts }) => [scope, counts])), isCurrent }
+  }
+
+  async close(): Promise<void> {
+    await this.#last
+  }
+
+  async #countChanged(requests: readonly TallyRequest[]): Promise<void> {
+    const { pool, metadata, ending } = this.#parts
+    const { epoch, number: head } = metadata.head
+    const byScope = new Map(requests.map((one) => [one.record.scope, one]))
+    const scopes = [...byScope.keys()]
+    const bases = [...byScope.values()].map(({ withLicences }) => `${epoch} ${withLicences}`)
+    for (let from = await this.#leastPosition(scopes, bases); from < head; from += ENTRIES_AT_ONCE) {
+      const to = Math.min(head, from + ENTRIES_AT_ONCE)
+      const { rows } = await pool.query<ChangedPackage>({ text: CHANGED, values: [scopes, from, to], ...LONG_QUERY })
+      for (let at = 0; at < rows.length; at += PACKAGES_AT_ONCE) {
+        ending.throwIfAborted()
+        await this.#count(rows.slice(at, at + PACKAGES_AT_ONCE), byScope)
+      }
+      await pool.query('update package_tally_position set number = $2 where scope = any($1) and number < $2', [
+        scopes,
+        to,
+      ])
+      ending.throwIfAborted()
+    }
+  }
+
+  /** Starts the repositories anew whose counts have another basis. Returns the position of the one that is furthest behind. */
+  async #leastPosition(scopes: readonly string[], bases: readonly string[]): Promise<number> {
+    const { pool } = this.#parts
+    await pool.query({
+      text: `with started as (
+               insert into package_tally_position as p select s, b, 0 from unnest($1::text[], $2::text[]) as t(s, b)
+               on conflict (scope) do update set basis = excluded.basis, number = 0 where p.basis <> excluded.basis returning scope)
+             delete from package_tally where scope in (select scope from started)`,
+      values: [scopes, bases],
+      ...LONG_QUERY,
+    })
+    const sql = 'select min(number)::float8 as number from package_tally_position where scope = any($1)'
+    return (await pool.query<{ number: number | null }>(sql, [scopes])).rows[0]?.number ?? Number.POSITIVE_INFINITY
+  }
+
+  async #count(packages: readonly ChangedPackage[], requests: ReadonlyMap<string, TallyRequest>): Promise<void> {
+    const { pool, metadata, formats, recorded } = this.#parts
+    const { number } = metadata.head
+    const counted: TalliedVersions[] = []
+    const files = await this.#filesOf(packages)
+    for (const [i, { scope }] of packages.entries()) {
+      const request = requests.get(scope)
+      const format = formats.find(({ name }) => name === request?.record.format)
+      const known = request && format && { ...request, format, held: recorded(request.record).held() }
+      counted.push(known ? await tallyOf(known, files[i] ?? []) : NO_VERSIONS)
+    }
+    await pool.query(
+      `insert into package_tally select s, p, $3, v, d, l from unnest($1::text[], $2::text[], $4::int[], $5::int[], $6::int[]) as t(s, p, v, d, l)
+       on conflict (scope, package) do update
+       set number = excluded.number, versions = excluded.versions, undated = excluded.undated, unlicensed = excluded.unlicensed`,
+      [
+        packages.map(({ scope }) => scope),
+        packages.map(({ name }) => name),
+        number,
+        counted.map(({ versions }) => versions),
+        counted.map(({ undated }) => undated),
+        counted.map(({ unlicensed }) => unlicensed),
+      ],
+    )
+  }
+
+  /** For each package, one file of each version, and also those of an upstream that came without a date. */
+  async #filesOf(packages: readonly ChangedPackage[]): Promise<FileRecord[][]> {
+    const { rows } = await this.#parts.pool.query<{ place: string; value: string }>({
+      text: `select place, value from unnest($1::text[], $2::text[]) with ordinality as t(s, p, place), lateral (
+               select value, row_number() over (partition by value::json ->> 'version') as nth from record
+               where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p and value not like '%"removedAt":%'
+             ) as file where nth = 1 or value like '%"upstreamAt":""%'`,
+      values: [packages.map(({ scope }) => scope), packages.map(({ name }) => name)],
+      ...LONG_QUERY,
+    })
+    const files = packages.map((): FileRecord[] => [])
+    for (const { place, value } of rows) {
+      if (pace.isDue) await pace.rest()
+      // The rows of this kind are records of files.
+      files[Number(place) - 1]?.push(JSON.parse(value) as FileRecord)
+    }
+    return files
+  }
+}
+
+async function tallyOf(
+  { record, withLicences, format, held }: TallyRequest & { format: Format; held: SingleRepository },
+  files: readonly FileRecord[],
+): Promise<TalliedVersions> {
+  const [versions, undated, unlicensed] = [new Set<string>(), new Set<string>(), new Set<string>()]
+  for (const file of files) {
+    if (pace.isDue) await pace.rest()
+    const key = format.grammar?.release?.(file.package) ?? file
+    if (!isVersion(format, key)) continue
+    versions.add(key.version)
+    const mayLackDate =
+      record.type === 'remote' && !file.upstreamAt && format.grammar?.roleOf?.(file.path) !== 'pointer'
+    if (!mayLackDate && !withLicences) continue
+    const version = await held.recorded(file.package, file.version).catch(ignoreRefusal)
+    if (withLicences && !format.grammar?.licence?.(version?.meta ?? '')) unlicensed.add(key.version)
+    const judged = version ?? { package: file.package, version: file.version, publishedAt: '', files: [], meta: '' }
+    const dates = mayLackDate ? await held.datesOf?.(judged, file.path, file).catch(ignoreRefusal) : undefined
+    if (dates?.seenAt !== undefined) undated.add(key.version)
+  }
+  return { versions: versions.size, undated: undated.size, unlicensed: unlicensed.size }
+}
+
+function isVersion(format: Format, key: VersionKey): boolean {
+  const hasVersion = key.version !== '' || format.isPlain === true
+  return hasVersion && !isIndexSet(key.package) && format.isVersion?.(key) !== false
+}
