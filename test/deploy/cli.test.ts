@@ -409,6 +409,15 @@ describe('lists and records', () => {
     assert.deepEqual(JSON.parse(body), changes)
     assert.equal((await update('--fields list.json')).code, 2)
   })
+
+  it('`repo show` prints renamed fields under their former names too, after all others', async () => {
+    registry.intercept = (_request, reply) => {
+      json(reply, 200, { minimum_age_days: 3, cooldown_days: 3, key: 'a' })
+      return true
+    }
+    const { out } = await run('repo', 'show', 'a')
+    assert.deepEqual(out.trim().split(/\s+/), 'FIELD VALUE minimum_age_days 3 key a cooldown_days 3'.split(' '))
+  })
 })
 
 describe('exit codes', () => {
