@@ -1,6 +1,7 @@
 /**
  * Claims a data directory for a primary or a node: only one process may use it at a time, and its data must be of this version.
  *
+ *     <data>/lock/        the lock that the kernel holds for the process (folder-lock.ts)
  *     <data>.pid          id of the running process (a killed process leaves the file; the next start notices that it is stale)
  *     <data>/version      owner and layout of the data: 'cairn primary 1', or 'cairn restore 1' while a backup is restored
  */
@@ -9,11 +10,13 @@ import { access, constants, mkdir, readdir, readFile, rename, rm, writeFile } fr
 import { dirname, join } from 'node:path'
 import { commandLine, isAlive } from '../primary/database/postgres/process.js'
 import { RegistryError } from '../protocol/errors.js'
+import type { PrimarySettings } from '../protocol/settings.js'
+import { LOCK_FOLDER, lockFolder } from './folder-lock.js'
 
 export type PartName = 'primary' | 'node'
 
 export interface Claim {
-  /** Removes the pid file. */
+  /** Removes the pid file, and ends the lock. */
   release(): Promise<void>
 }
 
@@ -22,22 +25,59 @@ const LAYOUT = 1
 const RESTORE = 'restore'
 /** `npm start` runs `cairn up` in its own process. */
 const PROGRAM = /\bcairn(\.js)?\b|\bstart\.mjs\b/
-/** Files that systems create in an empty volume. */
-const IGNORED = ['lost+found', '.DS_Store']
+/** Files that systems create in an empty volume, and those that come before the file `version`. */
+const IGNORED = ['lost+found', '.DS_Store', 'version.new', LOCK_FOLDER]
+const IN_USE = 'data_in_use'
 
 /** Throws `unavailable` if another process uses the data, `invalid` if this program cannot use it. */
-export async function claim(data: string, part: PartName): Promise<Claim> {
+export function claim(data: string, part: PartName): Promise<Claim> {
+  return claimData(
+    data,
+    (owner) => refuseOthers(owner, data, part),
+    async (owner) => owner === undefined && writeOwner(data, part),
+  )
+}
+
+/** For commands that only read, which keep a stopped primary from starting meanwhile. undefined: the primary runs. */
+export async function claimUnlessRunning({
+  data,
+  databaseUrl,
+}: Pick<PrimarySettings, 'data' | 'databaseUrl'>): Promise<Claim | undefined> {
+  if ((await runningOn(data)) !== undefined) return undefined
+  return await claim(data, 'primary').catch((error: unknown) => {
+    if (!(error instanceof RegistryError && error.code === IN_USE)) throw error
+    if (databaseUrl !== undefined) return undefined
+    // An embedded Postgres that cannot be seen from here would be started a second time.
+    throw inUse(`Cairn runs on ${data} in another container, with its embedded Postgres; run this command there`)
+  })
+}
+
+/** `refuse` throws for data that cannot be used. Nothing is written into such a folder, nor before the lock is taken. */
+async function claimData(
+  data: string,
+  refuse: (owner: string | undefined) => void,
+  prepare?: (owner: string | undefined) => Promise<unknown>,
+): Promise<Claim> {
+  const undo: (() => Promise<void>)[] = []
+  const release = async (): Promise<void> => {
+    for (const step of undo.splice(0).reverse()) await step()
+  }
   try {
     await mkdir(data, { recursive: true, mode: 0o700 })
+    // Earlier versions take no lock, and are known only by their process id.
+    await refuseRunning(data)
+    refuse(await ownerOf(data))
+    const lock = await lockFolder(data)
+    if (!lock) throw inUse(`Cairn runs on ${data} already, perhaps in another container; end that first`)
+    undo.push(lock.release)
     await writePid(pidFileOf(data), data)
-    try {
-      await checkVersion(data, part)
-    } catch (error) {
-      await rm(pidFileOf(data), { force: true })
-      throw error
-    }
-    return { release: () => rm(pidFileOf(data), { force: true }) }
+    undo.push(() => rm(pidFileOf(data), { force: true }))
+    const owner = await ownerOf(data)
+    refuse(owner)
+    await prepare?.(owner)
+    return { release }
   } catch (error) {
+    await release()
     throw folderError(error, data)
   }
 }
@@ -66,24 +106,14 @@ export interface RestoreClaim extends Claim {
 
 /** Claims a directory for a restore. It must be empty, or hold an interrupted restore. */
 export async function claimForRestore(data: string): Promise<RestoreClaim> {
-  try {
-    await mkdir(data, { recursive: true, mode: 0o700 })
-    await writePid(pidFileOf(data), data)
-    const release = () => rm(pidFileOf(data), { force: true })
-    const owner = await ownerOf(data).catch(async (error) => {
-      await release()
-      throw error
-    })
-    if (owner === undefined || owner === RESTORE)
-      return { release, begin: () => writeOwner(data, RESTORE), complete: () => writeOwner(data, 'primary') }
-    await release()
+  const { release } = await claimData(data, (owner) => {
+    if (owner === undefined || owner === RESTORE) return
     throw new RegistryError(
       'conflict',
       `${data} holds the data of a ${owner}; move it aside, or restore into an empty directory (--data)`,
     )
-  } catch (error) {
-    throw folderError(error, data)
-  }
+  })
+  return { release, begin: () => writeOwner(data, RESTORE), complete: () => writeOwner(data, 'primary') }
 }
 
 export function pidFileOf(data: string): string {
@@ -102,7 +132,7 @@ export async function claimFolder(dir: string): Promise<Claim> {
   }
 }
 
-/** Id of the process that uses this data, if there is one. */
+/** Id of the process that uses this data, if there is one in this container. */
 export async function runningOn(data: string): Promise<number | undefined> {
   const text = await readFile(pidFileOf(data), 'utf8').catch(() => '')
   const pid = /^\d{1,10}\n?$/.test(text) ? Number(text) : 0
@@ -142,21 +172,15 @@ async function writePid(path: string, data: string): Promise<void> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     }
-    const pid = await runningOn(data)
-    if (pid !== undefined)
-      throw unavailable(
-        `Cairn runs on ${data.replace(/\/up$/, '')} already, as process ${pid}; end that first (kill ${pid})`,
-        undefined,
-      )
+    await refuseRunning(data)
     await rm(path, { force: true })
   }
 }
 
-/** Takes an empty directory for this part. Throws `invalid` for the data of another part. */
-async function checkVersion(data: string, part: PartName): Promise<void> {
-  const owner = await ownerOf(data)
-  refuseOthers(owner, data, part)
-  if (owner === undefined) await writeOwner(data, part)
+async function refuseRunning(data: string): Promise<void> {
+  const pid = await runningOn(data)
+  if (pid !== undefined)
+    throw inUse(`Cairn runs on ${data.replace(/\/up$/, '')} already, as process ${pid}; end that first (kill ${pid})`)
 }
 
 function refuseOthers(owner: string | undefined, data: string, part: PartName): void {
@@ -173,7 +197,7 @@ export async function ownerOf(data: string): Promise<string | undefined> {
   const path = join(data, 'version')
   const text = await readFile(path, 'utf8').catch(() => undefined)
   if (text === undefined) {
-    const found = (await readdir(data)).filter((name) => !IGNORED.includes(name) && name !== 'version.new')
+    const found = (await readdir(data)).filter((name) => !IGNORED.includes(name))
     if (found.length === 0) return undefined
     throw new RegistryError(
       'invalid',
@@ -197,5 +221,9 @@ async function writeOwner(data: string, owner: string): Promise<void> {
 }
 
 function unavailable(sentence: string, cause: unknown): RegistryError {
-  return new RegistryError('unavailable', sentence, cause === undefined ? {} : { cause })
+  return new RegistryError('unavailable', sentence, { cause })
+}
+
+function inUse(sentence: string): RegistryError {
+  return new RegistryError('unavailable', sentence, { code: IN_USE })
 }

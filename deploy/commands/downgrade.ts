@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { Command } from 'commander'
 import type { DowngradePlan } from '../../primary/backups/downgrade/downgrade.js'
 import { parseRecoveryKey } from '../../protocol/recovery/key.js'
-import { claim, runningOn } from '../claim.js'
+import { claim, claimUnlessRunning } from '../claim.js'
 import { packageRoot } from '../root.js'
 import { print, type Terminal, table } from '../terminal.js'
 import { settingsOf, withBackups } from './backup-place.js'
@@ -33,8 +33,7 @@ async function run(flags: Flags, terminal: Terminal): Promise<void> {
   const { several, data } = settings
   const { recoveryKeyFile: file, dryRun = false } = flags
   const recovery = file === undefined ? undefined : parseRecoveryKey(await readTextFile(file, terminal))
-  const isBeside = dryRun && (await runningOn(settings.data)) !== undefined
-  const claimed = isBeside ? undefined : await claim(settings.data, 'primary')
+  const claimed = await (dryRun ? claimUnlessRunning(settings) : claim(settings.data, 'primary'))
   try {
     const plan = await downgrade(settings, {
       declared: DECLARED,

@@ -6,7 +6,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, it } from 'node:test'
-import { claim, pidFileOf, runningOn } from '../../deploy/claim.js'
+import { claim, claimForRestore, claimUnlessRunning, pidFileOf, runningOn } from '../../deploy/claim.js'
 import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
 
 let dir: string
@@ -51,6 +51,41 @@ it('data that another process uses cannot be claimed', async () => {
     await other.end()
   }
   await (await claim(data, 'primary')).release()
+})
+
+it('data that a process in another container uses cannot be claimed until that process is killed', async (t) => {
+  const data = join(dir, 'primary')
+  const module = JSON.stringify(new URL('../../deploy/claim.js', import.meta.url))
+  const code = `const { claim } = await import(${module}); globalThis.claimed = await claim(process.argv[1], 'primary')
+    process.stdin.resume(); console.log('up')`
+  const other = spawn(process.execPath, ['--input-type=module', '-e', code, data], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  })
+  t.after(() => other.kill('SIGKILL'))
+  await once(other.stdout, 'data')
+  // The id of a process in another container means nothing here, and may even be this process's own.
+  await writeFile(pidFileOf(data), `${process.pid}\n`)
+  await assert.rejects(claim(data, 'primary'), refused('unavailable', /another container/))
+  await assert.rejects(
+    claimUnlessRunning({ data, databaseUrl: undefined }),
+    refused('unavailable', /run this command there/),
+  )
+  assert.equal(await claimUnlessRunning({ data, databaseUrl: 'postgres://127.0.0.1/cairn' }), undefined)
+  await rm(join(data, 'version'))
+  await assert.rejects(claimForRestore(data), refused('unavailable', /another container/))
+  assert.equal(await readFile(pidFileOf(data), 'utf8'), `${process.pid}\n`)
+  other.kill('SIGKILL')
+  await once(other, 'exit')
+  await (await claim(data, 'primary')).release()
+})
+
+it('damaged files of the lock do not keep a part from starting', async () => {
+  const data = join(dir, 'node')
+  await (await claim(data, 'node')).release()
+  for (const name of await readdir(join(data, 'lock'))) await writeFile(join(data, 'lock', name), 'damaged')
+  const claimed = await claim(data, 'node')
+  await assert.rejects(claim(data, 'node'), refused('unavailable', /already/))
+  await claimed.release()
 })
 
 it('a pid file whose id belongs to another program counts as stale', async () => {
