@@ -72,6 +72,8 @@ export class Term implements PoolAdmission {
   readonly #lost = new AbortController()
   /** undefined: the term has not begun. */
   #certainUntilMs: number | undefined
+  /** The same moment by the time of day, because the clock that never goes back stands still while a machine is suspended. */
+  #certainUntilDateMs = 0
 
   private constructor({ url, nowMs }: TermOptions) {
     this.#nowMs = nowMs
@@ -81,7 +83,7 @@ export class Term implements PoolAdmission {
   /** Makes this process the active primary, unless the row has changed since it was read. undefined: it has. */
   static async take(before: ActiveRow, options: TermOptions): Promise<Term | undefined> {
     const term = new Term(options)
-    const takenAtMs = options.nowMs()
+    const [takenAtMs, dateMs] = [options.nowMs(), Date.now()]
     try {
       // The term's own connection takes it, so that the others see a connection from the beginning.
       const { rowCount } = await term.#pool.query({
@@ -92,6 +94,7 @@ export class Term implements PoolAdmission {
       } as pg.QueryConfig)
       if (rowCount === 1) {
         term.#certainUntilMs = takenAtMs + CERTAIN_MS
+        term.#certainUntilDateMs = dateMs + CERTAIN_MS
         return term
       }
     } catch (error) {
@@ -113,7 +116,9 @@ export class Term implements PoolAdmission {
 
   /** No other primary can be active at this moment. */
   get isCertain(): boolean {
-    return !this.#lost.signal.aborted && this.#nowMs() < (this.#certainUntilMs ?? 0)
+    return (
+      !this.#lost.signal.aborted && this.#nowMs() < (this.#certainUntilMs ?? 0) && Date.now() < this.#certainUntilDateMs
+    )
   }
 
   async admit(client: pg.ClientBase): Promise<void> {
@@ -141,14 +146,15 @@ export class Term implements PoolAdmission {
 
   /** Tells the others that this process is still there. */
   async renew(): Promise<void> {
-    const startedAtMs = this.#nowMs()
+    const [startedAtMs, dateMs] = [this.#nowMs(), Date.now()]
     const { rowCount } = await this.#pool.query({
       text: 'update active_primary set beat = beat + 1 where term = $1',
       values: [this.id],
       query_timeout: ANSWER_MS,
     } as pg.QueryConfig)
-    if (rowCount === 1) this.#certainUntilMs = startedAtMs + CERTAIN_MS
-    else this.#lost.abort()
+    if (rowCount !== 1) return this.#lost.abort()
+    this.#certainUntilMs = startedAtMs + CERTAIN_MS
+    this.#certainUntilDateMs = dateMs + CERTAIN_MS
   }
 
   /** Lets another primary take over at once. */

@@ -73,6 +73,15 @@ describe('the active one of several primaries', () => {
     assert.equal(term?.isCertain, true)
   })
 
+  it('an active primary is uncertain of its role after its machine was suspended, which only the time of day shows', async (t) => {
+    const term = await take('a:1')
+    const laterMs = Date.now() + 60_000
+    t.mock.method(Date, 'now', () => laterMs)
+    assert.equal(term?.isCertain, false)
+    await term?.renew()
+    assert.equal(term?.isCertain, true)
+  })
+
   it('a single primary does not start on a database that several primaries use', async () => {
     await refuseIfShared(database.pool)
     const term = await take('a:1')
