@@ -110,14 +110,15 @@ async function compose(
   }
 }
 
-function healthOf({ version, role, fleet, metadata, nodes, ledger, backups }: PrimaryParts) {
+function healthOf({ storage, version, role, fleet, metadata, nodes, ledger, backups }: PrimaryParts) {
   return {
     part: 'primary',
     version,
     ...(role ? { role: 'active' } : {}),
     fleet,
     number: metadata.head.number,
-    alarms: nodes.alarms,
+    store_damaged: storage.content.alarm.isRaised,
+    alarms: Number(storage.content.alarm.isRaised) + nodes.alarms,
     database_behind: ledger.isBehind,
     ...(backups.isWatched ? { last_backup: backups.newestAt, backup_late: backups.isLate } : {}),
   }

@@ -8,11 +8,16 @@ const LOOK_MS = 1000
 
 /** Throws `unavailable` if the job failed. */
 export async function awaitJob(client: Client, id: string, terminal: Terminal): Promise<Record<string, unknown>> {
+  const job = await endOfJob(client, id, terminal)
+  if (job.state === 'done') return job
+  throw new RegistryError('unavailable', `Job ${id} ${job.state}: ${job.error ?? 'somebody cancelled it'}`)
+}
+
+/** Returns the job when it is done, has failed or was cancelled. */
+export async function endOfJob(client: Client, id: string, terminal: Terminal): Promise<Record<string, unknown>> {
   for (let shown = ''; ; ) {
     const job = record(await client.json('GET', `/api/v1/jobs/${id}`))
-    if (job.state === 'done') return job
-    if (job.state === 'failed' || job.state === 'cancelled')
-      throw new RegistryError('unavailable', `Job ${id} ${job.state}: ${job.error ?? 'somebody cancelled it'}`)
+    if (job.state === 'done' || job.state === 'failed' || job.state === 'cancelled') return job
     const { done, total, unit } = record(job.progress ?? {})
     const progress = done === undefined ? shown : `${done}${typeof total === 'number' ? ` of ${total}` : ''} ${unit}`
     const now = job.state === 'waiting' && job.error ? `${job.error}; tries again at ${job.due_at}` : progress

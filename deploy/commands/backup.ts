@@ -1,7 +1,7 @@
 /** `cairn backup …`: backs up a primary and restores it. The commands run on its machine, with its settings. */
 import { Command, Option } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
-import { claim, runningOn } from '../claim.js'
+import { claimUnlessRunning } from '../claim.js'
 import { EXIT } from '../exit-code.js'
 import { counted, print, size, type Terminal, table } from '../terminal.js'
 import { programVersion } from '../version.js'
@@ -21,6 +21,8 @@ interface CreateFlags extends Flags {
 
 type VerifyFlags = Flags & Pick<RestoreFlags, 'backupId' | 'recoveryKeyFile'>
 
+const UNNAMED_GAPS =
+  'An earlier version has left blobs out without recording which. The next backup looks at all of them again.'
 const PLACE = 'folder with backups; default: CAIRN_BACKUP, or the place that was saved in the console'
 
 /** `ended`: called with an exit code if some blobs could not be backed up or restored. */
@@ -97,8 +99,7 @@ async function create(
   const { publicHalves } = await import('../../protocol/recovery/key.js')
   const { settings, isOwn } = await settingsOf(folder, flags, terminal)
   await demandPrimary(settings.data)
-  // Keeps a primary from starting in the meantime.
-  const stopped = (await runningOn(settings.data)) === undefined ? await claim(settings.data, 'primary') : undefined
+  const stopped = await claimUnlessRunning(settings)
   try {
     await withBackups(settings, async (vault, { keep }) => {
       const own = isOwn ? await ownKey(vault) : undefined
@@ -127,7 +128,7 @@ async function create(
           ...(harmless > 0 ? [leftOutSentence(harmless)] : []),
           ...(lost.length > 0
             ? [
-                'The primary has lost these files, so the backup lacks them. Send them again with `cairn upload`, or remove them:',
+                'The primary has lost these files, so the backup lacks them. Repair them with `cairn storage check`, send them again with `cairn upload`, or remove them:',
               ]
             : []),
           ...lost.map(({ repository, path }) => `  ${repository}/${path}`),
@@ -135,6 +136,7 @@ async function create(
         ].join('\n'),
       )
       if (damaged.length > 0) ended(EXIT.mismatch)
+      else if (lost.length > 0) ended(EXIT.missing)
       // At CAIRN_BACKUP, the primary does this every night. While somebody reads a backup, it waits for the next one.
       if (isOwn)
         await pruneVault(vault, keep).catch((error) => {
@@ -176,6 +178,7 @@ async function verify(
   terminal: Terminal,
   ended: (code: number) => void,
 ): Promise<void> {
+  const { hasUnnamedGaps, lostIn } = await import('../../primary/backups/contents/manifest.js')
   const { verifyBackup } = await import('../../primary/backups/verify.js')
   const { settings } = await settingsOf(folder, flags, terminal)
   await withBackups(settings, async (vault) => {
@@ -188,20 +191,35 @@ async function verify(
     })
     const count = without.includes('blobs') ? null : blobs.count
     const { leftOut = 0, lost = [] } = blobs
-    const found = { ...report, fleet, at, changes, keys: !without.includes('keys'), blobs: count, leftOut, lost }
+    const lostCount = lostIn(backup.manifest)
+    const isUnclear = hasUnnamedGaps(backup.manifest)
+    const state = lostCount > 0 ? 'undamaged, but incomplete' : isUnclear ? 'undamaged, but may be incomplete' : 'whole'
+    const found = {
+      ...report,
+      fleet,
+      at,
+      changes,
+      keys: !without.includes('keys'),
+      blobs: count,
+      leftOut,
+      lost,
+      lostCount,
+    }
     print(terminal, flags, found, () =>
       [
         report.damaged.length === 0
-          ? `The backup ${report.backup} is ${lost.length > 0 ? 'undamaged, but incomplete' : 'whole'}: ${report.files} files, ${changes} changes, ${count ?? 'no'} blobs`
+          ? `The backup ${report.backup} is ${state}: ${report.files} files, ${changes} changes, ${count ?? 'no'} blobs`
           : `Missing or damaged in the backup ${report.backup}:\n${report.damaged.join('\n')}`,
-        ...(leftOut > lost.length ? [leftOutSentence(leftOut - lost.length)] : []),
+        ...(isUnclear ? [UNNAMED_GAPS] : leftOut > lostCount ? [leftOutSentence(leftOut - lostCount)] : []),
         ...(lost.length > 0
           ? ['It lacks files that the primary had lost; `cairn backup create` names them. Their digests:']
           : []),
         ...lost.map(({ digest }) => `  ${digest}`),
+        ...(lostCount > lost.length ? [`  and ${lostCount - lost.length} more`] : []),
       ].join('\n'),
     )
     if (report.damaged.length > 0) ended(EXIT.mismatch)
+    else if (lostCount > 0) ended(EXIT.missing)
   })
 }
 

@@ -1,23 +1,50 @@
-/** `cairn storage …`: moves the files of a registry to another place. */
+/** `cairn storage …`: checks the stored files of a registry, and moves them to another place. */
 import { Command } from 'commander'
-import { record } from '../client.js'
-import { type ClientFlags, connect, print, size, type Terminal } from '../terminal.js'
-import { awaitJob } from './await-job.js'
+import { RegistryError } from '../../protocol/errors.js'
+import { record, records } from '../client.js'
+import { type ClientFlags, connect, counted, print, size, type Terminal } from '../terminal.js'
+import { awaitJob, endOfJob } from './await-job.js'
+import { readTextFile } from './input-file.js'
 import { clientCommand } from './options.js'
 
 const JOBS = '/api/v1/jobs'
 
 export function storageCommand(terminal: Terminal): Command {
-  return new Command('storage').description('manage where the primary keeps files').addCommand(move(terminal))
+  return new Command('storage')
+    .description('manage where the primary keeps files')
+    .addCommand(move(terminal))
+    .addCommand(check(terminal))
+}
+
+function check(terminal: Terminal): Command {
+  return clientCommand('check', 'compare all stored files with the records, and repair them from nodes and backups')
+    .option('--recovery-key-file <file>', 'recovery key that opens the backups; without it, only nodes are asked')
+    .action(async (flags: ClientFlags & { recoveryKeyFile?: string }) => {
+      const client = await connect(flags, terminal)
+      const key = flags.recoveryKeyFile && (await readTextFile(flags.recoveryKeyFile, terminal)).trim()
+      const { id } = record(await client.json('POST', '/api/v1/storage/check', { recovery_key: key }))
+      terminal.err.write(`Job ${id} checks the files; it goes on without this command (cairn job show ${id})\n`)
+      const job = await endOfJob(client, String(id), terminal)
+      const { blobs, bytes, repaired } = record(job.result ?? {})
+      const summary = `${counted(Number(blobs), 'file')} checked, ${size(bytes)} read, ${repaired} repaired. No published file is lost.`
+      print(terminal, flags, job, () =>
+        [...records(job.log).map(({ line }) => line), ...(job.state === 'done' ? [summary] : [])].join('\n'),
+      )
+      if (job.state === 'cancelled') throw new RegistryError('unavailable', `Somebody cancelled job ${id}`)
+      const advice = key ? '' : '. The backups were not searched: that needs --recovery-key-file'
+      if (job.state === 'failed') throw new RegistryError('corrupt', `${job.error}${advice}`)
+    })
 }
 
 function move(terminal: Terminal): Command {
   return clientCommand('move', 'move all files to another place while the registry is used')
     .requiredOption('--to <place>', 'disk, or a bucket such as s3://bucket/prefix')
+    .option('--allow-missing', 'move even if published files are missing or damaged')
     .option('--no-wait', 'do not wait for the end')
-    .action(async (flags: ClientFlags & { to: string; wait: boolean }) => {
+    .action(async (flags: ClientFlags & { to: string; wait: boolean; allowMissing?: boolean }) => {
       const client = await connect(flags, terminal)
-      const begun = record(await client.json('POST', JOBS, { kind: 'storage-move', input: { to: flags.to } }))
+      const input = { to: flags.to, allow_missing: flags.allowMissing }
+      const begun = record(await client.json('POST', JOBS, { kind: 'storage-move', input }))
       terminal.err.write(
         `Job ${begun.id} moves the files; it goes on without this command (cairn job show ${begun.id})\n`,
       )

@@ -12,6 +12,7 @@ tests:
       - { series: 'cairn_database_up', values: 1+0x400 }
       - { series: 'cairn_database_behind', values: 0+0x400 }
       - { series: 'cairn_content_store_up', values: 1+0x400 }
+      - { series: 'cairn_content_store_damaged', values: 0+0x400 }
       - { series: 'http_request_duration_seconds_count{instance="n", part="node", status="200"}', values: 0+100x400 }
       - { series: 'http_request_duration_seconds_count{instance="n", part="node", status="503"}', values: 0+1x400 }
       - { series: 'cairn_disk_size_bytes{instance="p", part="primary"}', values: 10000+0x400 }
@@ -53,6 +54,7 @@ tests:
       - { series: 'cairn_database_behind', values: 1+0x400 }
       - { series: 'cairn_clock_leap_seconds', values: 3600+0x400 }
       - { series: 'cairn_content_store_up', values: 0+0x400 }
+      - { series: 'cairn_content_store_damaged', values: 1+0x400 }
       - { series: 'http_request_duration_seconds_count{instance="n", part="node", status="200"}', values: 0+100x400 }
       - { series: 'http_request_duration_seconds_count{instance="n", part="node", status="503"}', values: 0+25x400 }
       - { series: 'cairn_disk_size_bytes{instance="p", part="primary"}', values: 10000+0x400 }
@@ -98,6 +100,7 @@ tests:
           - { labels: '{alertname="CairnDatabaseBehind"}', value: 1 }
           - { labels: '{alertname="CairnClockLeapt"}', value: 1 }
           - { labels: '{alertname="CairnBucketDown"}', value: 1 }
+          - { labels: '{alertname="CairnFilesDamaged"}', value: 1 }
           - { labels: '{alertname="CairnServerErrors"}', value: 1 }
           - { labels: '{alertname="CairnDiskAlmostFull"}', value: 1 }
           - { labels: '{alertname="CairnDiskFillsUp"}', value: 1 }

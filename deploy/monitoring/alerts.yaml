@@ -57,6 +57,12 @@ groups:
         annotations:
           summary: The clock of {{ $labels.instance }} has leapt
           description: Set the clock. If it is right, run `cairn log confirm-clock`. Until then, nothing is deleted by age.
+      - alert: CairnFilesDamaged
+        expr: cairn_content_store_damaged == 1
+        labels: { severity: critical }
+        annotations:
+          summary: Stored files are damaged or missing
+          description: Run `cairn storage check`, which names the files and repairs them from nodes and backups.
       - alert: CairnBucketDown
         expr: cairn_content_store_up == 0
         for: 2m

@@ -10,10 +10,12 @@ import type { Jobs } from '../jobs/jobs.js'
 import { backupJson } from './contents/manifest.js'
 import type { BackupWatch } from './jobs.js'
 import type { RepositoryRestores } from './repository/job.js'
+import type { StorageChecks } from './storage-check.js'
 
 export interface BackupsOptions {
   backups: Pick<BackupWatch, 'list' | 'isOn' | 'isLate' | 'newestAt'>
   repositoryRestores: Pick<RepositoryRestores, 'begin'>
+  storageChecks: Pick<StorageChecks, 'begin'>
   jobs: Pick<Jobs, 'add'>
 }
 
@@ -22,7 +24,7 @@ const PATH = `${API}/backups` as const
 const backupId = z.string().min(1).max(64).meta({ description: 'Default: the newest backup' })
 const repositoryKey = z.string().min(1).max(64)
 
-export function backupEndpoints({ backups, repositoryRestores, jobs }: BackupsOptions): ApiEndpoint[] {
+export function backupEndpoints({ backups, repositoryRestores, storageChecks, jobs }: BackupsOptions): ApiEndpoint[] {
   return [
     endpoint({
       name: 'backups.list',
@@ -82,6 +84,19 @@ export function backupEndpoints({ backups, repositoryRestores, jobs }: BackupsOp
         note.job = job.id
         return jobJson(job)
       },
+    }),
+    endpoint({
+      name: 'storage.check',
+      method: 'POST',
+      path: `${API}/storage/check`,
+      summary: 'Starts a job that compares all stored files with the records, and repairs them from nodes and backups',
+      access: 'administrator',
+      body: z.strictObject({
+        recovery_key: z.string().max(256).optional().meta({ description: 'Opens the backups. It is not stored' }),
+      }),
+      reply: jobShape,
+      status: 201,
+      handle: async ({ body, principal }) => jobJson(await storageChecks.begin(body.recovery_key, principal.name)),
     }),
   ]
 }

@@ -22,6 +22,8 @@ export interface AddedBlobs {
   damaged: Digest[]
   /** The absent and the damaged blobs. */
   leftOut: Digest[]
+  /** Lists of those. */
+  retried: Digest[]
 }
 
 export interface AddBlobsOptions extends Pick<SealingSetup, 'content' | 'key' | 'sealing' | 'usesPacks'> {
@@ -93,6 +95,7 @@ async function addUnknown(vault: Vault, threads: Sealing, options: AddBlobsOptio
     absent: 0,
     damaged: [],
     leftOut: [],
+    retried: [],
   }
   const pace = new GivingWay(signal)
   const add = async (batch: ComparedBlob[]): Promise<[RecordedBlob, SealingOutcome | 'known'][]> => {
@@ -108,15 +111,18 @@ async function addUnknown(vault: Vault, threads: Sealing, options: AddBlobsOptio
     if (pace.isDue) await pace.pause()
     return (await hasFile(blob)) || (await isPacked?.(blob)) === true
   }
+  const leftOut = new Map<Digest, RecordedBlob>()
   for (const list of recorded) {
     const blobs = await vault.list(list)
     const kept: RecordedBlob[] = []
     for await (const batch of ahead(inBatches(blobs, isKnown), threads.atOnce, add))
       for (const [blob, outcome] of batch) {
-        if (outcome === 'absent') done.absent++
-        if (outcome === 'damaged') done.damaged.push(blob.digest)
         if (outcome === 'absent' || outcome === 'damaged') {
-          done.leftOut.push(blob.digest)
+          // A blob that is tried again may have a new record, too.
+          if (leftOut.has(blob.digest)) continue
+          if (outcome === 'absent') done.absent++
+          else done.damaged.push(blob.digest)
+          leftOut.set(blob.digest, blob)
           continue
         }
         if (outcome === 'added') {
@@ -130,6 +136,10 @@ async function addUnknown(vault: Vault, threads: Sealing, options: AddBlobsOptio
       }
     if (kept.length > 0) done.lists.push(kept.length === blobs.length ? list : await vault.addList(kept))
   }
+  done.leftOut = [...leftOut.keys()]
+  const all = [...leftOut.values()]
+  for (let at = 0; at < all.length; at += LIST_LENGTH)
+    done.retried.push(await vault.addList(all.slice(at, at + LIST_LENGTH)))
   return done
 }
 

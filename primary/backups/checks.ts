@@ -32,5 +32,9 @@ export async function checkBackups(backups: BackupWatch, options: BackupCheckOpt
       ? 'There is no backup yet'
       : `The newest backup is ${timeSpan(backups.ageSeconds * 1000)} old`
   if (backups.isLate) return [failure(text, remedy, BACKUPS)]
+  if (backups.lost > 0) {
+    const repair = 'Run `cairn storage check`, and then `cairn job run backup`'
+    return [failure(`${text}, and lacks published files: ${backups.lost}`, repair, BACKUPS)]
+  }
   return [backups.newestAt === null ? warning(text, remedy, BACKUPS) : ok(text)]
 }

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import type pg from 'pg'
 import { RegistryError } from '../../protocol/errors.js'
 import { rowKey } from '../../protocol/metadata/rows.js'
+import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { RecoveryRecord } from '../../protocol/records/recovery.js'
@@ -18,11 +19,11 @@ import { fleetIn } from '../database/log/keys.js'
 import { type DatabaseShape, shapeOf, withSnapshot } from '../database/postgres/contents.js'
 import { PostgresRows } from '../database/postgres/rows.js'
 import { DISK, readPlace } from '../storage/content/place.js'
+import { type PublishedFile, publishedAmong } from '../storage/content/published-files.js'
 import { type AddedBlobs, addBlobs, listBlobs } from './blobs.js'
-import type { VaultManifest, VaultTable } from './contents/manifest.js'
+import { hasUnnamedGaps, type VaultManifest, type VaultTable } from './contents/manifest.js'
 import { FileSealer } from './contents/sealed-file.js'
 import { gained, isBackedUp, rowChunks } from './contents/table-rows.js'
-import { type LostPackageFile, lostFiles } from './lost-files.js'
 import { withVaultLock } from './place/lock.js'
 import { readKeys } from './rescue/key-files.js'
 import { type SealingSetup, withSealing } from './sealing.js'
@@ -54,7 +55,7 @@ export interface VaultReport extends Pick<AddedBlobs, 'added' | 'addedBytes' | '
   /** Position in the log. */
   changes: number
   /** Files of local repositories that the backup lacks, because the primary has lost their bytes. */
-  lost: LostPackageFile[]
+  lost: PublishedFile[]
 }
 
 interface DatabasePart extends Omit<VaultManifest, 'layout' | 'cairn' | 'fleet' | 'at' | 'reason' | 'blobs' | 'keys'> {
@@ -72,6 +73,8 @@ const ROWS_AT_ONCE = 16
 const THREAD_ROWS_BYTES = 64 * 1024
 /** Backups that are looked at to find one on which the next can build. */
 const MOST_BASES = 20
+/** A manifest names at most this many lost blobs. */
+const MOST_NAMED = 1000
 /** Afterwards a backup is full, so that blobs that were deleted long ago can leave the place. */
 const FULL_EVERY_MS = 30 * 86_400_000
 /**
@@ -93,10 +96,10 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
     const { key, without } = database
     const files = without.includes('keys') ? {} : await readKeys(join(data, 'keys'))
     const keys = await vault.addRows(key, Buffer.from(JSON.stringify(files)), sealer)
-    // Bytes that somebody has uploaded again have no new record.
-    const retried = base?.blobs.lost ?? []
-    if (retried.length > 0) {
-      recorded.push(await vault.addList(retried))
+    // Bytes that have come back have no new record.
+    recorded.push(...(base?.blobs.retried ?? []))
+    if (base?.blobs.lost && !base.blobs.retried) {
+      recorded.push(await vault.addList(base.blobs.lost))
       await vault.files.settle()
     }
     const blobs = await addBlobs(vault, { ...setup, recorded, isFull: !base, signal, onProgress })
@@ -104,8 +107,7 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
     const lostBlobs = [...new Map(lost.map(({ digest, size }) => [digest, { digest, size }])).values()]
     checkLock()
     const before = base?.blobs ?? { count: 0, bytes: 0, lists: [] }
-    const { added, absent, damaged } = blobs
-    const leftOut = (base?.blobs.leftOut ?? 0) - retried.length + blobs.leftOut.length
+    const { added, absent, damaged, leftOut, retried } = blobs
     const id = await vault.add({
       layout: 2,
       cairn,
@@ -118,14 +120,33 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
         count: before.count + (base ? blobs.added : blobs.count),
         bytes: before.bytes + (base ? blobs.addedBytes : blobs.bytes),
         lists: [...before.lists, ...blobs.lists],
-        ...(leftOut > 0 && { leftOut }),
-        ...(lost.length > 0 && { lost: lostBlobs }),
+        ...(leftOut.length > 0 && { leftOut: leftOut.length, retried }),
+        ...(lost.length > 0 && { lostCount: lostBlobs.length, lost: lostBlobs.slice(0, MOST_NAMED) }),
       },
     })
     if (without.length === 0) await vault.removeCopy()
     const addedBytes = blobs.addedBytes + bytes + keys.bytes
     return { id, isFull: !base, changes: database.number, added, addedBytes, absent, damaged, lost }
   })
+}
+
+async function lostFiles(client: pg.Client, leftOut: readonly Digest[]): Promise<PublishedFile[]> {
+  return await publishedAmong(
+    client,
+    await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 }),
+    leftOut,
+  )
+}
+
+/** Whether a backup still says which blobs it has left out. An earlier release removes these lists when it prunes. */
+async function namesItsGaps(vault: Vault, manifest: VaultManifest): Promise<boolean> {
+  try {
+    for (const list of manifest.blobs.retried ?? []) await vault.list(list)
+    return !hasUnnamedGaps(manifest)
+  } catch (error) {
+    if (error instanceof RegistryError && ['missing', 'corrupt'].includes(error.kind)) return false
+    throw error
+  }
 }
 
 /** The fleet of the primary in a folder. Throws `missing` if there is none. */
@@ -162,7 +183,7 @@ async function readDatabase(
   const position = await positionOf(client)
   const before = await newestFitting(vault, client, { fleet, key, shape, at })
   const hasBlobs = !without.includes('blobs')
-  const base = isFull || !hasBlobs ? undefined : before
+  const base = before && !isFull && hasBlobs && (await namesItsGaps(vault, before)) ? before : undefined
   const { data, storage } = settings
   const content = { place: (await readPlace(client))?.url ?? DISK, data, allow: storage?.allow ?? [], database }
   const isUpgraded = shape.migrations.some(({ name }) => name === PACKS_MIGRATION)

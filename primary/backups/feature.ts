@@ -15,6 +15,7 @@ import { dropRestored } from './restored/schema.js'
 import { backupsOfMachine } from './settings/saved.js'
 import { backupSettingsEndpoints } from './settings/settings.endpoints.js'
 import { BackupSetup, type BackupSetupParts } from './settings/setup.js'
+import { StorageChecks } from './storage-check.js'
 
 const WATCH_MS = 600_000
 const UNREADABLE = 'the place with the backups cannot be read'
@@ -40,7 +41,8 @@ async function open(
   await backupSetup.load()
   life.regularly(() => backups.refresh(), WATCH_MS, UNREADABLE)
   void backups.refresh().catch((error) => log.warn(errorFields(error), UNREADABLE))
-  return { backups, backupSetup, repositoryRestores }
+  const storageChecks = new StorageChecks(backups, parts)
+  return { backups, backupSetup, storageChecks, repositoryRestores }
 }
 
 export const backupsFeature = feature({

@@ -9,6 +9,7 @@ import { connectionUrlOf } from '../database/postgres/pool.js'
 import { jobKind, type RunningJob } from '../jobs/job.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { PrimaryStorage } from '../storage/open.js'
+import { lostIn } from './contents/manifest.js'
 import { inThread, type VaultTask } from './in-thread.js'
 import { openPlace } from './settings/open-place.js'
 import { timeOf, type Vault, type VaultBackup } from './vault.js'
@@ -27,6 +28,8 @@ const DAY_S = 86_400
 const AT_MINUTE = 90
 export const FIRST_S = 60
 const SHOWN = 100
+/** Files that an error names. The job's log has more. */
+const NAMED = 3
 export const BACKUP = 'backup'
 const NO_PLACE = 'There is no place for backups: choose one on the console’s page Backups, or set CAIRN_BACKUP'
 
@@ -40,6 +43,7 @@ export class BackupWatch {
   #jobs: Pick<Jobs, 'schedules' | 'list'> | undefined
   #isMissed = false
   #readError: string | undefined
+  #lost = 0
 
   constructor(settings: Pick<PrimarySettings, 'backups' | 'storage'>, nowMs: () => number) {
     this.#settings = settings
@@ -62,6 +66,7 @@ export class BackupWatch {
       this.#sinceMs = this.#nowMs()
       this.#newestMs = undefined
       this.#readError = undefined
+      this.#lost = 0
     }
     this.#settings = { ...this.#settings, backups }
   }
@@ -73,6 +78,11 @@ export class BackupWatch {
   /** The reason why the last attempt to read the place failed. undefined: it succeeded. */
   get readError(): string | undefined {
     return this.#readError
+  }
+
+  /** The number of published files that the newest backup lacks. */
+  get lost(): number {
+    return this.#lost
   }
 
   /** Time of the newest backup, ISO 8601. */
@@ -127,9 +137,11 @@ export class BackupWatch {
     })
   }
 
-  note({ place }: Vault, id: string | undefined): void {
+  async note(vault: Vault, id: string | undefined): Promise<void> {
+    const newest = id === undefined ? undefined : await vault.readable(id)
     // The place may have been changed during a backup.
-    if (place !== this.place) return
+    if (vault.place !== this.place) return
+    this.#lost = newest ? lostIn(newest.manifest) : 0
     this.#readError = undefined
     this.#newestMs = id === undefined ? undefined : Date.parse(timeOf(id))
   }
@@ -185,12 +197,17 @@ export function defineVaultJobs(
             at: new Date(nowMs()),
           }
           const { damaged, lost, ...report } = await run(vault, task, job)
-          watch.note(vault, report.id)
+          await watch.note(vault, report.id)
           for (const digest of damaged.slice(0, SHOWN)) job.log(`${digest} is damaged here and was left out`)
-          for (const { repository, path } of lost.slice(0, SHOWN))
-            job.log(`${repository}/${path} is lost here and was left out`)
+          for (const { repository, path } of lost) job.log(`${repository}/${path} is lost here and was left out`)
           // By a wrong date, this backup would make others look old.
           const { removed } = storage.clock.mayDelete ? await run(vault, { kind: 'prune', keep }, job) : { removed: [] }
+          if (lost.length > 0)
+            throw incomplete(
+              report.id,
+              lost.length,
+              lost.map((one) => `${one.repository}/${one.path}`),
+            )
           return { ...report, damaged: damaged.length, lost: lost.length, removed: removed.length }
         }),
     }),
@@ -221,6 +238,9 @@ export function defineVaultJobs(
             job.log(`${digest} is not in the backup, because the primary had lost it`)
           const { damaged, ...report } = await run(vault, { kind: 'verify', backup: id }, job)
           for (const path of damaged.slice(0, SHOWN)) job.log(`${path} is missing or damaged`)
+          const lost = lostIn(backup.manifest)
+          if (damaged.length === 0 && lost > 0)
+            throw incomplete(id, lost, backup.manifest.blobs.lost?.map(({ digest }) => digest) ?? [])
           if (damaged.length === 0) return { ...report }
           throw new RegistryError(
             'corrupt',
@@ -228,5 +248,13 @@ export function defineVaultJobs(
           )
         }),
     }),
+  )
+}
+
+function incomplete(id: string, count: number, names: readonly string[]): RegistryError {
+  const named = `${names.slice(0, NAMED).join(', ')}${count > NAMED ? ` and ${count - NAMED} more` : ''}`
+  return new RegistryError(
+    'corrupt',
+    `The backup ${id} lacks published files that the primary had lost: ${named}. Run \`cairn storage check\`, and back up again`,
   )
 }

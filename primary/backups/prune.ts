@@ -122,6 +122,7 @@ async function neededBy(
   const lists = new Set<string>()
   for (const { key, keys, tables, blobs } of manifests) {
     for (const chunk of [keys, ...tables.flatMap(({ chunks }) => chunks)]) add(rowsPath(key, chunk))
+    for (const list of blobs.retried ?? []) add(listPath(list))
     for (const list of blobs.lists) {
       add(listPath(list))
       // Incremental backups share the lists of those before them.

@@ -166,12 +166,12 @@ async function replace(
     const parts = { fleet, pool, log, repair: async () => undefined, sync: groupedSync(settings.data) }
     const { blobs, places } = await openContent(settings, parts)
     try {
-      const { copied, lost } = await copyBlobs(url, declared, contents, blobs, onProgress)
+      const { copied, lost, damaged } = await copyBlobs(url, declared, contents, blobs, onProgress)
       const keys = join(settings.data, 'keys')
       await writeKeys(keys, options.isInPlace ? await absentIn(keys, files) : files)
       failpoint('restore-keys-written')
       // Noted before the switch, so that nodes are also asked if the restore is killed right after it.
-      const missing = lost === 0 ? NOTHING_MISSING : await missingIn(restored, declared, blobs)
+      const missing = lost === 0 ? NOTHING_MISSING : await missingIn(restored, declared, blobs, damaged)
       if (missing.missing.length > 0) await askNodesFor(settings.data, changes, missing)
       failpoint('restore-missing-noted')
       const others = (await vault.epochs()).filter((one) => one.epoch > manifest.epoch)

@@ -37,7 +37,14 @@ export class FleetBlobs {
 
   /** Throws `missing`, `forbidden`. */
   async leaves(digest: string, scope: string, sees: ScopeFilter): Promise<Uint8Array> {
-    return this.#parts.blobs.leaves(await this.permitted(digest, scope, sees))
+    const { blobs } = this.#parts
+    const stored = await this.permitted(digest, scope, sees)
+    return blobs.leaves(stored).catch(async (error: unknown) => {
+      if (!(error instanceof RegistryError && error.code === 'blob_missing')) throw error
+      // Opening a lost blob fetches it from the nodes that have it.
+      await blobs.open(stored, scope)
+      return blobs.leaves(stored)
+    })
   }
 
   /**

@@ -40,8 +40,10 @@ export const jobsFeature = feature({
 })
 
 async function checkJobs(jobs: Jobs): Promise<Diagnosis[]> {
-  // The check of consistency reports the scrub.
-  const failed = (await jobs.lastRuns()).filter(({ kind, state }) => state === 'failed' && kind !== 'scrub')
+  // The check of consistency reports the checks of stored files.
+  const failed = (await jobs.lastRuns()).filter(
+    ({ kind, state }) => state === 'failed' && !['scrub', 'storage-check'].includes(kind),
+  )
   const problems = failed.map(({ id, kind, error }) =>
     warning(
       `The job ${kind} failed: ${error}`,

@@ -239,16 +239,26 @@ describe('a content store in a bucket', { ...s3Missing }, () => {
     }
   })
 
-  it('a blob that is written again replaces one that a check has found damaged', async () => {
+  it('a blob that is written again replaces a damaged one, although nobody has noticed the damage', async () => {
     for (const size of SIZES) {
       const { bytes, stored } = await write(size)
       const damaged = await objects(stored)
       for (const key of damaged) await bucket.put(key, randomBytes((await bucket.size(key)) ?? 0))
-      await assert.rejects(collect(store.blobs.check(stored, 'any')), { kind: 'corrupt' })
       await store.blobs.write(chunked(bytes, MIB), { limit: LIMIT })
       await store.restart(true)
       assertSame(await read(stored), bytes)
       for (const key of damaged) assert.equal(await bucket.size(key), undefined)
+    }
+  })
+
+  it('a check calls a blob missing if its objects were deleted, and damaged if they have other bytes', async () => {
+    for (const size of SIZES) {
+      const { stored } = await write(size)
+      const keys = await objects(stored)
+      for (const key of keys) await bucket.put(key, randomBytes((await bucket.size(key)) ?? 0))
+      await assert.rejects(collect(store.blobs.check(stored, 'any')), { kind: 'corrupt' })
+      for (const key of keys) await bucket.delete(key)
+      await assert.rejects(collect(store.blobs.check(stored, 'any')), { code: 'blob_missing' })
     }
   })
 

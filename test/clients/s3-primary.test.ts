@@ -15,6 +15,7 @@ import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
 import { primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { Part } from '../support/processes.js'
 import { S3Service, s3Missing } from '../support/s3-service.js'
+import { loseBlob } from '../support/stored-blobs.js'
 
 const STEPS: Failpoint[] = ['blob-renamed', 'names-synced', 'committed']
 /** Uploaded in parts. */
@@ -165,6 +166,16 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
     await book.check(fleet.primaryUrl)
     await restart()
     service.fault = () => undefined
+  })
+
+  it('does not switch to a bucket that would lack a published file, and names the file', async () => {
+    const bytes = randomBytes(1000)
+    const { digest } = await book.put(fleet.primaryUrl, 'mislaid', bytes)
+    await loseBlob(join(settings.data, 'store'), digest)
+    const id = await move(service.url('incomplete'))
+    await until(async () => !['waiting', 'running'].includes((await job(id)).state))
+    assert.match((await job(id)).error ?? '', /^The files stay at disk, .*: \S+\/mislaid\. /)
+    await book.put(fleet.primaryUrl, 'mislaid', bytes)
   })
 
   it('moves its files to another bucket while it is used', async () => {

@@ -119,6 +119,19 @@ describe('a pack that was damaged while the store was closed', () => {
   })
 })
 
+it('a pack that is short for a while as the store runs is neither compacted nor sealed with what was read of it', async (t) => {
+  const { folder, path } = await closedStore(t)
+  const blobs = await opened(t, folder)
+  for (const body of BODIES.slice(0, 3)) await blobs.delete(sha256(body))
+  const whole = await readFile(path)
+  await writeFile(path, whole.subarray(0, 3 * RECORD))
+  for await (const _ of blobs.list());
+  await assert.rejects(blobs.compact(), { code: 'disk_failed' })
+  await writeFile(path, whole)
+  await blobs.close()
+  assert.deepEqual((await unreadable(await opened(t, folder))).map(sha256), BODIES.slice(0, 3).map(sha256))
+})
+
 describe('the inventory of packs', () => {
   it('notices that the newest pack of a killed process was shortened', async (t) => {
     const [folder, killed] = [await newFolder(t), await newFolder(t)]

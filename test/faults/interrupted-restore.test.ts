@@ -30,7 +30,7 @@ import { repositoryRecord } from '../contracts/metadata.js'
 import { contentsOf } from '../support/database-contents.js'
 import { untilDespiteErrors } from '../support/fleet.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
-import { isStored } from '../support/stored-blobs.js'
+import { damageBlob, isStored, storedBytes } from '../support/stored-blobs.js'
 
 const ARMED = new URL('../support/armed.js', import.meta.url).href
 const RESTORING = fileURLToPath(new URL('../support/restoring.js', import.meta.url))
@@ -146,8 +146,12 @@ describe('a restore in place', () => {
       for (const digest of digests) assert.equal(await isStored(join(settings.data, 'store'), digest), true)
     })
 
-  it('an interrupted restore is completed by repeating it, and the registry continues in a new epoch', async () => {
+  it('an interrupted restore is completed by repeating it, also replaces damaged files, and begins a new epoch', async () => {
+    const [store, [digest = assert.fail()]] = [join(settings.data, 'store'), digests]
+    const bytes = await storedBytes(store, digest)
+    await damageBlob(store, digest)
     assert.deepEqual(await restore(''), [0, null])
+    assert.deepEqual(await storedBytes(store, digest), bytes)
     await withStorage(async (storage) => {
       await publish(storage, 'd')
       assert.ok(storage.state.head.epoch > 1)

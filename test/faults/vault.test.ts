@@ -65,8 +65,10 @@ describe('backups at a place', () => {
     cairn(['backup', ...args], { folder: dir, environment: { CAIRN_BACKUP: join(dir, 'place') } })
   const create = async (...more: string[]): Promise<Created> => {
     const made = await run('create', '--data', fleet.primary.settings.data, '--json', ...more)
-    assert.equal(made.code, 0, made.err)
-    return JSON.parse(made.out) as Created
+    assert.notEqual(made.out, '', made.err)
+    const created = JSON.parse(made.out) as Created
+    assert.equal(made.code, created.lost.length > 0 ? 3 : 0, made.err)
+    return created
   }
   const restore = (data: string, ...more: string[]) =>
     run('restore', '--data', data, '--recovery-key-file', 'recovery.key', '--json', ...more)
@@ -153,19 +155,18 @@ describe('backups at a place', () => {
     )
   })
 
-  it('backups are made by a job, too, and leave out a file that the primary has lost', async () => {
+  it('backups are made by a job, too, which fails and names a file that the primary has lost', async () => {
     const lost = await book.put(fleet.primary.url, 'lost', randomBytes(5000))
     await loseBlob(join(fleet.primary.settings.data, 'store'), lost.digest)
     const { id } = (await fleet.api('POST', '/api/v1/jobs', { kind: 'backup' })) as { id: string }
-    const job = async () =>
-      (await fleet.api('GET', `/api/v1/jobs/${id}`)) as { state: string; result: Record<string, unknown> | null }
+    const job = async () => (await fleet.api('GET', `/api/v1/jobs/${id}`)) as { state: string; error: string }
     await until(async () => !['waiting', 'running'].includes((await job()).state))
-    const { state, result } = await job()
-    assert.deepEqual([state, result?.isFull, result?.absent, result?.damaged], ['done', false, 1, 0])
+    const { state, error } = await job()
+    assert.equal(state, 'failed')
     book.attempts.splice(book.attempts.indexOf(lost), 1)
     assert.equal((await health(fleet.primary)).backup_late, false)
     const { items } = (await fleet.api('GET', '/api/v1/backups')) as { items: { id: string }[] }
-    assert.equal(items[0]?.id, result?.id)
+    assert.match(error, new RegExp(`^The backup ${items[0]?.id} lacks published files .*/lost\\.`))
   })
 
   it('backups name a lost file until it has been uploaded again, and then have it', async () => {
@@ -182,7 +183,7 @@ describe('backups at a place', () => {
   it('backups are verified with and without the recovery key, and damage is named', async () => {
     for (const more of [[], ['--recovery-key-file', 'recovery.key']]) {
       const whole = await run('verify', ...more)
-      assert.deepEqual([whole.code, /is undamaged, but incomplete/.test(whole.out)], [0, true], whole.err)
+      assert.deepEqual([whole.code, /is undamaged, but incomplete/.test(whole.out)], [3, true], whole.err)
       assert.match(whole.out, /^It lacks files that the primary had lost.*\n {2}[0-9a-f]{64}\n$/m)
     }
     const all = (await readdir(join(dir, 'place'), { recursive: true })).filter((path) => /rows\/..\/\w+/.test(path))

@@ -813,6 +813,7 @@ async function build({ pool }: TestDatabase) {
     addressBook: async () => ({ primary: [], nodes: [] }),
     takeSnapshot: async () => assert.fail(),
     repositoryRestores: { begin: async () => assert.fail() },
+    storageChecks: { begin: async () => assert.fail() },
     prover,
     authorOf: (number) => prover.authorOf(number),
     usage: (...scopes) => ledger.usage(...scopes),

@@ -10,6 +10,8 @@ import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { DECLARED } from '../../primary/features.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
 import { maintainStore } from '../../primary/packages/repositories/store-maintenance.js'
+import { StoreAlarm } from '../../primary/storage/content/alarm.js'
+import { PieceRequests } from '../../primary/storage/content/piece-requests.js'
 import { diskError } from '../../protocol/blobs/descriptor.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
@@ -62,7 +64,14 @@ it('the check of all files goes on where it was interrupted, and fails if files 
       log: { info: () => undefined, warn: () => undefined },
       nowMs: Date.now,
     })
-    const storage = { pool: database.pool, blobs: watched, ledger, state }
+    const storage = {
+      pool: database.pool,
+      blobs: watched,
+      ledger,
+      state,
+      pieceRequests: new PieceRequests(),
+      content: { alarm: new StoreAlarm(blobs) },
+    }
     maintainStore({ scrubRate: 1e9, restoreDays: 30, garbageRate: 100 } as PrimarySettings, {
       declared: DECLARED,
       storage,
@@ -102,7 +111,7 @@ it('the check of all files goes on where it was interrupted, and fails if files 
   assert.equal((await second.get(again.id)).error, '1 damaged and 1 missing files could not be repaired')
   const log = (await second.lines(again.id)).map(({ line }) => line).join('\n')
   assert.match(log, new RegExp(`^files: \\S+ with the SHA-256 ${digests[0]} is damaged`, 'm'))
-  assert.match(log, new RegExp(`^files: \\S+ with the SHA-256 ${digests[1]} is missing`, 'm'))
+  assert.match(log, new RegExp(`^files: \\S+ with the SHA-256 ${digests[1]} is missing; no node is connected`, 'm'))
   await second.close()
 })
 

@@ -18,6 +18,10 @@ const some = (amount: number, words: (things: string) => string, noun: string, p
   amount > 0 && words(count(amount, noun, plural))
 const failedIn = (amount: number) => some(amount, (them) => `failed in ${them}`, 'repository', 'repositories')
 const oldBackups = (amount: number) => some(amount, (them) => `removed ${them}`, 'old backup')
+const checkedFiles: KindWords['outcome'] = (n) => [
+  `read ${count(n('blobs'), 'file')} with ${bytes(n('bytes'))}`,
+  n('repaired') > 0 ? `repaired ${grouped(n('repaired'))}` : 'all are intact',
+]
 
 const KINDS = new Map<string, KindWords>(
   Object.entries({
@@ -72,10 +76,8 @@ const KINDS = new Map<string, KindWords>(
         some(n('failed'), (them) => `could not restore ${them}`, 'version'),
       ],
     },
-    scrub: {
-      title: 'Check of stored files',
-      outcome: (n) => [`read ${count(n('blobs'), 'file')} with ${bytes(n('bytes'))}`, 'all are intact'],
-    },
+    scrub: { title: 'Check of stored files', outcome: checkedFiles },
+    'storage-check': { title: 'Check and repair of stored files', outcome: checkedFiles },
     'storage-move': {
       title: 'Move of the files',
       outcome: (n) => [`copied ${count(n('copied'), 'file')} with ${bytes(n('copiedBytes'))}`],

@@ -51,14 +51,16 @@ const shape = z.object({
   keys: digestShape,
   /**
    * `lists`: files with a line for each blob, with its digest and size. A blob can be in several of them. `leftOut`: how many recorded blobs
-   * were absent or damaged at the primary, if any. `lost`: those of them that are files of local repositories; the next backup tries them
-   * again. Earlier releases said neither.
+   * were absent or damaged at the primary, if any. `retried`: lists of those, which the next backup tries again. `lostCount`: how many of
+   * them are published files; `lost` has the first thousand. Earlier releases wrote `leftOut` and `lost` at most.
    */
   blobs: z.object({
     count: whole,
     bytes: whole,
     lists: z.array(digestShape),
     leftOut: whole.optional(),
+    retried: z.array(digestShape).optional(),
+    lostCount: whole.optional(),
     lost: z.array(z.object({ digest: digestShape, size: whole })).optional(),
   }),
 })
@@ -67,6 +69,16 @@ export type VaultManifest = z.infer<typeof shape>
 export type VaultTable = VaultManifest['tables'][number]
 
 const checkedShape = z.object({ sha256: z.string(), manifest: z.unknown() })
+
+/** The number of published files, counted by their bytes, that a backup is known to lack. */
+export function lostIn({ blobs }: VaultManifest): number {
+  return blobs.lostCount ?? blobs.lost?.length ?? 0
+}
+
+/** Whether an earlier release has left blobs out without saying which, so that they may be published files. */
+export function hasUnnamedGaps({ blobs }: VaultManifest): boolean {
+  return blobs.retried === undefined && (blobs.leftOut ?? 0) > (blobs.lost?.length ?? 0)
+}
 
 export function manifestText(manifest: VaultManifest): string {
   return `${JSON.stringify({ sha256: checksum(manifest), manifest })}\n`

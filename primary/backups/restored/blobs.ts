@@ -1,6 +1,7 @@
 /** The blobs that restored records name, removed files included, since these can be restored for some time. */
 
 import type pg from 'pg'
+import { isUnreadable } from '../../../protocol/blobs/descriptor.js'
 import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { MetadataState } from '../../../protocol/metadata/state.js'
@@ -9,7 +10,7 @@ import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { PostgresRows } from '../../database/postgres/rows.js'
 import type { BackupContents } from '../contents/backup-contents.js'
-import { type BlobRecovery, fetchMissing } from '../rescue/missing.js'
+import { type BlobRecovery, fetchMissing, type MissingOptions } from '../rescue/missing.js'
 import { ahead, begun } from '../streams.js'
 import { withRestoredSchema } from './schema.js'
 
@@ -19,21 +20,23 @@ const AT_ONCE = 256
 const MOST_WEIGHT = 8
 const WEIGHT_BYTES = 128 * 1024
 
-/** Adds the blobs that the content store lacks. */
+/** Adds the blobs that the content store lacks or has damaged. `damaged`: those of the latter that the backup could not replace. */
 export async function copyBlobs(
   url: string,
   declared: DeclaredState,
   contents: BackupContents,
   blobs: ContentStore,
   onProgress: (sentence: string) => void,
-): Promise<{ copied: number; lost: number }> {
-  const done = { copied: 0, lost: 0 }
+): Promise<{ copied: number; lost: number; damaged: Set<Digest> }> {
+  const done = { copied: 0, lost: 0, damaged: new Set<Digest>() }
   const copy = async (stored: StoredBlob) => {
-    if (await blobs.has(stored.digest)) return
+    const isHeld = await blobs.has(stored.digest)
+    if (isHeld && (await isIntact(blobs, stored))) return
     const isThere = await begun(contents.blob(stored))
       .then((bytes) => blobs.write(bytes, { limit: stored.size, expected: stored }))
       .then(() => true, orLost)
     failpoint('restore-blob-copied')
+    if (!isThere && isHeld) done.damaged.add(stored.digest)
     if (!isThere) done.lost++
     else if (++done.copied % 1000 === 0) onProgress(`${done.copied} blobs`)
   }
@@ -57,6 +60,17 @@ export async function copyBlobs(
   })
 }
 
+async function isIntact(blobs: ContentStore, stored: StoredBlob): Promise<boolean> {
+  try {
+    for await (const _ of blobs.check(stored, ''));
+    return true
+  } catch (error) {
+    const isLost = error instanceof RegistryError && (error.kind === 'corrupt' || error.code === 'blob_missing')
+    if (isLost || isUnreadable(error)) return false
+    throw error
+  }
+}
+
 function weightOf({ size }: StoredBlob): number {
   return Math.min(MOST_WEIGHT, 1 + Math.floor(size / WEIGHT_BYTES))
 }
@@ -65,11 +79,16 @@ function weightOf({ size }: StoredBlob): number {
 export async function missingIn(
   restored: pg.Pool,
   declared: DeclaredState,
-  blobs: ContentStore,
+  store: ContentStore,
+  damaged: ReadonlySet<Digest> = new Set(),
 ): Promise<BlobRecovery> {
+  const blobs: MissingOptions['blobs'] = {
+    has: async (digest) => !damaged.has(digest) && store.has(digest),
+    write: (body, options) => store.write(body, options),
+  }
   const nobody = { fetch: async () => undefined, retry: () => undefined }
   const metadata = await MetadataState.open(new PostgresRows(restored), { epoch: 1, number: 0 })
-  metadata.snapshots.readFrom(blobs)
+  metadata.snapshots.readFrom(store)
   return await fetchMissing({ pool: restored, declared, blobs, pieceRequests: nobody, metadata }, () => undefined)
 }
 

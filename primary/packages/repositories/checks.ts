@@ -3,6 +3,7 @@
 import type { Diagnosis } from '../../../protocol/doctor/examine.js'
 import { failure, ok } from '../../../protocol/doctor/examine.js'
 import type { Jobs } from '../../jobs/jobs.js'
+import { knownDamage, lastCheck } from '../../storage/content/checks.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 
 export async function checkConsistency(storage: PrimaryStorage, jobs: Jobs): Promise<Diagnosis[]> {
@@ -10,12 +11,14 @@ export async function checkConsistency(storage: PrimaryStorage, jobs: Jobs): Pro
     const remedy = 'Bring back the newer database, or stop the primary and run `cairn rescue --restored`'
     return [failure('The database lacks committed changes, so nothing can be written', remedy)]
   }
-  const scrub = (await jobs.lastRuns()).find(({ kind }) => kind === 'scrub')
+  const scrub = await lastCheck(jobs)
+  const damage = knownDamage(storage.content.alarm)
   if (scrub?.state === 'failed') {
     const remedy =
-      'The log of the job names the files. Repair the disk or the bucket, or restore their repositories, then run `cairn job run scrub`'
-    return [failure(`The check of stored files failed: ${scrub.error}`, remedy, `/admin/jobs/${scrub.id}`)]
+      'The log of the job names the files. `cairn storage check --recovery-key-file FILE` repairs them from the backups. Upload the others again, or remove them'
+    return [failure(`The check of stored files failed: ${scrub.error}`, remedy, `/admin/jobs/${scrub.id}`), ...damage]
   }
+  if (damage.length > 0) return damage
   const files = scrub ? 'the last check found all files intact' : 'the files have not been read again yet'
   return [ok(`The database has all changes of the signed log, and ${files}`)]
 }

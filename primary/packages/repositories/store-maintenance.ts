@@ -4,17 +4,15 @@
  */
 
 import { z } from 'zod'
-import { type ScrubResult, scrub } from '../../../protocol/blobs/scrub.js'
-import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { type JobKind, jobKind } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
+import { checkStore } from '../../storage/content/store-check.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { type CollectedGarbage, collectGarbage } from './garbage.js'
-import { recordedBlobs } from './recorded-blobs.js'
 
 const HOUR_S = 3600
 const DAY_S = 24 * HOUR_S
@@ -24,7 +22,9 @@ const GRACE_MS = DAY_MS
 const FIRST_SCRUB_S = 600
 
 export interface StoreMaintenanceParts {
-  storage: Pick<PrimaryStorage, 'pool' | 'blobs' | 'ledger' | 'state'>
+  storage: Pick<PrimaryStorage, 'pool' | 'blobs' | 'ledger' | 'state' | 'pieceRequests'> & {
+    content: Pick<PrimaryStorage['content'], 'alarm'>
+  }
   /** Whether a blob is wanted although no record refers to it. */
   keeps: (digest: Digest) => boolean
   declared: DeclaredState
@@ -98,78 +98,17 @@ function garbageJob(
   })
 }
 
-interface CheckedFiles extends ScrubResult {
-  /** Number of files that neither the store nor a node has. */
-  missing: number
-  /** Number of files that the disk or the bucket failed to deliver. */
-  unreadable: number
-}
-
 function scrubJob(
   { scrubRate }: PrimarySettings,
-  { storage: { pool, blobs, state }, declared }: StoreMaintenanceParts,
-  count: (bytes: number) => void,
+  { storage: { pool, blobs, state, pieceRequests, content }, declared }: StoreMaintenanceParts,
+  onBytes: (bytes: number) => void,
 ): JobKind {
+  const parts = { pool, declared, metadata: state, blobs, pieceRequests, alarm: content.alarm }
   return jobKind({
     name: 'scrub',
     summary: 'Reads all files again to find damage, and repairs it',
     input: z.strictObject({}),
     schedule: { everySeconds: DAY_S, firstSeconds: FIRST_SCRUB_S },
-    run: async (_, job) => {
-      const { after = '', ...before } = (job.position ?? {}) as Partial<CheckedFiles> & { after?: string }
-      const done: CheckedFiles = { blobs: 0, bytes: 0, damaged: 0, missing: 0, unreadable: 0, ...before }
-      const check: ContentStore['check'] = async function* (stored, scope, signal) {
-        try {
-          yield* blobs.check(stored, scope, signal)
-        } catch (error) {
-          const repository = state.scope(scope)
-          const name = `${repository?.key ?? scope}: ${'path' in stored ? stored.path : 'the file'} with the SHA-256 ${stored.digest}`
-          if (!(error instanceof RegistryError) || job.signal.aborted) throw error
-          if (error.kind === 'corrupt') job.log(`${name} is damaged, and no node has it`)
-          if (error.kind !== 'unavailable') throw error
-          const mayBeHeld = () => blobs.has(stored.digest).catch(() => true)
-          if (error.code !== 'blob_missing' && (await mayBeHeld())) {
-            done.unreadable++
-            job.log(`${name} cannot be read: ${error.message}`)
-          } else if (repository?.type === 'local' && !(await mayBeHeld())) {
-            // Only local files count: those of an upstream may have been evicted, and are fetched again when somebody wants them.
-            done.missing++
-            job.log(`${name} is missing, and no node has it`)
-          }
-          throw error
-        }
-      }
-      /** undefined: the recorded blobs are through. The others are checked again after an interruption. */
-      let last: string | undefined
-      const onChecked = () => {
-        if (last !== undefined) job.progress({ done: done.bytes, unit: 'bytes' }, { after: last, ...done })
-      }
-      const all = async function* () {
-        for await (const blob of recordedBlobs(pool, after)) {
-          last = blob.stored.digest
-          yield blob
-        }
-        last = undefined
-        yield* declared.firstBlobs(state)
-        yield* declared.otherBlobs(pool, state, { onUnreadable: (name) => job.log(`${name} cannot be read`) })
-      }
-      await scrub({
-        store: { check },
-        blobs: all(),
-        bytesPerSecond: scrubRate,
-        done,
-        onBytes: count,
-        onChecked,
-        signal: job.signal,
-      })
-      const { missing, unreadable, ...result } = done
-      if (result.damaged + missing > 0)
-        throw new RegistryError(
-          'corrupt',
-          `${result.damaged} damaged and ${missing} missing files could not be repaired`,
-        )
-      if (unreadable > 0) throw new RegistryError('corrupt', `${unreadable} of ${result.blobs} files could not be read`)
-      return result
-    },
+    run: (_, job) => checkStore({ ...parts, bytesPerSecond: scrubRate, onBytes }, job),
   })
 }

@@ -21,6 +21,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'backups.prune': 'start the removal of old backups',
   'backups.restore_repository': 'start the restore of {repository}',
   'backups.verify': 'start the check of a backup',
+  'storage.check': 'start the check of all stored files',
   'builds.delete': 'remove the record of the build $2',
   'builds.record': 'record a build',
   'builds.record_info': 'record a build',

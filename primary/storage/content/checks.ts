@@ -1,22 +1,43 @@
 /** The doctor's checks of the place where a primary keeps its files. */
 
+import { damageSentence } from '../../../protocol/blobs/packs/damage.js'
 import type { Diagnosis } from '../../../protocol/doctor/examine.js'
 import { failedWith, failure, ok } from '../../../protocol/doctor/examine.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { JobRecord } from '../../jobs/job-table.js'
+import type { Jobs } from '../../jobs/jobs.js'
 import { guard } from '../../network/guard.js'
 import type { PrimaryStorage } from '../open.js'
 import { S3Bucket } from '../s3/bucket.js'
 import { OWNER } from '../s3/keys.js'
 import { bucketLocation } from '../s3/location.js'
+import { CHECK_REMEDY, type StoreAlarm } from './alarm.js'
 import { DISK, placeName, readPlace } from './place.js'
+import { CHECK_JOBS } from './store-check.js'
 
 const REPAIR_BUCKET = 'Check the S3 service, the AWS_* credentials and CAIRN_STORAGE_ALLOW'
+const NAMED_PACKS = 10
 
 /** `problem`: what `/ready` has found. */
 export async function checkContent(storage: PrimaryStorage, problem: string | undefined): Promise<Diagnosis[]> {
   if (problem !== undefined) return [failure(problem, REPAIR_BUCKET)]
   const url = (await readPlace(storage.pool))?.url ?? DISK
   return [ok(url === DISK ? 'The files are on the disk' : `The bucket ${placeName(url)} answers`)]
+}
+
+/** The check of all files that has ended last. */
+export async function lastCheck(jobs: Pick<Jobs, 'lastRuns'>): Promise<JobRecord | undefined> {
+  const checks = (await jobs.lastRuns()).filter(({ kind }) => CHECK_JOBS.includes(kind))
+  return checks.toSorted((a, b) => Date.parse(a.endedAt ?? '') - Date.parse(b.endedAt ?? '')).at(-1)
+}
+
+/** The damage that the primary has come across. */
+export function knownDamage({ packs, lost }: StoreAlarm): Diagnosis[] {
+  return [
+    ...packs.slice(0, NAMED_PACKS).map(damageSentence),
+    ...(packs.length > NAMED_PACKS ? [`${packs.length} packs are damaged or missing in all`] : []),
+    ...(lost.size > 0 ? [`Stored files are damaged or missing: at least ${lost.size}`] : []),
+  ].map((text) => failure(text, CHECK_REMEDY))
 }
 
 /** For a primary that does not run. */

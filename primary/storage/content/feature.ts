@@ -1,27 +1,52 @@
-/** The place where a primary keeps its files, a disk or a bucket, and the job that moves them to another. */
+/** The place where a primary keeps its files, a disk or a bucket, the job that moves them to another, and the alarm for damage. */
 
+import { errorFields } from '../../../protocol/observe/log.js'
 import { readiness } from '../../database/postgres/readiness.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../open.js'
-import { checkContent, checkUnopenedBucket } from './checks.js'
+import { checkContent, checkUnopenedBucket, lastCheck } from './checks.js'
+import { LostBlobs } from './lost-blobs.js'
 import { moveJob } from './move-job.js'
+import { DISK, readPlace } from './place.js'
+
+const DAMAGED = 'Stored files are damaged or missing; `cairn doctor` says more'
+
+async function open({ storage, jobs, declared, log }: ProcessParts & { storage: PrimaryStorage; jobs: Jobs }) {
+  const { pool, state: metadata, pieceRequests } = storage
+  const { blobs, places, alarm } = storage.content
+  jobs.define(moveJob(storage, declared))
+  const lost = new LostBlobs({ pool, metadata, blobs, pieceRequests, onDamage: (damage) => places.noteDamage(damage) })
+  blobs.handleLosses({
+    recover: (stored, scope) => lost.recover(stored, scope),
+    onWritten: (digest) => alarm.forget(digest),
+  })
+  if (((await readPlace(pool))?.url ?? DISK) === DISK)
+    await lost.sample().catch((error: unknown) => log.warn(errorFields(error), 'the stored files were not sampled'))
+  return { contentProblem: readiness(() => blobs.probe(), 'The bucket with the files does not answer') }
+}
 
 export const contentFeature = feature({
-  open: ({ storage, jobs }: { storage: PrimaryStorage; jobs: Jobs }) => {
-    jobs.define(moveJob(storage.content, storage.pool))
-    const probe = () => storage.content.blobs.probe()
-    return { contentProblem: readiness(probe, 'The bucket with the files does not answer') }
+  open,
+  start: async ({ storage, jobs }) => {
+    storage.content.alarm.hasFailedCheck = (await lastCheck(jobs))?.state === 'failed'
   },
-  observe: ({ contentProblem }, metrics) =>
+  observe: ({ storage, contentProblem }, metrics) => {
     metrics.gauge('cairn_content_store_up', 'Whether the place with the files answers (1), or not (0).', async () =>
       Number((await contentProblem()) === undefined),
-    ),
+    )
+    metrics.gauge(
+      'cairn_content_store_damaged',
+      'Whether stored files are known to be damaged or missing (1), or not (0).',
+      () => Number(storage.content.alarm.isRaised),
+    )
+  },
   checks: ({ storage, contentProblem }) => ({ bucket: async () => checkContent(storage, await contentProblem()) }),
   checksWhenStopped: (settings) => ({ bucket: () => checkUnopenedBucket(settings) }),
-  impairment: async ({ contentProblem }) => {
+  impairment: async ({ storage, contentProblem }) => {
     const problem = await contentProblem()
-    return problem && `${problem}. Publishing fails until it works again; files in the cache are served`
+    if (problem) return `${problem}. Publishing fails until it works again; files in the cache are served`
+    return storage.content.alarm.isRaised ? DAMAGED : undefined
   },
   state: {
     tables: {

@@ -4,9 +4,11 @@
  *
  * 1. All blobs are copied. Blobs that are written meanwhile are noted, and copied afterwards.
  * 2. From then on, a write is acknowledged only when both places have the bytes.
- * 3. The database names the new place, and this store uses it.
+ * 3. The new place is compared with the records.
+ * 4. The database names the new place, and this store uses it.
  */
 import { createHash } from 'node:crypto'
+import { isUnreadable } from '../../../protocol/blobs/descriptor.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
@@ -14,7 +16,7 @@ import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protoc
 export interface MoveOptions {
   /** Reads blobs that the new place has already, and replaces damaged ones. */
   verifiesHeld: boolean
-  /** Names the new place in the database. */
+  /** Called when the new place has all that it will get. It may throw; otherwise it names the new place in the database. */
   onSwitch: () => Promise<void>
   /** Called after each blob. */
   onProgress: (done: MoveProgress) => void
@@ -31,6 +33,13 @@ export interface MoveProgress {
   bytes: number
 }
 
+/** What the primary does about blobs that the store has lost. */
+export interface LossHandling {
+  /** Tries to write the blob again, and returns whether that succeeded. */
+  recover(stored: StoredBlob, scope: string): Promise<boolean>
+  onWritten(digest: Digest): void
+}
+
 const AT_ONCE = 8
 
 export class MovableStore implements ContentStore {
@@ -41,10 +50,15 @@ export class MovableStore implements ContentStore {
   #written: Set<Digest> | undefined
   /** At the end of a move: the place that must have each further blob, too. */
   #next: ContentStore | undefined
+  #losses: LossHandling | undefined
 
   constructor(store: ContentStore, previous: ContentStore | undefined) {
     this.#store = store
     this.#previous = previous
+  }
+
+  handleLosses(losses: LossHandling): void {
+    this.#losses = losses
   }
 
   async move(to: ContentStore, options: MoveOptions): Promise<MoveProgress> {
@@ -74,15 +88,28 @@ export class MovableStore implements ContentStore {
   }
 
   open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
-    return this.#store.open(file, scope)
+    return this.#store.open(file, scope).catch(async (error: unknown) => {
+      const isLost = (error instanceof RegistryError && error.code === 'blob_missing') || isUnreadable(error)
+      if (!isLost || !(await this.#losses?.recover(file, scope))) throw error
+      return this.#store.open(file, scope)
+    })
   }
 
   ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
-    return this.#store.ready?.(file, scope)
+    try {
+      return this.#store.ready?.(file, scope)
+    } catch (error) {
+      if (isUnreadable(error)) return undefined
+      throw error
+    }
   }
 
   check(stored: StoredBlob, scope: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
     return this.#store.check(stored, scope, signal)
+  }
+
+  packOf(digest: Digest): string | undefined {
+    return this.#store.packOf?.(digest)
   }
 
   leaves(stored: StoredBlob): Promise<Uint8Array> {
@@ -147,6 +174,7 @@ export class MovableStore implements ContentStore {
     const next = store === this.#store ? this.#next : this.#store
     if (next) await copy(store, next, stored.digest)
     else this.#written?.add(stored.digest)
+    this.#losses?.onWritten(stored.digest)
     return stored
   }
 
@@ -197,6 +225,7 @@ async function copy(
     return 'damaged'
   } catch (error) {
     if (error instanceof RegistryError && error.code === 'blob_missing') return 'deleted'
+    if (isUnreadable(error)) return 'damaged'
     throw error
   }
 }

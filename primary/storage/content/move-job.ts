@@ -1,22 +1,34 @@
 /** The job that moves the bytes of all files to another place while the registry is used. */
 import type pg from 'pg'
 import { z } from 'zod'
+import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { Digest } from '../../../protocol/records/files.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { isShared } from '../../database/term.js'
-import { type JobKind, jobKind } from '../../jobs/job.js'
-import type { OpenedContent } from './open.js'
+import { type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
+import type { PrimaryStorage } from '../open.js'
 import { DISK, isPlace, placeName, readPlace, writePlace } from './place.js'
+import { publishedAmong } from './published-files.js'
+import { recordedBlobs } from './recorded-blobs.js'
+
+type MoveParts = Pick<PrimaryStorage, 'content' | 'pool' | 'state'>
 
 const MAX_URL = 2000
+/** Files that the error names. The job's log has the others. */
+const NAMED = 5
 
-export function moveJob({ blobs, places }: OpenedContent, pool: Pick<pg.Pool, 'query'>): JobKind {
+export function moveJob(storage: MoveParts, declared: DeclaredState): JobKind {
+  const { pool } = storage
+  const { blobs, places } = storage.content
   return jobKind({
     name: 'storage-move',
     summary: 'Moves all files to another place: a bucket, or the disk of the primary',
     input: z.strictObject({
       to: z.string().max(MAX_URL).refine(isPlace, 'must be disk, or a bucket such as s3://bucket/prefix'),
+      allow_missing: z.boolean().optional(),
     }),
-    run: async ({ to }, job) => {
+    run: async ({ to, allow_missing: allowsMissing }, job) => {
       const from = (await readPlace(pool))?.url ?? DISK
       // A repeated run finds its work done.
       if (from === to) return { place: to, files: 0, copied: 0, copiedBytes: 0 }
@@ -30,15 +42,50 @@ export function moveJob({ blobs, places }: OpenedContent, pool: Pick<pg.Pool, 'q
       const { files, copied, bytes } = await blobs.move(target, {
         // A bucket verifies what it receives, and has just listed what it has.
         verifiesHeld: to === DISK,
-        onSwitch: () => writePlace(pool, { url: to, previous: from }),
+        onSwitch: async () => {
+          const lacking = await lackingIn(target, storage, declared, job)
+          for (const name of lacking) job.log(`${name} is missing or damaged, and was not moved`)
+          if (lacking.length > 0 && !allowsMissing) throw incomplete(lacking, from)
+          await writePlace(pool, { url: to, previous: from })
+        },
         onProgress: (done) => job.progress({ done: done.files, total: Math.max(total, done.files), unit: 'files' }),
-        onDamaged: (digest) =>
-          job.log(`${digest} is damaged and was not copied; nodes that have it repair it when it is read`),
+        onDamaged: (digest) => job.log(`${digest} is damaged and was not copied`),
         signal: job.signal,
       })
       return { place: to, files, copied, copiedBytes: bytes }
     },
   })
+}
+
+/** The names of the published and quarantined files that a store lacks. */
+async function lackingIn(
+  target: ContentStore,
+  { pool, state }: MoveParts,
+  declared: DeclaredState,
+  job: RunningJob,
+): Promise<string[]> {
+  const absent: Digest[] = []
+  for await (const { stored } of recordedBlobs(pool, '')) {
+    job.signal.throwIfAborted()
+    if (!(await target.has(stored.digest))) absent.push(stored.digest)
+  }
+  const names = new Set((await publishedAmong(pool, state, absent)).map((file) => `${file.repository}/${file.path}`))
+  const others = declared.otherBlobs(pool, state, { onUnreadable: (name) => job.log(`${name} cannot be read`) })
+  for (const kept of [declared.firstBlobs(state), others])
+    for await (const { stored, scope, name } of kept) {
+      job.signal.throwIfAborted()
+      const record = state.scope(scope)
+      if (record?.type === 'local' && !(await target.has(stored.digest))) names.add(`${record.key}/${name}`)
+    }
+  return [...names]
+}
+
+function incomplete(names: readonly string[], from: string): RegistryError {
+  const named = `${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`
+  return new RegistryError(
+    'corrupt',
+    `The files stay at ${placeName(from)}, because these are missing or damaged there: ${named}. Repair them with \`cairn storage check\`, or move without them with --allow-missing`,
+  )
 }
 
 /** The job must not wait and try again when only another URL, or other credentials, can help. */

@@ -4,6 +4,7 @@ import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { StoreAlarm } from './alarm.js'
 import { MovableStore } from './movable-store.js'
 import { type ContentPlace, DISK, placeName, readPlace, writePlace } from './place.js'
 import { ContentPlaces, type ContentPlacesParts } from './places.js'
@@ -11,6 +12,7 @@ import { ContentPlaces, type ContentPlacesParts } from './places.js'
 export interface OpenedContent {
   blobs: MovableStore
   places: ContentPlaces
+  alarm: StoreAlarm
 }
 
 /** Throws `unavailable` if a bucket refuses the credentials, and `invalid` if its address is not allowed. */
@@ -27,7 +29,8 @@ export async function openContent(
       if (!(error instanceof RegistryError && error.code === 'bucket_unavailable')) throw error
       parts.log.error({ alarm: true, ...errorFields(error) }, 'the bucket with the files cannot be reached')
     })
-  return { blobs: new MovableStore(await places.open(url), await previousPlace(previous, places, parts.log)), places }
+  const blobs = new MovableStore(await places.open(url), await previousPlace(previous, places, parts.log))
+  return { blobs, places, alarm: places.alarm }
 }
 
 /** The place before the last move. Only uploads that began there need it, so the primary also starts without it. */

@@ -38,6 +38,7 @@ export class PieceRequests {
   /** Adds a connected node. Returns the function that removes it. */
   listen(tell: NotifyNode): () => void {
     this.#nodes.add(tell)
+    this.#givenUp.clear()
     return () => this.#nodes.delete(tell)
   }
 

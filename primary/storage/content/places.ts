@@ -8,6 +8,7 @@ import type pg from 'pg'
 import type { Sync } from '../../../protocol/blobs/descriptor.js'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import type { BlobDamage, Repair } from '../../../protocol/blobs/healing.js'
+import { damageSentence } from '../../../protocol/blobs/packs/damage.js'
 import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { Cache } from '../../../protocol/cache/cache.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
@@ -18,6 +19,7 @@ import { S3Bucket } from '../s3/bucket.js'
 import { bucketLocation } from '../s3/location.js'
 import { PartFiles } from '../s3/part-files.js'
 import { BucketBlobs } from '../s3/store.js'
+import { CHECK_REMEDY, StoreAlarm } from './alarm.js'
 import { DISK } from './place.js'
 
 export interface ContentPlacesParts {
@@ -32,10 +34,11 @@ export interface ContentPlacesParts {
 }
 
 /** How long a reader waits until a node has sent an intact copy of damaged bytes. */
-const REPAIR_MS = 2_000
+export const REPAIR_MS = 2_000
 
 export class ContentPlaces {
   readonly disk: DiskBlobs
+  readonly alarm: StoreAlarm
   readonly #settings: Pick<PrimarySettings, 'data' | 'storage' | 'reverifySeconds'>
   readonly #parts: ContentPlacesParts
   readonly #buckets = new Map<string, Promise<BucketBlobs>>()
@@ -50,13 +53,22 @@ export class ContentPlaces {
       ...(parts.sync && { sync: parts.sync }),
       repairTimeoutMs: REPAIR_MS,
       reverifyMs: settings.reverifySeconds * 1000,
-      onDamage: (damage) => this.#onDamage(damage),
+      onDamage: (damage) => this.noteDamage(damage),
       onFault: (error) => parts.log.error(errorFields(error), 'the upkeep of the packs of small files failed'),
     })
+    this.alarm = new StoreAlarm(this.disk)
   }
 
   async start(): Promise<void> {
     await this.disk.start()
+    for (const damage of this.disk.damagedPacks)
+      this.#parts.log.error({ alarm: true, ...damage }, `${damageSentence(damage)}. ${CHECK_REMEDY}`)
+  }
+
+  noteDamage(damage: BlobDamage): void {
+    const isNew = !damage.healed && !this.alarm.lost.has(damage.digest)
+    this.#parts.log.error({ damage, ...(isNew && { alarm: true }) }, 'a stored blob is damaged')
+    this.alarm.note(damage)
   }
 
   async close(): Promise<void> {
@@ -105,7 +117,7 @@ export class ContentPlaces {
       repair,
       repairTimeoutMs: REPAIR_MS,
       redirects: this.#settings.storage.redirects,
-      onDamage: (damage) => this.#onDamage(damage),
+      onDamage: (damage) => this.noteDamage(damage),
       onFault: (error) => log.warn(errorFields(error), 'the cache for files of the bucket failed'),
     })
   }
@@ -116,15 +128,12 @@ export class ContentPlaces {
       limit: storage.cacheBytes,
       source: 'primary',
       reverifyMs: reverifySeconds * 1000,
-      onDamage: (damage) => this.#onDamage(damage),
+      onDamage: (damage) => this.#parts.log.error({ damage }, 'a stored blob is damaged'),
+      onPackDamage: (damage) => this.#parts.log.warn({ ...damage }, 'a pack in the cache for the bucket is damaged'),
       onFault: (error) => this.#parts.log.warn(errorFields(error), 'the cache for files of the bucket failed'),
     })
     const files = new PartFiles(join(data, 'parts'))
     await files.start()
     return { cache, files }
-  }
-
-  #onDamage(damage: BlobDamage): void {
-    this.#parts.log.error({ damage }, 'a stored blob is damaged')
   }
 }

@@ -2,6 +2,7 @@
  * Finds out where a blob lies: from the database, or else from the bucket itself. So blobs are found again when a database was restored
  * from an old backup or has lost its last changes, and read while the database is away.
  */
+import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import type { BlobDamage } from '../../../protocol/blobs/healing.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -54,17 +55,29 @@ export class BlobPlaces {
     this.#damaged.set(placed.digest, placed)
   }
 
-  /** Whether the bucket has the blob with all its bytes. If so, it counts as newly written. */
+  /**
+   * Whether the bucket has the blob with all its bytes. If so, it counts as newly written. The bytes are read, because acknowledging a
+   * damaged blob would lose the good copy that has just arrived.
+   */
   async holds(digest: Digest): Promise<boolean> {
     const { bucket, table, nowMs, onDamage } = this.#parts
     const placed = await table.touch(digest, nowMs())
     if (!placed || this.#damaged.get(digest)?.object === placed.object) return false
     const sizes = await Promise.all(partsOf(placed).map(({ key }) => bucket.size(key)))
-    if (partsOf(placed).every(({ size }, index) => sizes[index] === size)) return true
+    const isComplete = partsOf(placed).every(({ size }, index) => sizes[index] === size)
+    if (isComplete && (await this.#digestOf(placed)) === digest) return true
     // The caller has the bytes and writes them anew.
     onDamage({ digest, leaf: undefined, healed: true })
-    await table.delete(placed)
+    if (isComplete) this.noteDamage(placed)
+    else await table.delete(placed)
     return false
+  }
+
+  /** Forgets a blob if none of its objects exists, and returns whether that is so. */
+  async forgetIfGone(placed: PlacedBlob): Promise<boolean> {
+    for (const { key } of partsOf(placed)) if ((await this.#parts.bucket.size(key)) !== undefined) return false
+    await this.#parts.table.delete(placed)
+    return true
   }
 
   /** Records a blob whose objects are complete. If the same bytes were recorded meanwhile, these objects are not needed. */
@@ -102,6 +115,13 @@ export class BlobPlaces {
       // An upload in several requests continues the object that it was writing.
       if (!(await this.#parts.table.known([object])).has(object)) await this.#parts.bucket.dropParts(open)
     }
+  }
+
+  async #digestOf(placed: PlacedBlob): Promise<string> {
+    const hash = createHash('sha256')
+    for (const { key, size } of partsOf(placed))
+      if (size > 0) for await (const chunk of this.#parts.bucket.stream(key, 0, size)) hash.update(chunk)
+    return hash.digest('hex')
   }
 
   async *#unknown(prefix: string, beforeMs: number): AsyncGenerator<FoundObject, void, undefined> {

@@ -132,7 +132,9 @@ export class BucketBlobs implements ContentStore {
       const isHealed = yield* this.#reader.read(blob, { start: 0, end: stored.size }, signal)
       if (isHealed) await this.#running.run(() => this.#replace(blob))
     } catch (error) {
-      if (error instanceof RegistryError && error.kind === 'corrupt') this.#places.noteDamage(blob.placed)
+      if (!(error instanceof RegistryError && error.kind === 'corrupt')) throw error
+      if (await this.#places.forgetIfGone(blob.placed)) throw absent(stored.digest)
+      this.#places.noteDamage(blob.placed)
       throw error
     }
   }

@@ -126,6 +126,7 @@ export class Compaction {
 
 /** The live records from the ordinal `first` on. If the pack ends with erased records, there are none, so that these are cut off first. */
 async function lastRecords(pack: Pack): Promise<{ first: number; records: NewRecord[] }> {
+  await pack.requireWhole()
   let first = pack.count
   while (first > 0 && !pack.isLive(first - 1)) first--
   if (first < pack.count) return { first, records: [] }

@@ -129,6 +129,12 @@ export class Pack {
     return Math.floor(((await announcedFooter(await this.#file())) ?? 0) / (ENTRY_BYTES + 1))
   }
 
+  /** Throws if the file is away or has lost its end, where records would pass for erased ones. The next start reports such a pack. */
+  async requireWhole(): Promise<void> {
+    if ((await this.#file()).size < this.end)
+      throw diskError(new Error(`The pack ${this.path} is missing or too short`))
+  }
+
   /** Reads an existing pack, and returns its table. */
   async load(expected: PackExtent | undefined, verifies: boolean): Promise<Buffer> {
     const { table, erased, extent, problem } = await loadPack(await this.#file(), expected, verifies)
@@ -230,6 +236,7 @@ export class Pack {
 
   /** Writes the table, or its newer marks. The records are synced first, so the table never says more than the disk holds. */
   async seal(sync: SyncBytes): Promise<void> {
+    await this.requireWhole()
     const marks = this.#marks.slice(0, this.count)
     const table = this.#table?.subarray(0, this.count * ENTRY_BYTES)
     await this.#writing(async (descriptor) => {
@@ -316,7 +323,8 @@ export class Pack {
   async #tableFromRecords(): Promise<Buffer> {
     const table = Buffer.alloc(this.count * ENTRY_BYTES)
     const pack = Buffer.alloc(this.end)
-    pack.set(await this.#read(0, this.end))
+    const read = await this.#read(0, this.end)
+    pack.set(read)
     for (let ordinal = 0; ordinal < this.count; ordinal++) {
       const position = this.positionOf(ordinal)
       const record = pack.subarray(position, position + HEADER_BYTES + this.sizeOf(ordinal))
@@ -325,7 +333,8 @@ export class Pack {
       else
         encodeEntry(entryAt(table, ordinal), { digest: digestOfBytes(bytes), bytes, writtenAtMs: Date.now() }, position)
     }
-    this.#table = table
+    // A pack that is away may come back, and must not be sealed with this table then.
+    if (read.length === this.end) this.#table = table
     return table
   }
 

@@ -1,0 +1,127 @@
+/** A primary whose packs are cut or gone says so, repairs them from nodes and backups, and calls no backup whole that lacks their files. */
+import assert from 'node:assert/strict'
+import { readdir, rename, rm, stat, truncate } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { isPackName } from '../../protocol/blobs/packs/pack.js'
+import { cairn } from '../deploy/scripted.js'
+import { sha256 } from '../support/book.js'
+import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { isStored, loseBlob } from '../support/stored-blobs.js'
+
+interface EndedJob {
+  state: string
+  error: string | null
+  result: { added: number; absent: number } | null
+}
+
+const KEY = ['--recovery-key-file', 'recovery.key']
+
+describe('a primary with a damaged store', () => {
+  let fleet: TestFleet
+  let store: string
+  before(async () => {
+    fleet = await testFleet({ nodes: 1 })
+    store = join(fleet.dir, 'primary', 'store')
+    await fleet.api('POST', '/api/v1/repositories', { key: 'files', format: 'generic' })
+    assert.equal((await run('recovery', 'create', '--out', 'recovery.key')).code, 0)
+    await fleet.api('PUT', '/api/v1/backup-settings', { place: join(fleet.dir, 'backups') })
+    await fleet.api('PATCH', '/api/v1/job-schedules/backup', { is_paused: true })
+  })
+  after(() => fleet.close())
+
+  const run = (...words: string[]) =>
+    cairn(words, {
+      folder: fleet.dir,
+      environment: { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.replace('Bearer ', '') },
+    })
+  const bodyOf = (path: string): Buffer => Buffer.alloc(5000, `${path};`)
+  const send = (method: string, path: string, url = fleet.primaryUrl) =>
+    fetch(`${url}/repository/files/${path}`, {
+      method,
+      headers: { authorization: fleet.admin },
+      ...(method === 'PUT' && { body: bodyOf(path) }),
+    })
+  const isServed = async (path: string, url?: string): Promise<boolean> =>
+    bodyOf(path).equals(Buffer.from(await (await send('GET', path, url)).arrayBuffer()))
+  const isAlarmed = async (): Promise<unknown> =>
+    ((await (await fetch(`${fleet.primaryUrl}/health`)).json()) as { store_damaged: unknown }).store_damaged
+  const restart = async (meanwhile?: () => Promise<void>): Promise<void> => {
+    await fleet.stopPrimary()
+    await meanwhile?.()
+    await fleet.startPrimary()
+  }
+  const newestPack = async (): Promise<string> =>
+    (await readdir(join(store, 'packs'))).filter(isPackName).sort().at(-1) ?? assert.fail()
+  const runJob = async (kind: string): Promise<EndedJob> => {
+    const { id } = (await fleet.api('POST', '/api/v1/jobs', { kind })) as { id: string }
+    const job = async () => (await fleet.api('GET', `/api/v1/jobs/${id}`)) as EndedJob
+    await until(async () => ['done', 'failed'].includes((await job()).state))
+    return job()
+  }
+
+  it('reports a cut pack, and repairs its files from a node for readers and for the check', async () => {
+    const paths = ['a', 'b', 'c', 'd']
+    for (const path of paths) assert.equal((await send('PUT', path)).status, 201)
+    await fleet.settled()
+    for (const path of paths) {
+      assert.ok(await isServed(path, fleet.nodeUrls[0]))
+      await until(() => isStored(join(fleet.dir, 'node-1', 'cache'), sha256(bodyOf(path))))
+    }
+    const pack = await newestPack()
+    await restart(async () => truncate(join(store, 'packs', pack), (await stat(join(store, 'packs', pack))).size >> 1))
+    assert.equal(await isAlarmed(), true)
+    assert.match((await run('doctor', '--url', fleet.primaryUrl)).out, new RegExp(`The pack ${pack} is shorter`))
+    await until(() => isServed('c'))
+
+    const { code, out, err } = await run('storage', 'check')
+    assert.equal(code, 0, out + err)
+    assert.match(out, new RegExp(`^files: d .* was missing, and was repaired from a node \\(pack ${pack}\\)$`, 'm'))
+    assert.match(out, new RegExp(`^The pack ${pack} is shorter than it was.*lost: 0$`, 'm'))
+    assert.equal(await isAlarmed(), false)
+  })
+
+  it('names the files of a missing pack that nobody was asked for, and repairs them from the backups', async () => {
+    await fleet.stopNode(0)
+    await send('PUT', 'saved')
+    assert.equal((await runJob('backup')).error, null)
+    const pack = await newestPack()
+    await restart(() => rm(join(store, 'packs', pack)))
+    const failed = await run('storage', 'check')
+    assert.equal(failed.code, 7, failed.err)
+    assert.match(failed.out, new RegExp(`^files: saved .* is missing; no node is connected \\(pack ${pack}\\)$`, 'm'))
+    assert.equal(await isAlarmed(), true)
+
+    const repaired = await run('storage', 'check', ...KEY)
+    assert.match(repaired.out, /^files: saved .* was repaired from the backups/m, repaired.err)
+    assert.deepEqual([repaired.code, await isServed('saved'), await isAlarmed()], [0, true, false])
+  })
+
+  it('fails a backup that lacks a file which only a snapshot still offers, until the file is back', async () => {
+    await send('PUT', 'frozen')
+    assert.equal((await run('repo', 'snapshot', 'files', 'march')).code, 0)
+    await send('DELETE', 'frozen')
+    await loseBlob(store, sha256(bodyOf('frozen')))
+    assert.match(
+      String((await runJob('backup')).error),
+      /lacks published files that the primary had lost: march\/frozen\./,
+    )
+    assert.match(String((await runJob('backup-verify')).error), /lacks published files/)
+    assert.match((await run('doctor', '--url', fleet.primaryUrl)).out, /old, and lacks published files: 1/)
+    await send('PUT', 'frozen')
+    assert.deepEqual([(await runJob('backup')).error, (await runJob('backup-verify')).error], [null, null])
+  })
+
+  it('notices a store that is gone as a whole, and backs up every file that it had to leave out', async () => {
+    const paths = Array.from({ length: 1010 }, (_, number) => `many/${number}`)
+    for (let at = 0; at < paths.length; at += 50)
+      await Promise.all(paths.slice(at, at + 50).map((path) => send('PUT', path)))
+    await restart(() => rename(store, `${store}.aside`))
+    assert.equal(await isAlarmed(), true)
+    assert.match(String((await runJob('backup')).error), /and 1007 more/)
+    await restart(() => rm(store, { recursive: true }).then(() => rename(`${store}.aside`, store)))
+    const { error, result } = await runJob('backup')
+    assert.deepEqual([error, result?.absent], [null, 0])
+    assert.ok((result?.added ?? 0) >= paths.length)
+  })
+})
