@@ -1,6 +1,6 @@
 /**
  * Handles parts that are uploaded before their version and shared with other versions, such as the layers of images (`Format.parts`). A
- * part is withheld as long as only withheld versions need it. In a repository that quarantines every new version, a part is withheld from
+ * part is withheld as long as only withheld or refused versions need it. In a repository that quarantines every new version, a part is withheld from
  * its arrival.
  */
 import type { Format } from '../../../protocol/format.js'
@@ -38,7 +38,7 @@ export function withNewPartsWithheld({ repository, format, now }: AdmissionConte
 export async function withholdingSteps(
   context: AdmissionContext,
   name: string,
-  review: VersionReview,
+  review: Pick<VersionReview, 'parts' | 'reasons' | 'since' | 'by'>,
 ): Promise<Step[]> {
   const { parts = [], reasons, since, by } = review
   const open = (await rowsOf(context, parts)).filter(({ files }) => !files.some(isMark))
@@ -52,6 +52,22 @@ export async function withholdingSteps(
   return open
     .filter(({ version }) => !needed.has(version))
     .map((part) => ({ kind: 'add', package: part.package, version: part.version, files }))
+}
+
+/** The parts of a refused version have been stored already. They stay withheld until a usable version needs them, or the upkeep removes them. */
+export async function withholdRefusedParts(
+  context: AdmissionContext,
+  name: string,
+  { parts = [], reasons, by }: Pick<VersionReview, 'parts' | 'reasons' | 'by'>,
+): Promise<void> {
+  const { ledger, locks, metadata, now } = context
+  const { scope } = context.repository
+  await locks.run(scope, parts, async () => {
+    const stored: VersionKey[] = []
+    for (const part of parts) if (await metadata.version(scope, part.package, part.version)) stored.push(part)
+    const steps = await withholdingSteps(context, name, { parts: stored, reasons, since: now(), by })
+    if (steps.length > 0) await ledger.commit({ scope, by, steps })
+  })
 }
 
 /** Frees the parts of a version that may be used. The caller has locked them. */

@@ -32,7 +32,7 @@ import type { AdmissionContext } from './context.js'
 import { approvalSteps } from './decisions.js'
 import { type PackageView, packageView } from './package-view.js'
 import type { PanelVerdict } from './panel.js'
-import { freeingSteps, partsIn, withholdingSteps, withNewPartsWithheld } from './parts.js'
+import { freeingSteps, partsIn, withholdingSteps, withholdRefusedParts, withNewPartsWithheld } from './parts.js'
 import { listingSteps, withListingQuarantined } from './revisions.js'
 import { isAbout, tagsIn, versionOf, withoutTagMoves } from './tags.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
@@ -211,7 +211,7 @@ class PublishAdmission {
     if (reasons.length > 0) throw await this.#refuse(undefined, version, reasons)
   }
 
-  /** Refuses the publish, and removes the files that an unfinished version has received so far. */
+  /** Refuses the publish, removes the files that an unfinished version has received so far, and withholds its parts. */
   async #refuse(
     before: VersionRecord | undefined,
     after: VersionRecord,
@@ -221,6 +221,7 @@ class PublishAdmission {
     const { scope, by } = this.#proposal
     if (before && !this.#isWhole(before))
       await ledger.commit({ scope, by, steps: [{ kind: 'remove', package: before.package, version: before.version }] })
+    await withholdRefusedParts(this.#context, after.package, { parts: this.#parts, reasons, by })
     const sentence = `${labelOf(shownAs(format, after))} is refused in ${repository.key}: ${reasonsOf({ reasons })}`
     const isUnsigned = reasons.some(({ validator }) => validator === 'signatures')
     for (const rule of new Set(reasons.map(({ validator }) => (validator === 'signatures' ? 'unsigned' : 'plugin'))))

@@ -302,6 +302,31 @@ describe('held images', () => {
     assert.deepEqual(await pulled(), [index.digest, index.digest, arm.digest])
   })
 
+  it('the layers of a refused image are withheld until an image that may be used has them', async (t) => {
+    const { fleet, ann, validate } = await admittingFleet(t)
+    await fleet.repository('own', 'oci')
+    const layers = ['shared', 'own'].map((body) => ({
+      mediaType: `${TYPE}layer.v1.tar`,
+      digest: digestOf(body),
+      size: body.length,
+      body,
+    }))
+    const named = layers.map(({ body: _, ...descriptor }) => descriptor)
+    for (const { digest, body } of layers)
+      await ann(`${OWN}/v2/app/blobs/uploads/?digest=${digest}`, { method: 'POST', body })
+    const statuses = () =>
+      Promise.all(
+        layers.map(async ({ digest }) => (await fleet.client('node')(`${OWN}/v2/app/blobs/${digest}`)).status),
+      )
+    await image(ann, 'amd64', 'old', named.slice(0, 1))
+    validate('own', () => REFUSE)
+    await assert.rejects(image(ann, 'arm64', 'new', named), { actual: 403 })
+    assert.deepEqual(await statuses(), [200, 403])
+    validate('own', () => PASS)
+    await image(ann, 'arm64', 'new', named)
+    assert.deepEqual(await statuses(), [200, 200])
+  })
+
   it('only those layers of a held image are withheld that no usable image has, and pushing clients still find them', async (t) => {
     const { fleet, ann, validate, decide } = await admittingFleet(t)
     await fleet.repository('own', 'oci')
