@@ -5,6 +5,8 @@ import { planPeople } from '../../primary/import/people/apply.js'
 import { excludedAnt, includedAnt } from '../../primary/import/people/paths.js'
 import type { SourcePeople, SourceRight, SourceUser } from '../../primary/import/people/people.js'
 import { applySecrets } from '../../primary/import/people/secrets.js'
+import type { SourceHttp } from '../../primary/import/source-http.js'
+import { harborPeople } from '../../primary/import/sources/harbor/people.js'
 import { admissionOf } from '../../primary/people/identity/admission.js'
 import { Federation } from '../../primary/people/identity/federation.js'
 import { pairToken } from '../../protocol/access/imported.js'
@@ -285,6 +287,22 @@ describe('imported passwords and tokens', () => {
     await assert.rejects(async () => world.gate.authenticate(basic(name, secret), '192.0.2.2'), {
       code: 'token_expired',
     })
+  })
+
+  it("a name that Harbor has given to another account does not keep the old one's tokens", async () => {
+    const token = 'NpmToken.00000000-1111-2222'
+    const harborWith = (user_id: number) => {
+      const get = async (address: string) => {
+        const items = /users\?.*page=1(?!\d)/.test(address) ? [{ user_id, username: 'gus' }] : []
+        return { status: 200, headers: new Map(), body: Buffer.from(JSON.stringify(items)) }
+      }
+      return harborPeople({ get } as unknown as SourceHttp, 'db_auth')
+    }
+    await world.apply(await harborWith(1))
+    await applySecrets(`name,token\ngus,${token}`, world.target, 'admin')
+    assert.equal(await world.whoIs(`Bearer ${token}`), 'gus')
+    await world.apply(await harborWith(2))
+    assert.equal(await world.whoIs(`Bearer ${token}`), undefined)
   })
 
   it("Harbor's and Artifactory's rows of users become passwords", async () => {
