@@ -320,6 +320,7 @@ async function compose(
     ask: (signal) => logSources.follow.askPrimary(signal),
     forward: forwarding,
     holds,
+    hasPending: ({ scope }) => pending.moving.some((entry) => entry.scope === scope),
     holdsAll: () => own.current.repositories.includes('*'),
     anonymous: settings.anonymous,
     recordsDownloads: buildStep !== undefined,

@@ -1,6 +1,6 @@
 /**
  * Keeps a node from answering by rights and rules that may be outdated (gaps.ts). Every way in for clients and peers asks here first. A
- * request that a gap concerns waits a moment for the gap to close. After that the primary answers it if the node may pass it on, and
+ * request that a gap concerns waits a moment for the gap to close. After that the primary decides it if the node may pass it on, and
  * otherwise the client gets 503.
  */
 import { parseCredentials } from '../../protocol/access/credentials.js'
@@ -28,12 +28,16 @@ export interface OutdatedGuardParts {
   forward: (request: HttpRequest, changesNothing: boolean) => Promise<Reply>
   holds: (record: RepositoryRecord) => boolean
   holdsAll: () => boolean
+  /** Whether publishes of the repository wait here, so that the primary's lists lack them. */
+  hasPending: (record: RepositoryRecord) => boolean
   /** Whether this node serves callers without credentials. The primary does not know that. */
   anonymous: boolean
   /** The node serves a step of a build, whose downloads only it can record. */
   recordsDownloads: boolean
   clock: TimerClock
 }
+
+type Answer = (request: HttpRequest) => Promise<Reply>
 
 /** Longer than a starting node waits for its primary, so that no request fails while that is being decided. */
 const WAIT_MS = 3_000
@@ -65,21 +69,21 @@ export class OutdatedGuard implements OutdatedRecords {
     return this.#parts.link.reachable && !this.#parts.recordsDownloads
   }
 
-  async answer(request: HttpRequest, outline: RequestOutline, here: () => Promise<Reply>): Promise<Reply> {
+  async answer(request: HttpRequest, outline: RequestOutline, here: Answer): Promise<Reply> {
     const { gaps, link } = this.#parts
     const mayPassOn = outline.writes || this.#mayPassOn(outline)
     const isFutile = () => mayPassOn && link.reachable && this.#isWaitingFutile
     await this.#waitUntil(() => gaps.reason(outline) === undefined || isFutile() || request.signal.aborted)
     // The news that the request has waited for may be the removal of this node.
     this.#parts.removal.refuse()
-    if (gaps.reason(outline) === undefined) return here()
+    if (gaps.reason(outline) === undefined) return here(request)
     if (mayPassOn && link.reachable) {
       this.#gaveUpMs = this.#parts.clock.now()
       // The registry sends a write to the primary or to the holder of a lease. This node's own leases ask `refuse`.
-      return outline.writes ? here() : this.#passOn(request, outline, here)
+      return outline.writes ? here(request) : this.#passOn(request, outline, here)
     }
     if (!this.#yieldsNothing(request, outline)) this.refuse(outline)
-    return here()
+    return here(request)
   }
 
   /** Waits a moment for the gaps to close, for what the primary cannot answer instead. Throws `unavailable`. */
@@ -112,14 +116,17 @@ export class OutdatedGuard implements OutdatedRecords {
   }
 
   /** A read that finds the primary gone is answered like those after it. */
-  async #passOn(request: HttpRequest, outline: RequestOutline, here: () => Promise<Reply>): Promise<Reply> {
+  async #passOn(request: HttpRequest, outline: RequestOutline, here: Answer): Promise<Reply> {
+    const { forward, hasPending } = this.#parts
+    const { format, repositories = [] } = outline
+    const primary: Answer = (asked) => forward(asked, format !== undefined)
     try {
-      return await this.#parts.forward(request, outline.format !== undefined)
+      if (!repositories.some(hasPending)) return await primary(request)
     } catch (error) {
       if (!isRead(request) || !(error instanceof RegistryError) || error.kind !== 'unavailable') throw error
-      await this.require(outline, request.signal)
-      return here()
     }
+    await this.require(outline, request.signal)
+    return here(request)
   }
 
   /** The primary applies none of this node's own restrictions to a request that it gets from here. */

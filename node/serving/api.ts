@@ -90,7 +90,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
   const answer = async (request: HttpRequest): Promise<Reply> => {
     if (!outdated.hasGaps) return answerHere(request)
     if (!request.path.startsWith(doctor.path))
-      return outdated.answer(request, { credentials: request.headers.get('authorization') }, () => answerHere(request))
+      return outdated.answer(request, { credentials: request.headers.get('authorization') }, answerHere)
     // The primary's doctor would tell about the primary.
     await outdated.require(RIGHTS_ONLY, request.signal)
     return answerHere(request)

@@ -19,5 +19,5 @@ export interface OutdatedRecords {
   /** False if every request may be answered from the records. It is read for each request, so it must be cheap. */
   readonly hasGaps: boolean
   /** Calls `here` if the records suffice for this request, or come to suffice soon. Otherwise the primary answers, or it throws `unavailable`. */
-  answer(request: HttpRequest, outline: RequestOutline, here: () => Promise<Reply>): Promise<Reply>
+  answer(request: HttpRequest, outline: RequestOutline, here: (request: HttpRequest) => Promise<Reply>): Promise<Reply>
 }

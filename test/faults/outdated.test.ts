@@ -112,6 +112,19 @@ describe('a node that is outdated', () => {
     assert.equal((await send(url(FILE), fresh)).headers.get('x-cairn-source'), 'cache')
   })
 
+  it('does not let the primary say that a publish which waits at the node is missing', async () => {
+    const { value } = await newToken()
+    await current()
+    line.hold(/^\/fleet\/v1\/leases/)
+    assert.equal(await status('/repository/files/deck/b', value, { method: 'PUT', body: 'bytes' }), 201)
+    await revokeWhileOff()
+    line.hold(ENTRIES)
+    await start()
+    assert.equal(await status('/repository/files/deck/b', value), 503)
+    line.release()
+    await until(async () => (await health()).pending === 0)
+  })
+
   it('passes no anonymous request on if it serves no anonymous callers', async () => {
     const revoked = await revokeWhileOff()
     line.hold(ENTRIES)

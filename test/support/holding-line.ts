@@ -59,13 +59,13 @@ export class HoldingLine {
     const { method = 'GET', headers, url: path = '/' } = incoming
     const pass = () => {
       if (incoming.socket.destroyed) return
-      const to = { host: '127.0.0.1', port: this.#primaryPort, rejectUnauthorized: false }
+      const to = { host: '127.0.0.1', port: this.#primaryPort, rejectUnauthorized: false, agent: false }
       const passed = request({ ...to, method, path, headers }, (reply) => {
         outgoing.writeHead(reply.statusCode ?? 502, reply.headers)
         reply.on('error', () => outgoing.destroy()).pipe(outgoing)
       })
       passed.on('error', () => outgoing.destroy())
-      outgoing.on('close', () => outgoing.writableFinished || passed.destroy())
+      outgoing.on('close', () => passed.destroy())
       incoming.pipe(passed)
     }
     if (this.#holds?.test(path)) this.#held.push(pass)
