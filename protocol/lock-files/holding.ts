@@ -87,17 +87,15 @@ async function stateOf<F>(
   }
 }
 
-async function present(
-  { repository, blobs }: LockFileContext,
-  { name, sums }: NeededFile,
-  path: string,
-): Promise<LockedFileState> {
+async function present(holding: LockFileContext, { name, sums }: NeededFile, path: string): Promise<LockedFileState> {
+  const { repository, blobs } = holding
   const file = await repository.file(path)
   if (!file) return { name, state: 'missing', reason: `There is no record of it in ${repository.key}` }
   const { size } = file
-  if (matchesHashes(file, sums) === false) return differingFile(name, file)
-  if (await isHere(blobs, file)) return { name, state: 'held', size }
-  return { name, state: 'missing', size, reason: 'Its bytes are not here' }
+  const agreed = matchesHashes(file, sums)
+  if (agreed === false) return differingFile(name, file)
+  if (!(await isHere(blobs, file))) return { name, state: 'missing', size, reason: 'Its bytes are not here' }
+  return agreed || (await hashesMatch(holding, file, sums)) ? { name, state: 'held', size } : differingFile(name, file)
 }
 
 async function fetched(holding: LockFileContext, { name, sums }: NeededFile, path: string): Promise<LockedFileState> {
