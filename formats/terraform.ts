@@ -19,16 +19,10 @@ import {
   readMirrorVersion,
   settings,
 } from './terraform/mirror.js'
+import { readModule, readResolvedModule } from './terraform/module-download.js'
 import { fileAt, MODULE, PROVIDER } from './terraform/name.js'
 import { KEY_TYPE, merging, putArchive, removeArchive } from './terraform/publish.js'
-import {
-  readModule,
-  readModuleVersions,
-  readProvider,
-  readProviderVersions,
-  readSums,
-  sendArchive,
-} from './terraform/registry.js'
+import { readModuleVersions, readProvider, readProviderVersions, readSums, sendArchive } from './terraform/registry.js'
 import { upstream } from './terraform/upstream.js'
 import { compareSemver } from './text/semver.js'
 
@@ -50,6 +44,7 @@ export const terraform: Format = {
     read(`/${DISCOVERY}`, async ({ base }) => json(servicesAt(base)), { lists: true }),
     read('/v1/modules/:module/versions', readModuleVersions, OF_MODULE),
     read('/v1/modules/:module/:version/download', readModule, OF_MODULE),
+    read('/v1/modules/:module/:version/download/:file', readResolvedModule, { ...OF_MODULE, takesSignedUrl: true }),
     read('/v1/providers/:name/versions', readProviderVersions, OF_PROVIDER),
     read('/v1/providers/:name/:version/download/:os/:arch', readProvider, OF_PROVIDER),
     read('/v1/providers/:name/:version/download/:os/:arch/:sums', readSums, { ...OF_PROVIDER, takesSignedUrl: true }),

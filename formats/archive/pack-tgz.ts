@@ -5,6 +5,7 @@ import { copiedChunks, singleChunk } from '../../protocol/runtime/chunks.js'
 import type { TarFile } from './tar.js'
 import { BLOCK, checksum } from './tar-header.js'
 
+/** A path that ends with a slash stands for a folder. */
 export interface PackedFile extends TarFile {
   /** A chunk is valid until the next one is requested. */
   content: AsyncIterable<Uint8Array>
@@ -49,7 +50,7 @@ export async function* tarEntries(entries: PackedEntries): AsyncGenerator<Uint8A
       yield headerOf({ ...entry, type: entry.isHard ? '1' : '2', size: 0 })
       continue
     }
-    yield headerOf({ ...entry, type: '0' })
+    yield headerOf(entry.path.endsWith('/') ? { ...entry, type: '5', isExecutable: true } : { ...entry, type: '0' })
     yield* entry.content
     yield Buffer.alloc(-entry.size & (BLOCK - 1))
   }

@@ -12,14 +12,15 @@ export interface StreamedFile extends TarFile {
   content: AsyncIterable<Uint8Array>
 }
 
-/** `link` is called for each link as in a `TarVisitor`, before the file that follows the link is yielded. Throws `invalid`. */
+/** `link` and `folder` are called as in a `TarVisitor`, before the file that follows their entry is yielded. Throws `invalid`. */
 export async function* readTarFiles(
   bytes: Bytes,
   limits: TgzLimits,
   signal?: AbortSignal,
   link?: TarVisitor['link'],
+  folder?: TarVisitor['folder'],
 ): AsyncGenerator<StreamedFile, void, undefined> {
-  const parts = readParts(bytes, limits, signal, link)
+  const parts = readParts(bytes, limits, signal, { ...(link && { link }), ...(folder && { folder }) })
   try {
     let next = await parts.next()
     while (!next.done) {
@@ -42,7 +43,7 @@ async function* readParts(
   bytes: Bytes,
   { tar, inflate }: TgzLimits,
   signal: AbortSignal | undefined,
-  link: TarVisitor['link'],
+  others: Pick<TarVisitor, 'link' | 'folder'>,
 ): AsyncGenerator<TarFile | Uint8Array, void, undefined> {
   let found: (TarFile | Uint8Array)[] = []
   const reader = new TarReader(
@@ -50,7 +51,7 @@ async function* readParts(
       file: (file) => void found.push(file),
       content: () => undefined,
       part: (_, part) => void found.push(part),
-      ...(link ? { link } : {}),
+      ...others,
     },
     tar,
   )

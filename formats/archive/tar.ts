@@ -50,6 +50,8 @@ export interface TarVisitor {
    * path in the archive.
    */
   link?(path: string, target: string, isHard: boolean): void
+  /** Called for each folder that has an entry of its own. */
+  folder?(path: string): void
 }
 
 /** Call `write` with all bytes in order, then `end`. Both throw `invalid`, after which the reader cannot be used any more. */
@@ -141,7 +143,10 @@ export class TarReader {
     if (!'125'.includes(type))
       throw brokenArchive(`holds an entry that is neither file, folder nor link (${JSON.stringify(type)})`)
     if (size !== 0) throw brokenArchive('has a folder or link with content')
-    if (type === '5') return
+    if (type === '5') {
+      this.#visitor.folder?.(path)
+      return
+    }
     this.#checkLink(path, linkpath, type === '1')
     this.#visitor.link?.(path, linkpath, type === '1')
   }

@@ -10,8 +10,10 @@ import { MAX_32 } from './zip-extra.js'
 
 export interface ZipCopy {
   name: string
-  /** Must be an ordinary file. */
+  /** Must be an ordinary file, or a folder if the name ends with a slash. */
   entry: ZipEntry
+  /** The type and permissions of Unix. Default: none. */
+  mode?: number
 }
 
 /** Throws `invalid`, and `RangeError` for an archive that would need 64-bit sizes. */
@@ -24,9 +26,10 @@ export async function* copyEntries(
   let [i, offset] = [0, 0]
   const sources = copies.map(({ entry }) => entry)
   for await (const { entry, packed } of readPacked(bytes, sources, signal)) {
-    const name = Buffer.from(copies[i++]?.name ?? '')
+    const copy = copies[i++]
+    const name = Buffer.from(copy?.name ?? '')
     const facts = commonHeader(entry, name)
-    directory.push(directoryHeader(facts, name, offset))
+    directory.push(directoryHeader(facts, name, offset, copy?.mode))
     yield Buffer.concat([LOCAL, facts, name])
     yield* packed
     offset += LOCAL.length + facts.length + name.length + entry.compressed
@@ -43,6 +46,7 @@ const DIRECTORY = Buffer.from('PK\x01\x02')
 const VERSION = 20
 /** This flag says that the name is UTF-8 (APPNOTE 4.4.4). */
 const UTF8_NAMES = 0x0800
+const MADE_ON_UNIX = 0x0300
 const MAX_16 = 0xffff
 
 /** The fields that the local header and the directory header have in common (APPNOTE 4.3.7, from the version on). */
@@ -58,11 +62,12 @@ function commonHeader({ isDeflated, crc, compressed, size }: ZipEntry, name: Buf
   return facts
 }
 
-function directoryHeader(facts: Buffer, name: Buffer, offset: number): Buffer {
+function directoryHeader(facts: Buffer, name: Buffer, offset: number, mode = 0): Buffer {
   const madeBy = Buffer.alloc(2)
-  madeBy.writeUInt16LE(VERSION)
-  // No comment, a single disk, no attributes.
+  madeBy.writeUInt16LE(mode === 0 ? VERSION : MADE_ON_UNIX | VERSION)
+  // No comment, and a single disk.
   const rest = Buffer.alloc(14)
+  rest.writeUInt16LE(mode, 8)
   rest.writeUInt32LE(offset, 10)
   return Buffer.concat([DIRECTORY, madeBy, facts, rest, name])
 }

@@ -20,6 +20,7 @@ export interface ZipEntry {
   isFolder: boolean
   /** A symbolic link, whose content is its target, or a device. Refused unless `ZipLimits.irregular` is set. */
   isIrregular: boolean
+  isExecutable: boolean
   isDeflated: boolean
   crc: number
   /** The compressed size in bytes. */
@@ -121,9 +122,14 @@ const IRREGULAR = [0x1000, 0x2000, 0x6000, 0xa000, 0xc000]
  * A slash at the end of the name makes a folder, as it does for every package client. The attributes often say something else: for years,
  * Maven's archiver wrote the mode 0177777 for "unknown".
  */
-function kindOf(name: string, host: number, attributes: number): Pick<ZipEntry, 'isFolder' | 'isIrregular'> {
+function kindOf(
+  name: string,
+  host: number,
+  attributes: number,
+): Pick<ZipEntry, 'isFolder' | 'isIrregular' | 'isExecutable'> {
   const isFolder = name.endsWith('/')
-  return { isFolder, isIrregular: !isFolder && UNIX.includes(host) && IRREGULAR.includes((attributes >>> 16) & TYPE) }
+  const mode = !isFolder && UNIX.includes(host) ? attributes >>> 16 : 0
+  return { isFolder, isIrregular: IRREGULAR.includes(mode & TYPE), isExecutable: (mode & 0o100) !== 0 }
 }
 
 function checkMethod(method: number, { size, compressed }: Extra, isFolder: boolean): boolean {

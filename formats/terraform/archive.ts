@@ -3,21 +3,32 @@ import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import type { TgzLimits } from '../archive/gunzip.js'
 import { readTarFiles } from '../archive/tar-files.js'
 import { readDirectory, type ZipLimits } from '../archive/zip.js'
 import { unpackOne } from '../archive/zip-content.js'
 import { readRange } from '../archive/zip-range.js'
 import { filesSum } from '../go/sum.js'
-import { quoted } from '../text/quoted.js'
 import { ModuleDependencies } from './dependencies.js'
 import type { TerraformEntry } from './entry.js'
-import { type ArchiveEnding, lastSegment } from './name.js'
+import { LONGEST_NAME, MOST_ENTRIES } from './link-tree.js'
+import { type ArchiveEnding, isConfiguration, lastSegment } from './name.js'
 
 const MIB = 1024 * 1024
 const UNPACKED = { bytes: 4096 * MIB, ratio: 100, ratioFrom: 64 * MIB }
-const NAMES = { entries: 20_000, name: 1024 }
-const ZIP: ZipLimits = { directory: 4 * MIB, ...NAMES, ...UNPACKED }
-const CONFIGURATION = /^[^.].*\.(?:tf|tofu)(?:\.json)?$/
+const NAMES = { entries: 20_000, name: LONGEST_NAME }
+export const ZIP: ZipLimits = { directory: 4 * MIB, ...NAMES, ...UNPACKED }
+export const TAR: TgzLimits = { tar: { ...NAMES, links: 'inside' }, inflate: UNPACKED }
+/** Rules for uploads do not apply to the archives of upstreams, nor to those that are stored already. */
+export const READ_TAR: TgzLimits = { ...TAR, tar: { entries: MOST_ENTRIES, name: LONGEST_NAME, isOnlyRead: true } }
+export const READ_ZIP: ZipLimits = {
+  ...ZIP,
+  entries: MOST_ENTRIES,
+  directory: 16 * MIB,
+  repeated: true,
+  irregular: true,
+}
+export const UNPACKING_MS = 3_600_000
 
 interface ArchivedFile {
   path: string
@@ -35,29 +46,23 @@ export async function providerHash(bytes: Bytes, name: string, signal: AbortSign
   return filesSum(bytes, files, signal)
 }
 
-/** A module may be wrapped in one folder, as in the archives that forges make. */
+/** For an archive without links, with the module at its top. */
 export async function moduleEntry(bytes: Bytes, ending: ArchiveEnding, signal: AbortSignal): Promise<TerraformEntry> {
-  const tops = new Set<string>()
-  const configuration = new Set<string>()
+  let hasConfiguration = false
   const dependencies = new ModuleDependencies()
   for await (const { path, size, content } of filesIn(bytes, ending, signal)) {
     if (pace.isDue) await pace.rest()
-    // The archivers of macOS add files with attributes.
-    const isOwn = !lastSegment(path).startsWith('._')
-    if (isOwn) tops.add(topOf(path))
-    if (configuration.has(path)) throw new RegistryError('invalid', `The archive has ${quoted(path)} twice`)
-    if (CONFIGURATION.test(lastSegment(path))) configuration.add(path)
-    if (configuration.has(path) && dependencies.wants(path, size)) await dependencies.read(path, await collect(content))
+    const isRead = isConfiguration(lastSegment(path))
+    hasConfiguration ||= isRead
+    if (isRead && dependencies.wants(path, size)) await dependencies.read(path, await collect(content))
     // Reading an entry to its end verifies its checksum.
     else for await (const _ of content);
   }
-  if (configuration.size === 0)
-    throw new RegistryError('invalid', 'The archive has no .tf or .tofu file, so it is no module')
-  const [top = ''] = tops
-  return { ...dependencies.entry(), folder: tops.size === 1 && top !== 'modules' ? checkedFolder(top) : '' }
+  if (!hasConfiguration) throw new RegistryError('invalid', 'The archive has no .tf or .tofu file, so it is no module')
+  return dependencies.entry()
 }
 
-/** The folder of the first file, for an archive that is known to have only one. */
+/** The folder of the first file, for an archive that came with only one. '': Cairn has packed the module at the top since. */
 export async function topFolder(bytes: Bytes, ending: ArchiveEnding, signal: AbortSignal): Promise<string> {
   for await (const { path } of filesIn(bytes, ending, signal)) return checkedFolder(topOf(path))
   throw new RegistryError('invalid', 'The archive is empty')
@@ -71,15 +76,17 @@ export function checkedFolder(folder: string): string {
 
 async function* filesIn(bytes: Bytes, ending: ArchiveEnding, signal: AbortSignal): AsyncIterable<ArchivedFile> {
   if (ending === 'zip') {
-    for (const entry of await readDirectory(bytes, ZIP, signal))
+    for (const entry of await readDirectory(bytes, READ_ZIP, signal))
       if (!entry.isFolder)
         yield { path: withoutDot(entry.name), size: entry.size, content: unpackOne(bytes, entry, signal) }
     return
   }
+  for await (const file of readTarFiles(bytes, READ_TAR, signal)) yield { ...file, path: withoutDot(file.path) }
+}
+
+export async function requireGzip(bytes: Bytes, signal: AbortSignal): Promise<void> {
   if ((await readRange(bytes, 0, Math.min(2, bytes.size), signal)).toString('hex') !== '1f8b')
     throw new RegistryError('invalid', 'The archive is not compressed with gzip, although its name says so')
-  for await (const file of readTarFiles(bytes, { tar: { ...NAMES, links: 'inside' }, inflate: UNPACKED }, signal))
-    yield { ...file, path: withoutDot(file.path) }
 }
 
 function withoutDot(path: string): string {

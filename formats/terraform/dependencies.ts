@@ -6,16 +6,22 @@ import { encodeFacts, KEPT_DEPENDENCIES } from '../text/facts.js'
 import { quoted } from '../text/quoted.js'
 import type { TerraformEntry } from './entry.js'
 import { blocksOf, type HclBlock, readHcl } from './hcl.js'
-import { packageIn } from './name.js'
+import { lastSegment, packageIn } from './name.js'
 
 const FILE_BYTES = 256 * 1024
 const ALL_BYTES = 8 * 1024 * 1024
 const MOST_GAPS = 5
 const LONGEST_RANGE = 200
+/** The blocks whose first label begins with the local name of a provider. */
+const USING = ['provider', 'resource', 'data', 'ephemeral']
+const BUILT_IN = 'terraform'
 
 export class ModuleDependencies {
   readonly #found = new Map<string, VersionDependency>()
   readonly #gaps = new Set<string>()
+  /** The local names of providers, each after the folder of its module. */
+  readonly #declared = new Set<string>()
+  readonly #used = new Set<string>()
   #bytes = 0
 
   wants(path: string, size: number): boolean {
@@ -29,7 +35,7 @@ export class ModuleDependencies {
   async read(path: string, content: Buffer): Promise<void> {
     if (pace.isDue) await pace.rest()
     try {
-      this.#collect(readHcl(content.toString()))
+      this.#collect(readHcl(content.toString()), path.slice(0, path.lastIndexOf('/') + 1))
     } catch (error) {
       if (!isRefusedInput(error)) throw error
       this.#gaps.add(`its file ${quoted(path)} was not understood`)
@@ -37,11 +43,20 @@ export class ModuleDependencies {
   }
 
   entry(): TerraformEntry {
+    // Clients look for a provider that is used but not declared in the namespace hashicorp.
+    for (const used of this.#used)
+      if (!this.#declared.has(used)) this.#add(packageIn(`hashicorp/${lastSegment(used)}`, 'providers'))
     return { ...encodeFacts({ dependencies: [...this.#found.values()] }), gaps: [...this.#gaps].slice(0, MOST_GAPS) }
   }
 
-  #collect(file: HclBlock): void {
+  #collect(file: HclBlock, folder: string): void {
+    for (const { head } of file.blocks) {
+      const [type = ''] = head[1]?.split('_', 1) ?? []
+      if (USING.includes(head[0] ?? '') && type !== BUILT_IN) this.#used.add(folder + type)
+    }
     for (const required of blocksOf(file, 'terraform').flatMap((block) => blocksOf(block, 'required_providers'))) {
+      for (const name of [...required.attributes.keys(), ...required.blocks.map(({ head }) => head[0])])
+        this.#declared.add(folder + name)
       // Clients look for a provider without a source in the namespace hashicorp.
       for (const [type, [range]] of required.attributes)
         if (range !== undefined) this.#add(packageIn(`hashicorp/${type}`, 'providers'), range)

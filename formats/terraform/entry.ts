@@ -15,7 +15,7 @@ export interface TerraformEntry {
   /** The hashes of a provider's unpacked archives ('h1:…'), by platform. */
   contents?: Record<string, string>
   signed?: SignedSums
-  /** The folder of the archive that holds the module. */
+  /** The folder of the archive that holds the module. Only earlier versions of Cairn recorded one, and clients keep getting it. */
   folder?: string
   /** Why a module's dependencies may be incomplete. */
   gaps?: string[]

@@ -1,16 +1,16 @@
 /**
  * Imports archives from the layouts of Artifactory and Nexus, and from the folders that `terraform providers mirror` writes. They keep their
- * bytes, so lock files stay valid. Cairn makes checksums, signatures and indexes itself.
+ * bytes, so lock files stay valid. Cairn makes checksums, signatures, indexes and repacked modules itself.
  */
 import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { archivePath } from './discovery.js'
-import { fileAt, PROVIDER_FILE, pathOf, type TerraformFile } from './name.js'
+import { fileAt, PROVIDER_FILE, pathOf, type TerraformFile, uploadedPath } from './name.js'
 
 export const imports: ImportSupport = {
   place({ path }) {
-    if (/(?:SHA256SUMS|\.sig|\.json)$/.test(path)) return undefined
+    if (/(?:SHA256SUMS|\.sig|\.json)$/.test(path) || uploadedPath(path) !== path) return undefined
     return { group: archiveIn(path)?.package ?? path }
   },
   requests(file) {

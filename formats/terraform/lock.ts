@@ -18,7 +18,7 @@ import type { Repository } from '../../protocol/repository.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { quoted } from '../text/quoted.js'
-import { providerHash } from './archive.js'
+import { providerHash, UNPACKING_MS } from './archive.js'
 import { type ProviderArchive, readEntry } from './entry.js'
 import { blocksOf, readHcl } from './hcl.js'
 import { fileAt, lastSegment, MOST_PLATFORMS, normalVersion, packageIn, USUAL_PLATFORMS } from './name.js'
@@ -30,7 +30,6 @@ interface LockedArchives {
   unmatched: string[]
 }
 
-const UNPACKING_MS = 3_600_000
 /** The `h1:` hashes of archives, by digest. */
 const hashes = lru<string>(1000)
 

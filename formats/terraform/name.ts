@@ -4,6 +4,7 @@
  *
  *     NAMESPACE/TYPE/VERSION/terraform-provider-TYPE_VERSION_OS_ARCH.zip
  *     NAMESPACE/NAME/SYSTEM/VERSION.zip or .tar.gz
+ *     NAMESPACE/NAME/SYSTEM/VERSION_packed.zip or .tar.gz     what clients get, if an upload had to be packed anew
  *
  * In a remote repository, a .json file beside each archive keeps what the upstream said about it.
  */
@@ -68,6 +69,20 @@ function moduleFile(name: string, file: string): TerraformFile | undefined {
 export function storedFileAt(path: string): TerraformFile | undefined {
   const file = fileAt(path)
   return file && pathOf(file) === path ? file : undefined
+}
+
+export function packedPath(uploaded: string): string {
+  return uploaded.replace(/\.(?:zip|tar\.gz)$/, '_packed$&')
+}
+
+/** The upload that an archive was made from. Any other path is returned as it is. */
+export function uploadedPath(path: string): string {
+  return path.replace(/_packed(?=\.(?:zip|tar\.gz)$)/, '')
+}
+
+/** Whether clients read a file of this name as a part of a module's configuration. */
+export function isConfiguration(name: string): boolean {
+  return /^[^.].*\.(?:tf|tofu)(?:\.json)?$/.test(name)
 }
 
 export function lastSegment(path: string): string {

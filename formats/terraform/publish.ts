@@ -6,38 +6,35 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { MergeSupport } from '../../protocol/format/growth.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { PackageFile, RecordedFile } from '../../protocol/records/files.js'
 import type { VersionKey, VersionRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { receiveBody } from '../generic/receive.js'
 import { addToVersion, removeFromVersion } from '../generic/version-files.js'
-import { moduleEntry, providerHash } from './archive.js'
+import { providerHash } from './archive.js'
 import { archivesOf, readEntry, type TerraformEntry } from './entry.js'
 import { type ArchiveEnding, fileAt, lastSegment, MOST_PLATFORMS, pathOf, type TerraformFile } from './name.js'
+import { MOST_BYTES, publishModule, removeModule } from './publish-module.js'
 
 /** Every version of both clients verifies RSA. */
 export const KEY_TYPE = 'rsa'
-
-const MOST_BYTES = 2 * 1024 ** 3
 
 type ArchiveCall = RouteCall<{ path: string }>
 
 export async function putArchive(call: ArchiveCall): Promise<Reply> {
   call.target()
   const wanted = archiveAt(call.params.path)
-  const { package: name, version, platform, ending } = wanted
+  const { package: name, version, platform } = wanted
   const { signal, query } = call.request
   const protocols = protocolsIn(query)
   const stored = await receiveBody(call, { limit: MOST_BYTES })
   const file = { path: pathOf(wanted), ...stored }
-  const bytes = await call.repository.open(file)
   const isNew = platform
     ? await addPlatform(call, wanted, file, {
         ...(protocols && { protocols }),
-        contents: { [platform]: await providerHash(bytes, name, signal) },
+        contents: { [platform]: await providerHash(await call.repository.open(file), name, signal) },
       })
-    : await publishModule(call, wanted, file, await moduleEntry(bytes, ending, signal))
+    : await publishModule(call, wanted, file)
   return json({ package: name, version, path: file.path, sha256: file.digest }, isNew ? 201 : 200)
 }
 
@@ -46,6 +43,7 @@ export async function removeArchive(call: ArchiveCall): Promise<Reply> {
   call.target()
   const wanted = archiveAt(call.params.path)
   const path = pathOf(wanted)
+  if (!wanted.platform) return removeModule(call, wanted.package, path)
   await removeFromVersion(call, wanted.package, path, async (known) => {
     const others = known.files.filter((file) => file.path !== path)
     return JSON.stringify(await providerEntry(signerOf(call), known, others))
@@ -74,32 +72,6 @@ function addPlatform(call: ArchiveCall, key: VersionKey, file: RecordedFile, ent
     const others = (known?.files ?? []).filter(({ path }) => path !== file.path)
     return JSON.stringify(await providerEntry(signerOf(call), known, [...others, file], entry))
   })
-}
-
-/** A version of a module has one archive, whatever its ending. Returns false if the same bytes were there already. */
-async function publishModule(
-  call: ArchiveCall,
-  { package: name, version, ending }: TerraformFile,
-  file: RecordedFile,
-  entry: TerraformEntry,
-): Promise<boolean> {
-  const target = call.target()
-  const position = await changePackage(call, name, async () => {
-    const present = (await call.repository.version(name, version))?.files[0]
-    if (present && 'digest' in present && present.digest === file.digest) return undefined
-    if (present && !target.record.redeploy) {
-      const sentence = `${present.path} is published already, with other bytes; publish them under another version`
-      throw new RegistryError('conflict', sentence, { code: 'path_taken' })
-    }
-    const otherPath = pathOf({ package: name, version, ending: ending === 'zip' ? 'tar.gz' : 'zip' })
-    if (!target.record.redeploy && (await target.removed(otherPath))) {
-      const sentence = `${otherPath} was removed, and only the same bytes may come back; publish these under another version`
-      throw new RegistryError('conflict', sentence, { code: 'path_taken' })
-    }
-    const manifest = { package: name, version, files: [file], meta: JSON.stringify(entry), publishedAt: target.now() }
-    return { steps: [{ kind: 'publish', manifest }] }
-  })
-  return position !== undefined
 }
 
 async function providerEntry(

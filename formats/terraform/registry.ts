@@ -5,7 +5,8 @@ import { json, type Reply, text } from '../../protocol/http/reply.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import { archivesOf, readEntry } from './entry.js'
-import { knownVersion, moduleRelease, type ProviderRelease, providerRelease } from './release.js'
+import { uploadedPath } from './name.js'
+import { knownVersion, type ProviderRelease, providerRelease } from './release.js'
 
 /** For replies with signed addresses, and for checksums, which change when a platform is added. */
 export const UNCACHED = { 'cache-control': 'no-store' }
@@ -54,17 +55,6 @@ export function listVersions<Item>(
   })
 }
 
-/** Terraform reads the header, and OpenTofu the body. */
-export async function readModule(call: RouteCall<{ module: string; version: string }>): Promise<Reply> {
-  const version = await knownVersion(call.repository, { ...call.params, name: call.params.module })
-  const release = await moduleRelease(call.repository, version, call.request.signal)
-  if (!release)
-    throw new RegistryError('missing', `The upstream has no archive of ${version.package} ${version.version}`)
-  const url = new URL(call.signedUrl(release.path))
-  if (release.folder !== '') url.pathname += `//${release.folder}`
-  return json({ location: url.href }, 200, { ...UNCACHED, 'x-terraform-get': url.href })
-}
-
 export async function readProvider(call: RouteCall<PlatformParams>): Promise<Reply> {
   const { os, arch } = call.params
   const { version, path, filename, shasum, keys } = await releaseFor(call)
@@ -91,6 +81,8 @@ export async function readSums(call: RouteCall<PlatformParams & { sums: string }
 }
 
 export async function sendArchive(call: RouteCall<unknown>, path: string): Promise<Reply> {
+  // A deny for an upload also covers what was made from it.
+  if (uploadedPath(path) !== path) call.requireAccess('read', uploadedPath(path))
   const reply = await call.send(path)
   if (!reply) throw new RegistryError('missing', `There is no ${path || 'such path'} in ${call.repository.key}`)
   return reply

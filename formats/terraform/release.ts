@@ -8,9 +8,8 @@ import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { fieldsIn } from '../text/facts.js'
 import { type JsonObject, stringIn } from '../text/json.js'
-import { topFolder } from './archive.js'
 import { archivesOf, type ProviderArchive, readEntry, type SignedSums, signedSumsIn } from './entry.js'
-import { COMMON_PLATFORM, lastSegment, normalVersion, pathOf } from './name.js'
+import { COMMON_PLATFORM, lastSegment, normalVersion } from './name.js'
 
 export interface ProviderRelease extends SignedSums {
   /** The name of the archive in the checksums. */
@@ -80,25 +79,7 @@ async function describedSum(
   }
 }
 
-/** The path of a module's archive, and the folder in it that holds the module. */
-export async function moduleRelease(
-  repository: Repository,
-  version: VersionRecord,
-  signal: AbortSignal,
-): Promise<{ path: string; folder: string } | undefined> {
-  const [own] = version.files
-  if (own) return { path: own.path, folder: readEntry(version.meta).folder }
-  const told = await description(repository, pathOf({ ...version, ending: 'json' }))
-  if (!told) return undefined
-  const ending = told.ending === 'zip' ? 'zip' : 'tar.gz'
-  const [path, folder] = [pathOf({ ...version, ending }), stringIn(told.folder)]
-  if (!folder.startsWith('*')) return { path, folder }
-  // The name of the folder is spelled out, so that clients need not expand a glob.
-  const file = await repository.file(path)
-  return file && { path, folder: (await topFolder(await repository.open(file), ending, signal)) + folder.slice(1) }
-}
-
-async function description(repository: Repository, path: string): Promise<JsonObject | undefined> {
+export async function description(repository: Repository, path: string): Promise<JsonObject | undefined> {
   const file = await repository.file(path)
   return file && fieldsIn((await collect((await repository.open(file)).read(), DESCRIPTION_BYTES)).toString())
 }

@@ -4,6 +4,7 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import { encodePath } from '../../protocol/http/path.js'
+import type { PromisedHashes } from '../../protocol/records/files.js'
 import { checkedFolder } from './archive.js'
 import { type ArchiveEnding, lastSegment } from './name.js'
 
@@ -12,28 +13,55 @@ export interface ModuleArchiveSource {
   ending: ArchiveEnding
   /** The folder of the module. A leading `*` stands for the only folder at the top of the archive. */
   folder: string
+  /** The address's `?checksum=`. */
+  promised?: PromisedHashes
+}
+
+const SHORT = /^(?:github\.com|bitbucket\.org)\//
+/** By the number of their digits. */
+const HASHES: Record<number, string> = { 32: 'md5', 40: 'sha1', 64: 'sha256', 128: 'sha512' }
+
+export function isGitSource(address: string): boolean {
+  return SHORT.test(address) || address.startsWith('git::')
 }
 
 /** `base`: the URL of the document with the address. Throws `upstream` and `invalid`, without the address, which may contain a secret. */
 export function archiveSource(address: string, base: string): ModuleArchiveSource {
-  const isShort = /^(?:github\.com|bitbucket\.org)\//.test(address)
-  const written = isShort ? `https://${address}` : address.replace(/^(?:git|https?)::/, '')
+  const written = SHORT.test(address) ? `https://${address}` : address.replace(/^(?:git|https?)::/, '')
   if (!/^(?:https?:\/|\.{0,2})\//.test(written) || !URL.canParse(written, base)) throw unmirrorable()
   const url = new URL(written, base)
   const [path = '', below = ''] = url.pathname.split('//', 2)
   checkedFolder(below.replace(/^\*(?:\/|$)/, ''))
   url.pathname = path
-  if (isShort || address.startsWith('git::'))
+  const checksum = url.searchParams.get('checksum')
+  if (isGitSource(address)) {
+    if (checksum) throw uncheckable()
     return { url: forgeArchive(url), ending: 'tar.gz', folder: below === '' ? '*' : `*/${below}` }
+  }
   const type = url.searchParams.get('archive') ?? /\.(zip|tgz|tar\.gz)$/.exec(path)?.[1]
   if (type !== 'zip' && type !== 'tgz' && type !== 'tar.gz') throw unmirrorable()
   // The other parameters may be signed, so they keep their spelling.
   url.search = url.search
     .slice(1)
     .split('&')
-    .filter((one) => !one.startsWith('archive='))
+    .filter((one) => !/^(?:archive|checksum)=/.test(one))
     .join('&')
-  return { url: url.href, ending: type === 'zip' ? 'zip' : 'tar.gz', folder: below }
+  const promised = checksum ? { promised: promisedBy(checksum) } : {}
+  return { url: url.href, ending: type === 'zip' ? 'zip' : 'tar.gz', folder: below, ...promised }
+}
+
+/** Clients read TYPE:DIGITS, and take the type from the length if it is left out. */
+function promisedBy(checksum: string): PromisedHashes {
+  const [, named, digits = ''] = /^(?:(\w{1,6}):)?([0-9a-f]+)$/.exec(checksum.toLowerCase()) ?? []
+  const hash = HASHES[digits.length]
+  if (hash === undefined || (named ?? hash) !== hash) throw uncheckable()
+  return { [hash]: digits }
+}
+
+function uncheckable(): RegistryError {
+  const sentence =
+    'The upstream names a checksum for this module that Cairn cannot compare: only the MD5, SHA-1, SHA-256 or SHA-512 of an archive can be'
+  return new RegistryError('upstream', sentence)
 }
 
 /** GitHub, Gitea and Forgejo share one form of address. */

@@ -20,6 +20,7 @@ import { objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson, parseLongJson, stringIn, stringsIn } from '../text/json.js'
 import { DISCOVERY } from './discovery.js'
 import type { TerraformEntry } from './entry.js'
+import { converterFor } from './mirrored-module.js'
 import {
   COMMON_PLATFORM,
   kindOf,
@@ -31,7 +32,7 @@ import {
   USUAL_PLATFORMS,
 } from './name.js'
 import type { ProviderRelease } from './release.js'
-import { archiveSource } from './source.js'
+import { archiveSource, isGitSource } from './source.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 const DISCOVERY_SECONDS = 600
@@ -161,9 +162,10 @@ async function locateModule(
     (await source.get(`${folder}${file.version}/download`)) ?? (await source.get(`${folder}v${file.version}/download`))
   if (!reply) return undefined
   const address = reply.headers.get('x-terraform-get') ?? stringIn(objectIn(reply.body).location)
-  const { url, ...description } = archiveSource(address, reply.url)
-  if (file.ending === 'json') return { url, content: JSON.stringify(description) }
-  return file.ending === description.ending ? { url } : undefined
+  const { url, ending, folder: inside, promised } = archiveSource(address, reply.url)
+  if (file.ending === 'json') return { url, content: JSON.stringify({ ending, folder: inside }) }
+  if (file.ending !== ending) return undefined
+  return { url, ...(promised && { promised }), convert: converterFor(ending, isGitSource(address)) }
 }
 
 function objectIn(document: Uint8Array): JsonObject {

@@ -1,4 +1,5 @@
 /** How a remote repository reads other registries of its ecosystem. The format says what to request and how to read it; it never asks itself. */
+import type { Bytes } from '../blobs/store.js'
 import type { OfferedVersion, PackageListing } from '../kinds/listing.js'
 import type { OwningVersion } from '../kinds/origin.js'
 import type { PromisedHashes } from '../records/files.js'
@@ -30,6 +31,8 @@ export interface UpstreamProtocol {
     ask(name: string, upstream: URL): DocumentRequest | undefined
     /** Further documents with versions of the package. Any document may then be absent, and `parse` reads each. Default: none. */
     askMore?(name: string, upstream: URL): DocumentRequest[]
+    /** With `askMore`: whether a listing with this `meta` lacks what `parse` records today, so that unchanged documents are read again. */
+    isOutdated?(meta: string): boolean
     /** With `askMore`: whether a document of at most that age shows that the upstream lacks the package, so that none is requested. */
     lacks?(upstream: Pick<DocumentSource, 'base' | 'read'>, name: string, maxAgeSeconds?: number): Promise<boolean>
     /**
@@ -169,6 +172,11 @@ export interface LocatedFile {
   credentials?: Record<string, string>
   /** The text of a file that the format makes from the upstream's documents. `url` is then asked only for a date. */
   content?: string
+  /**
+   * Makes the bytes that are recorded from the download, once that has matched `promised`. undefined: the download is recorded as it is.
+   * `held`: the file that it replaces. Throws a `RegistryError` that says why the file cannot be served.
+   */
+  convert?(download: Bytes, held: Bytes | undefined): Promise<AsyncIterable<Uint8Array> | undefined>
 }
 
 export interface DatingDocument {

@@ -253,6 +253,7 @@ const EMPTY = new Set([
   // The planted package is a provider.
   'terraform GET /v1/modules/:module/versions',
   'terraform GET /v1/modules/:module/:version/download',
+  'terraform GET /v1/modules/:module/:version/download/:file',
 ])
 
 export function requestsFor(format: Format): Asked[] {

@@ -9,9 +9,11 @@ import { type ClientGuide, TOKEN } from '../../protocol/format/client-guide.js'
 import { cairn } from '../deploy/scripted.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
+import { tgz } from '../support/tar-writer.js'
 import { PLATFORM, providerPath, providerZip, TerraformUpstream } from '../support/terraform.js'
 import { type TlsFront, tlsFront } from '../support/tls-front.js'
-import { built, type Client, missing, newHome, program, succeeds } from './client.js'
+import { bytes } from '../support/upstream.js'
+import { built, type Client, fails, missing, newHome, program, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
 import { cutOff } from './nodes.js'
 
@@ -130,7 +132,7 @@ describe('Terraform and OpenTofu', { skip: missing(TERRAFORM).skip || missing(TO
     it(`${client.name} installs from a virtual repository at a node, and its lock file verifies`, async () => {
       const { home, output, lock } = await init(client, project('all'))
       assert.match(output, /big\/cloud v1\.0\.0 \(verified checksum\)/)
-      assert.match(output, /vpc\/code-1\/modules\/part/)
+      assert.match(output, /modules\/vpc\/modules\/part/)
       locks.set(client, lock)
       // Terraform locks only h1 through a network mirror, so verify has to unpack the mirrored archive.
       await checkLockFile(home, LOCK, fleet.nodeUrls[0] ?? '', 'all', token)
@@ -157,6 +159,49 @@ describe('Terraform and OpenTofu', { skip: missing(TERRAFORM).skip || missing(TO
     assert.ok(output.includes(keyId), output)
     await checkLockFile(home, LOCK, fleet.nodeUrls[0] ?? '', 'copy', token)
   })
+
+  for (const client of [TERRAFORM, TOFU])
+    it(`${client.name} gets the same files and path of a module with links as from its Git repository`, async () => {
+      const [home, name] = [await newHome(dir), `big/linked-${client === TOFU ? 'tofu' : 'terraform'}/aws`]
+      const at = { cwd: home, home, variables: { CHECKPOINT_DISABLE: '1', SSL_CERT_FILE: front.certificate } }
+      const sh = (script: string) => succeeds(program('sh'), ['-ec', script], at)
+      await sh(`mkdir -p code/.github code/shared/data code/sub; cd code; touch .github/ci
+        echo 'output "path" { value = path.module }' > shared/path.tf; echo text > shared/data/a; echo true > run; chmod +x run
+        ln -s shared/path.tf main.tf; ln -s ../main.tf sub/main.tf; ln -s ../shared/data sub/data; ln run again
+        git init -q; git add .; git -c user.name=ci -c user.email=ci@example.test commit -qm first
+        git archive --prefix=code-1/ -o ../forge.tgz HEAD; tar -czf ../own.tgz --exclude=.git .`)
+      upstream.module(name, '1.0.0', `git::${upstream.forge.url}${name}//sub?ref=v1`)
+      upstream.forge.answer(`/${name}/archive/v1.tar.gz`, bytes(await readFile(join(home, 'forge.tgz'))))
+      const upload = {
+        method: 'PUT',
+        headers: { authorization: fleet.admin },
+        body: await readFile(join(home, 'own.tgz')),
+      }
+      assert.ok((await fetch(`${fleet.primaryUrl}/repository/${OWN}/${name}2/1.0.0.tgz`, upload)).ok)
+      await fleet.settled()
+      await writeFile(join(home, '.terraformrc'), settings(`${front.url}/repository/all`))
+      const registry = (path: string) => `source = "${new URL(front.url).host}/${path}"`
+      const use = (source: string) =>
+        writeFile(join(home, 'main.tf'), `module "net" {\n${source}\n}\noutput "path" { value = module.net.path }`)
+      const outcome = async (source: string) => {
+        await use(source)
+        await rm(join(home, '.terraform'), { recursive: true, force: true })
+        await succeeds(client, ['get'], at)
+        const files = `cd .terraform/modules/net; rm -rf .git; find -L . -type f -exec cksum {} + | sort; find -L . -type f -perm -100 | sort`
+        return [await succeeds(client, ['plan', '-no-color'], at), await sh(files)]
+      }
+      const straight = await outcome(`source = "git::file://${home}/code//sub"`)
+      assert.match(straight[0] ?? '', /path = "\.terraform\/modules\/net\/sub"/)
+      for (const path of [name, `${name}2//sub`]) assert.deepEqual(await outcome(registry(path)), straight)
+
+      upstream.module(`${name}3`, '1.0.0', `git::${upstream.forge.url}${name}3?ref=v1`)
+      upstream.forge.answer(
+        `/${name}3/archive/v1.tar.gz`,
+        bytes(tgz([{ name: 'a/main.tf', type: '2', target: '../b.tf' }])),
+      )
+      await use(registry(`${name}3`))
+      assert.match(await fails(client, ['get', '-no-color'], at), /link\s+that\s+leads\s+out/)
+    })
 
   it('both clients install what they have locked at a node that is cut off, also from a snapshot', async () => {
     await fleet.api('POST', '/api/v1/repositories/all/snapshots', { name: 'frozen' })

@@ -1,7 +1,7 @@
 /** The Terraform script: curl publishes archives, and clients read them by the registry protocols, with a token only for the documents. */
 import assert from 'node:assert/strict'
 import { sha256 } from '../../protocol/runtime/sha256.js'
-import { moduleTgz, providerPath, providerZip } from '../support/terraform.js'
+import { moduleTgz, providerPath, providerZip, unpacked } from '../support/terraform.js'
 import { type Place, read, type Script } from './script.js'
 
 const [PROVIDER, MODULE] = ['acme/widget', 'acme/network/aws']
@@ -60,14 +60,17 @@ export const terraformScript: Script = {
       },
     },
     {
-      name: 'serves a module with the folder that it is wrapped in',
+      name: 'serves a module without the folder that it was wrapped in',
       run: async (place) => {
         assert.deepEqual(await document(place, `/v1/modules/${MODULE}/versions`), {
           modules: [{ versions: [{ version: '1.0.0' }] }],
         })
         const location = String((await document(place, `/v1/modules/${MODULE}/1.0.0/download`)).location)
-        assert.match(location, /1\.0\.0\.tar\.gz\/\/network-1\.0\.0/)
-        assert.deepEqual(await download(place, location.replace('//network-1.0.0', '')), WRAPPED)
+        assert.doesNotMatch(location, /gz\/\//)
+        assert.deepEqual(Object.keys(await unpacked(await download(place, location))), [
+          'main.tf',
+          'modules/part/main.tf',
+        ])
       },
     },
     {

@@ -7,7 +7,7 @@ import { imports } from '../../formats/terraform/imported.js'
 import { lock } from '../../formats/terraform/lock.js'
 import { archiveSource } from '../../formats/terraform/source.js'
 import { terraform } from '../../formats/terraform.js'
-import { fetchLockedFiles } from '../../protocol/lock-files/holding.js'
+import { fetchLockedFiles, findHeldFiles } from '../../protocol/lock-files/holding.js'
 import { parsePlatform } from '../../protocol/lock-files/lock-file.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { whyUnfitName } from '../../protocol/rules/unfit.js'
@@ -139,10 +139,10 @@ describe('Terraform repositories', () => {
   })
 
   // go-gitea/gitea#38040
-  it('a wrapping folder becomes part of the address, but a folder of submodules does not', async () => {
+  it('a wrapping folder is left out, but a folder of submodules is not', async () => {
     for (const [folder, end] of [
-      ['code-1', '.zip//code-1?'],
-      ['modules', '.zip?'],
+      ['code-1', '0_packed.zip?'],
+      ['modules', '0.zip?'],
     ]) {
       await put(`own/acme/${folder}/aws/1.0.0.zip`, zip([{ name: `${folder}/a/main.tf` }]))
       assert.ok((await json(`own/v1/modules/acme/${folder}/aws/1.0.0/download`)).location.includes(end))
@@ -207,7 +207,7 @@ describe('Terraform repositories', () => {
     assert.equal((await get('waiting/v1/modules/big/undated/aws/versions')).status, 403)
     fleet.nowMs += 8 * 86_400_000
     const { location } = await json('waiting/v1/modules/big/undated/aws/1.0.0/download')
-    assert.ok(location.startsWith(`${ORIGIN}/repository/waiting/big/undated/aws/1.0.0.tar.gz//code-1?`))
+    assert.ok(location.startsWith(`${ORIGIN}/repository/waiting/big/undated/aws/1.0.0.tar.gz?`))
   })
 
   it('a reader of one module gets its archive, and nothing about another module', async () => {
@@ -295,15 +295,16 @@ describe('Terraform repositories', () => {
   it('a lock file is prefetched for a node that is then cut off, and wrong hashes are noticed', async (t) => {
     upstream.provider('big/locked')
     const repository = fleet.node.repository(await remote('ahead'), fleet.gate.anonymous)
-    const prefetch = async (hash: string, platform = '') => {
+    const prefetch = async (hash: string, platform = '', inspect = fetchLockedFiles) => {
       const text = `provider "one.example/big/locked" {\n version = "1.0.0"\n hashes = [\n"${hash}", # why\n]\n}\n`
       const [locked = assert.fail()] = lock.files[0]?.read(text).locked ?? []
       const context = { repository, lock, platform: parsePlatform(platform), blobs: fleet.blobs, signal: t.signal }
-      const { files, reason } = await fetchLockedFiles(context, locked)
+      const { files, reason } = await inspect(context, locked)
       return reason ?? files[0]?.state ?? ''
     }
     assert.equal(await prefetch(`zh:${sha256(providerZip('big/locked', 'plan9_arm'))}`), 'held')
     assert.equal(await prefetch('h1:other', 'plan9/arm'), 'differs')
+    assert.equal(await prefetch('h1:other', 'plan9/arm', findHeldFiles), 'differs')
     assert.equal(await prefetch('h1:other', 'plan9/mips'), 'missing')
     assert.equal(await prefetch('h1:other'), 'differs')
     fleet.cutOff = true
@@ -331,6 +332,7 @@ describe('Terraform repositories', () => {
       variable "b" {\n description = <<-EOT\n module "no" {\n EOT\n }
       terraform {\n required_providers {\n aws = { source = "Big/aws", version = "~> 5.0" }\n null = ">= 3"\n }\n }
       module "c" {\n source = "cairn.example/own__acme/network/aws//modules/part"\n version = "1.0.0" // why\n }
+      resource "aws_vpc" "f" {}\n resource "terraform_data" "g" {}\n data "tls_certificate" "h" {}
       module "d" { source = "./d" }\n module "e" { source = "git::https://forge.example/e" }`
     await put(
       'own/acme/needy/aws/1.0.0.zip',
@@ -342,7 +344,7 @@ describe('Terraform repositories', () => {
     const version = (await fleet.ledger.state.version('scope-of-own', 'acme/needy/aws', '1.0.0')) ?? assert.fail()
     assert.deepEqual(
       terraform.facts?.(version, undefined).dependencies?.map(({ name, range }) => `${name} ${range}`),
-      ['hashicorp/null >= 3', 'big/aws ~> 5.0', 'acme/network/aws 1.0.0'],
+      ['hashicorp/null >= 3', 'big/aws ~> 5.0', 'acme/network/aws 1.0.0', 'hashicorp/tls '],
     )
     assert.match(readEntry(version.meta).gaps.join(), /no address of a registry.*torn\.tf.*not understood/)
   })

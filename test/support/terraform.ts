@@ -1,5 +1,12 @@
 /** Archives of Terraform providers and modules, and a stand-in for a public registry whose files lie at a forge. */
+import { posix } from 'node:path'
+import { readTarFiles } from '../../formats/archive/tar-files.js'
+import { readDirectory } from '../../formats/archive/zip.js'
+import { readEntry } from '../../formats/archive/zip-content.js'
+import { READ_TAR, READ_ZIP } from '../../formats/terraform/archive.js'
+import { collect } from '../../protocol/runtime/chunks.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
+import { inMemory } from './builds.js'
 import { pax, tgz } from './tar-writer.js'
 import { type Answer, bytes, type ScriptedUpstream, scriptedUpstream, status } from './upstream.js'
 import { zip } from './zip-writer.js'
@@ -23,6 +30,22 @@ export function moduleTgz(main = 'output "name" { value = "root" }\n', folder = 
     { name: `${folder}/main.tf`, content: main },
     { name: `${folder}/modules/part/main.tf`, content: 'output "name" { value = "part" }\n' },
   ])
+}
+
+/** The files that clients get from an archive: a link is an empty file. A star marks an executable file, and a slash an empty folder. */
+export async function unpacked(archive: Buffer): Promise<Record<string, string>> {
+  const [bytes, files] = [inMemory(archive), new Map<string, string>()]
+  const add = (path: string, text = '', isExecutable = false) =>
+    files.set(posix.normalize(path) + (isExecutable ? '*' : ''), text)
+  if (archive[0] === 0x1f)
+    for await (const file of readTarFiles(bytes, READ_TAR, undefined, (link) => add(link), add))
+      add(file.path, String(await collect(file.content)), file.isExecutable)
+  else
+    for (const entry of await readDirectory(bytes, READ_ZIP))
+      add(entry.name, String(await readEntry(bytes, entry, entry.size)), entry.isExecutable)
+  const isParent = (path: string) =>
+    path.endsWith('/') && [...files.keys()].some((one) => one !== path && one.startsWith(path))
+  return Object.fromEntries([...files].filter(([path]) => path !== './' && !isParent(path)))
 }
 
 export function jsonAnswer(value: unknown): Answer {

@@ -5,7 +5,7 @@
 
 import type { Blobs, WriteOptions } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { FileSource } from '../../../protocol/format/upstream.js'
+import type { FileSource, LocatedFile } from '../../../protocol/format/upstream.js'
 import type { Format } from '../../../protocol/format.js'
 import { Arrival } from '../../../protocol/kinds/arrival.js'
 import { earliest, latest } from '../../../protocol/kinds/dates.js'
@@ -22,7 +22,7 @@ import type { UpstreamReply } from './client.js'
 import { invalidReply } from './document.js'
 import { type Documents, documentOf } from './documents.js'
 import { forgeRefusal, isAtForge } from './forges.js'
-import { locateFile, replyWith } from './located-files.js'
+import { convertedBody, locateFile, replyWith } from './located-files.js'
 import { findSource } from './lookup.js'
 import { isMutable } from './mutable.js'
 import {
@@ -62,6 +62,7 @@ interface FileReply {
   reply: UpstreamReply
   owner: OwningVersion
   source?: FileSource
+  located?: LocatedFile
 }
 
 type OwnedFile = OriginFileRequest & OwningVersion & Pick<RecordedFile, 'upstreamAt'>
@@ -101,16 +102,22 @@ export class UpstreamFiles {
     const modified = isOfForge ? undefined : lastModifiedOf(reply, now)
     const told = owner.publishedAt ?? (owner.notBefore ? latest(earliest(owner.notBefore, now), modified) : modified)
     const owned = { ...wanted, ...owner, upstreamAt: told ?? '' }
-    const promised = { ...checksumsIn(reply.headers), ...owned.promised }
+    const { convert, promised: announced } = found.located ?? {}
+    // The owner's hashes are those of the recorded file, which a conversion makes first.
+    const promised = { ...checksumsIn(reply.headers), ...(convert ? announced : owned.promised) }
     const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, owned) : undefined
     const expected = { path: source?.path ?? owned.path, size, promised, beside, gitId: source?.gitId }
+    // An upstream without listings is a folder of plain files, any of which may contain a page.
+    const sent = format.upstream?.listing ? unlessPage(reply, expected) : reply.body
+    const kept = convert
+      ? { ...expected, size: undefined, promised: owned.promised ?? {}, beside: undefined }
+      : expected
     return new Arrival({
-      size,
+      size: kept.size,
       upstreamAt: told,
-      // An upstream without listings is a folder of plain files, any of which may contain a page.
-      body: format.upstream?.listing ? unlessPage(reply, expected) : reply.body,
+      body: convert ? convertedBody(this.#parts, repository.scope, owned, verifiedBody(sent, expected), convert) : sent,
       take: (body, onWriting) =>
-        this.#store(repository, owned, reply, verifiedBody(body, expected), { size, onWriting }),
+        this.#store(repository, owned, reply, verifiedBody(body, kept), { size: kept.size, onWriting }),
       open: (file) => this.#parts.blobs.open(file, repository.scope),
     })
   }
@@ -133,7 +140,8 @@ export class UpstreamFiles {
             issued: located.credentials,
           })
         : replyWith(located.content, url)
-    return { reply, size: located.size, owner: { ...owned, promised: { ...located.promised, ...owned.promised } } }
+    const promised = { ...(!located.convert && located.promised), ...owned.promised }
+    return { reply, size: located.size, owner: { ...owned, promised }, located }
   }
 
   async #revalidate(

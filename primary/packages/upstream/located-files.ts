@@ -1,7 +1,9 @@
 /** Files whose address only a further document of the upstream tells (`UpstreamProtocol.locateFile`). Addresses may expire, so none is kept. */
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import type { FileLocator, LocatedFile } from '../../../protocol/format/upstream.js'
+import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { copiedChunks, singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'
@@ -31,6 +33,22 @@ export function locateFile(
   }
   const source = { ...sideDocuments.sourceOf(repository, subject), get }
   return blamingUpstream(base, () => requests.formatOf(repository).upstream?.locateFile?.(path, source))
+}
+
+/** The bytes to record for a file that the format converts. The download is stored without a record, so garbage collection removes it. */
+export async function* convertedBody(
+  { blobs, maxFileBytes }: { blobs: Blobs; maxFileBytes: number },
+  scope: string,
+  { held, promised }: Pick<OriginFileRequest, 'held'> & Pick<OwningVersion, 'promised'>,
+  download: AsyncIterable<Uint8Array>,
+  convert: NonNullable<LocatedFile['convert']>,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const stored = await blobs.write(download, { limit: maxFileBytes })
+  const bytes = await blobs.open(stored, scope)
+  // A lost file that was recorded without a conversion must come back as it was.
+  const isWanted = stored.digest === promised?.sha256
+  const converted = isWanted ? undefined : await convert(bytes, held && (await blobs.open(held, scope)))
+  yield* copiedChunks(converted ?? bytes.read())
 }
 
 /** Presents a file that the format has made as a reply of the upstream, so that it is stored like any other. */
