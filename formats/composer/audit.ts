@@ -1,7 +1,8 @@
 /**
  * POST /security-advisories: the advisories of the registry and of the upstreams, which are not told the names of private packages.
  * Composer sends no versions and filters the report itself, so any report may end as "no advisories found". An incomplete one is therefore
- * refused, even if it has entries. That fails `composer audit`; installations and updates go on with a warning.
+ * refused, even if it has entries. That fails `composer audit`. An update gets what is known with a warning, here if it says that it is one
+ * (purpose.ts), and otherwise in the documents of its packages (package-notes.ts).
  */
 import type { Advisory, AffectedPackage, VersionSpan } from '../../protocol/advisories/advisory.js'
 import type { AuditFinding } from '../../protocol/advisories/audit.js'
@@ -12,13 +13,15 @@ import type { HttpRequest } from '../../protocol/http/request.js'
 import { decodeForm } from '../../protocol/reading/form-fields.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
-import { AuditAnswers, advisoryUrl, clientSeverity } from '../text/audit.js'
+import { AuditAnswers, advisoryUrl, clientSeverity, someOf } from '../text/audit.js'
 import { readBody } from '../text/body.js'
 import { objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { longJson } from '../text/long-json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
+import { advisoriesIn } from './entry.js'
 import { isName } from './path.js'
+import { purposeOf } from './purpose.js'
 import { askRoot, serviceAddress } from './upstream.js'
 import { canonicalVersion, isNamedBranch } from './version.js'
 
@@ -31,26 +34,44 @@ export async function audit(call: RouteCall<unknown>): Promise<Reply> {
   const asked = [...form].flatMap(([field, name]) => (field.startsWith('packages[') ? name.toLowerCase() : []))
   if (asked.length === 0) throw new RegistryError('invalid', 'The form names no package: send packages[]=vendor/name')
   const names = [...new Set(asked)].filter(isName)
-  const answers = await AuditAnswers.of(call, names, reportOf)
-  answers.requireComplete(names)
+  const isUpdate = purposeOf(call) === 'update'
+  const failures: RegistryError[] = []
+  const answers = await AuditAnswers.of(call, names, (ask, told) =>
+    reportOf(ask, told).catch((error: unknown) => {
+      // One upstream that fails must not cost an update the advisories of the others.
+      if (!isUpdate || !(error instanceof RegistryError)) throw error
+      return void failures.push(error)
+    }),
+  )
+  const gap = failures[0] ?? answers.whyIncomplete(names)
+  if (gap && !isUpdate) throw gap
   const advisories = new Map<string, JsonObject[]>()
   for (const name of names) {
     if (pace.isDue) await pace.rest()
-    const told = [
-      ...new Map(
-        answers.reports.flatMap((report) => report.get(name) ?? []).map((one) => [one.advisoryId, one]),
-      ).values(),
-    ]
-    const ids = new Set(
-      told.flatMap((one) => [one.advisoryId, one.cve, ...objectsIn(one.sources).map(({ remoteId }) => remoteId)]),
-    )
-    const known = ((await answers.audit?.about(name)) ?? []).filter(
-      ({ advisory }) => !idsOf(advisory).some((id) => ids.has(id)),
-    )
-    const entries = [...told, ...known.map((finding) => entryOf(name, finding, call.request)).filter(isObject)]
+    const told = answers.reports.flatMap((report) => report.get(name) ?? [])
+    const entries = await withOwnAdvisories(call, name, told, answers.audit)
     if (entries.length > 0) advisories.set(name, entries)
   }
-  return longJson({ advisories }, { 'cache-control': 'no-store' })
+  const reason = answers.reports.length > 0 ? gap?.message : `No upstream has audited ${someOf(names)}`
+  const warning = gap && `This update avoids the known advisories, but they may be incomplete. ${reason}`
+  return longJson({ advisories, ...(warning && { warning }) }, { 'cache-control': 'no-store' })
+}
+
+/** The upstreams' entries about a package and those of the registry, each once. */
+export async function withOwnAdvisories(
+  call: RouteCall<unknown>,
+  name: string,
+  ofUpstreams: readonly JsonObject[],
+  registry = call.audit({ allowsGap: true }),
+): Promise<JsonObject[]> {
+  const told = [...new Map(ofUpstreams.map((one) => [one.advisoryId, one])).values()]
+  const ids = new Set(
+    told.flatMap((one) => [one.advisoryId, one.cve, ...objectsIn(one.sources).map(({ remoteId }) => remoteId)]),
+  )
+  const known = ((await registry?.about(name)) ?? []).filter(
+    ({ advisory }) => !idsOf(advisory).some((id) => ids.has(id)),
+  )
+  return [...told, ...known.map((finding) => entryOf(name, finding, call.request)).filter(isObject)]
 }
 
 /** undefined: the upstream offers no audit of these packages. */
@@ -71,18 +92,13 @@ async function reportOf(ask: AskUpstream, names: readonly string[]): Promise<Map
   return report
 }
 
-/** PHP writes an empty object as a list, and a list with gaps as an object. Throws `upstream`. */
+/** PHP writes an empty object as a list. Throws `upstream`. */
 function entriesIn(answer: unknown, name: string): JsonObject[] {
   const advisories = isObject(answer) ? answer.advisories : undefined
   if (Array.isArray(advisories) && advisories.length === 0) return []
-  const listed = isObject(advisories) && (own(advisories, name) ?? [])
-  const entries = isObject(listed) ? Object.values(listed) : listed
-  if (Array.isArray(entries) && entries.every(isEntry)) return entries
+  const entries = isObject(advisories) && advisoriesIn(own(advisories, name) ?? [])
+  if (entries) return entries
   throw new RegistryError('upstream', 'The upstream answered with something that is not an audit report')
-}
-
-function isEntry(value: unknown): value is JsonObject {
-  return isObject(value) && typeof value.advisoryId === 'string' && typeof value.affectedVersions === 'string'
 }
 
 function idsOf({ id, aliases }: Advisory): string[] {

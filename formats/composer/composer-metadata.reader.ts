@@ -7,7 +7,7 @@ import type { UpstreamFile } from '../../protocol/records/files.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { isObject, type JsonObject, own, parseJson, stringIn } from '../text/json.js'
 import { isoTime } from '../text/time.js'
-import { distOf, writeEntry } from './entry.js'
+import { advisoriesIn, distOf, writeEntry } from './entry.js'
 import { expand, MINIFIED } from './minified.js'
 import { archivePath, isCommit, recordedVersion } from './path.js'
 import { canonicalVersion, isBranch, normalize } from './version.js'
@@ -17,10 +17,16 @@ export interface ComposerOffers {
   versions: OfferedVersion[]
   /** Addresses of archives, by path. */
   urls: Map<string, string>
-  /** The notes on the package, with the upstream's list of malware. */
+  /** The notes on the package, with the upstream's list of malware and its advisories (package-notes.ts). */
   meta: string
   /** Further documents with packages, in the protocol of Composer 1. */
   includes: string[]
+}
+
+/** What the upstream's packages.json says about advisories. */
+export interface AuditOffer {
+  isInDocuments: boolean
+  hasService: boolean
 }
 
 const WHAT = "The upstream's document"
@@ -56,11 +62,12 @@ export const summarizeRoot = reader({
 export const readOffers = reader({
   ...DOOR,
   what: WHAT,
-  read: (bytes: Buffer, { name, url }: { name: string; url: string }) => offersIn(parseJson(bytes, WHAT), name, url),
+  read: (bytes: Buffer, { name, url, audits }: { name: string; url: string; audits?: AuditOffer }) =>
+    offersIn(parseJson(bytes, WHAT), name, url, audits),
 })
 
 /** `url`: that of the document. Entries without a valid version are skipped. Throws `invalid` and `too_large`. */
-export function offersIn(document: unknown, name: string, url: string): ComposerOffers {
+export function offersIn(document: unknown, name: string, url: string, audits?: AuditOffer): ComposerOffers {
   if (!isObject(document) || typeof (document.packages ?? document.includes) !== 'object')
     throw new RegistryError('invalid', `${WHAT} lists no packages`)
   const { packages, minified, filter, includes } = document
@@ -81,14 +88,15 @@ export function offersIn(document: unknown, name: string, url: string): Composer
     versions.set(version, offer)
     for (const { path } of offer.files) urls.set(path, address)
   }
-  const meta =
-    isObject(filter) && Array.isArray(filter.malware)
-      ? limited(JSON.stringify({ filter: { malware: filter.malware } }))
-      : ''
+  const notes = {
+    filter: isObject(filter) && Array.isArray(filter.malware) ? { malware: filter.malware } : undefined,
+    advisories: audits?.isInDocuments ? advisoriesIn(document['security-advisories']) : undefined,
+    hasAuditService: audits?.hasService,
+  }
   return {
     versions: [...versions.values()].reverse(),
     urls,
-    meta,
+    meta: limited(JSON.stringify(notes)),
     includes: isObject(includes) ? Object.keys(includes) : [],
   }
 }

@@ -20,3 +20,13 @@ export function distOf({ dist }: JsonObject): ComposerDist | undefined {
   const shasum = stringIn(dist.shasum).toLowerCase()
   return { type: dist.type, reference: stringIn(dist.reference), shasum: /^[0-9a-f]{40}$/.test(shasum) ? shasum : '' }
 }
+
+/** Reads the advisories about one package. PHP writes a list with gaps as an object. undefined: the value is something else. */
+export function advisoriesIn(listed: unknown): JsonObject[] | undefined {
+  const entries = isObject(listed) ? Object.values(listed) : listed
+  return Array.isArray(entries) && entries.every(isAdvisory) ? entries : undefined
+}
+
+function isAdvisory(value: unknown): value is JsonObject {
+  return isObject(value) && typeof value.advisoryId === 'string' && typeof value.affectedVersions === 'string'
+}

@@ -6,15 +6,20 @@ import { json, type Reply } from '../../protocol/http/reply.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import { fieldsIn } from '../text/facts.js'
 import { type JsonObject, stringIn } from '../text/json.js'
 import { distOf } from './entry.js'
 import { MINIFIED, minify } from './minified.js'
+import { advisoryNotes, notesOn, type PackageNotes } from './package-notes.js'
+import { hasUpstream, isComposer } from './purpose.js'
 import { isBranch, normalize, withoutReference } from './version.js'
+
+const UNCACHED = { 'cache-control': 'no-store' }
 
 /** The addresses are absolute, since Composer resolves others against the host, or not at all. */
 export async function readRoot({ base, repository }: RouteCall<unknown>): Promise<Reply> {
-  const advisories = { metadata: false, 'query-all': true, 'api-url': `${base}/security-advisories` }
+  const advisories = { metadata: true, 'query-all': true, 'api-url': `${base}/security-advisories` }
   const root = {
     packages: {},
     'metadata-url': `${base}/p2/%package%.json`,
@@ -30,12 +35,23 @@ export async function readRoot({ base, repository }: RouteCall<unknown>): Promis
 export async function readPackage(call: RouteCall<{ vendor: string; document: string }>): Promise<Reply> {
   const { vendor, document } = call.params
   const [name = '', variant = 'releases'] = `${vendor}/${document.slice(0, -'.json'.length)}`.split('~')
+  const isOfBranches = variant === 'dev'
   try {
-    return await call.index(name, variant, () => render(call, name, variant === 'dev'))
+    const notes = await notesOn(call, name, isOfBranches)
+    const key = `${variant} ${sha256(JSON.stringify(notes))}`
+    const reply = await call.index(name, key, () => render(call, name, isOfBranches, notes))
+    // The advisories depend on the client, so the reply must not be repeated to others.
+    return isOfBranches ? reply : { ...reply, headers: { ...reply.headers, vary: 'accept-encoding, user-agent' } }
   } catch (error) {
-    if (!(error instanceof RegistryError && error.kind === 'forbidden' && hasUpstream(call.repository))) throw error
+    const kind = error instanceof RegistryError && error.kind
+    const isWithheld = kind === 'forbidden' && hasUpstream(call.repository)
+    if (!(error instanceof RegistryError && (isWithheld || kind === 'missing'))) throw error
+    const notes = isOfBranches || !isComposer(call) ? {} : await advisoryNotes(call, name)
     // Composer also reads the dependencies of versions that it then discards, and a 403 for one of those would end the whole update.
-    return json({ packages: { [name]: [] }, warning: error.message }, 200, { 'cache-control': 'no-store' })
+    if (isWithheld) return json({ packages: { [name]: [] }, ...notes, warning: error.message }, 200, UNCACHED)
+    // Composer takes a document without the package for a 404, but reads its advisories.
+    if (notes['security-advisories']) return json({ packages: {}, ...notes }, 200, UNCACHED)
+    throw error
   }
 }
 
@@ -55,29 +71,25 @@ export async function currentAmong(
   return current
 }
 
-function hasUpstream({ record, hasRemoteMember }: Repository): boolean {
-  return record.type === 'remote' || hasRemoteMember === true
-}
-
 async function render(
   { repository, base }: RouteCall<unknown>,
   name: string,
   wantsBranches: boolean,
+  notes: PackageNotes,
 ): Promise<RenderedIndex | undefined> {
   const known = await repository.package(name)
   if (!known?.versions) return undefined
   const all = [...(await currentVersions(repository, name)).values()]
   const versions = all.filter(({ version }) => isBranch(version) === wantsBranches).reverse()
-  const body = documentOf(base, name, versions, fieldsIn(known.meta).filter)
+  const body = documentOf(base, name, versions, notes)
   return { contentType: 'application/json', body, modified: known.modified }
 }
 
-/** `filter`: the versions that the upstream has flagged as malware, which Composer refuses from version 2.10 on. */
 async function* documentOf(
   base: string,
   name: string,
   versions: readonly VersionRecord[],
-  filter: unknown,
+  notes: PackageNotes,
 ): AsyncGenerator<string, void, undefined> {
   yield `{"packages":{${JSON.stringify(name)}:[`
   let previous: JsonObject | undefined
@@ -91,8 +103,8 @@ async function* documentOf(
   const warning =
     versions.length > 0 && !previous
       ? `Versions of ${name} are left out, because they have no archive that can be served`
-      : undefined
-  yield `]},${JSON.stringify({ minified: MINIFIED, filter, warning }).slice(1)}`
+      : notes.warning
+  yield `]},${JSON.stringify({ minified: MINIFIED, ...notes, warning }).slice(1)}`
 }
 
 /** undefined: the version could be installed only from its source, or its archive is withheld. */

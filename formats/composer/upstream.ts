@@ -11,9 +11,10 @@ import type {
 } from '../../protocol/format/upstream.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+import { fieldsIn } from '../text/facts.js'
 import { isObject, type JsonObject, stringIn, stringsIn } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
-import { readOffers, summarizeRoot } from './composer-metadata.reader.js'
+import { type AuditOffer, readOffers, summarizeRoot } from './composer-metadata.reader.js'
 import { factsIn } from './facts.js'
 import { isCommit, isName, parseArchivePath } from './path.js'
 
@@ -31,6 +32,7 @@ export const upstream: UpstreamProtocol = {
     ask: (name, template) => (isName(name) ? requestFor(template, name) : undefined),
     askMore: (name, template) => (template.href.includes('%package%') ? [requestFor(template, `${name}~dev`)] : []),
     lacks,
+    isOutdated: (meta) => fieldsIn(meta).hasAuditService === undefined,
     parse,
     packageOf: (path) => parseArchivePath(path)?.name,
     hasMovableTags: true,
@@ -98,8 +100,17 @@ export function serviceAddress(value: unknown): string | undefined {
   return /^\/\w/.test(text) || (/^https?:/.test(text) && URL.canParse(text)) ? text : undefined
 }
 
-async function parse(name: string, document: Uint8Array, { url, part }: DocumentSource): Promise<UpstreamListing> {
-  const read = (bytes: Uint8Array) => readOffers(bytes, { name, url }, { client: 'upstreams' })
+async function auditOfferOf({ read }: DocumentSource): Promise<AuditOffer> {
+  const summary = await read(ROOT, ROOT_SECONDS, summaryOf)
+  const root = summary && jsonIn(summary)
+  const offer = isObject(root) && isObject(root['security-advisories']) ? root['security-advisories'] : {}
+  return { isInDocuments: Boolean(offer.metadata), hasService: serviceAddress(offer['api-url']) !== undefined }
+}
+
+async function parse(name: string, document: Uint8Array, source: DocumentSource): Promise<UpstreamListing> {
+  const { url, part } = source
+  const audits = await auditOfferOf(source)
+  const read = (bytes: Uint8Array) => readOffers(bytes, { name, url, audits }, { client: 'upstreams' })
   const first = await read(document)
   let offers = first
   // The first document that has the package provides it, so that the limits of one document hold for all of them.

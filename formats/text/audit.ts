@@ -68,6 +68,16 @@ export class AuditAnswers<T> {
     return new AuditAnswers(call, upstreams)
   }
 
+  /** The error of `requireComplete`, for callers that may go on without a complete report. */
+  whyIncomplete(names: readonly string[]): RegistryError | undefined {
+    try {
+      return void this.requireComplete(names)
+    } catch (error) {
+      if (error instanceof RegistryError) return error
+      throw error
+    }
+  }
+
   /** For clients that show no warning. Throws unless each of the names is covered, or belongs to a local member. */
   requireComplete(names: readonly string[]): void {
     if (this.warning(false, names) !== undefined) throw this.#notAskedError(this.#uncovered(names))
@@ -105,7 +115,7 @@ export class AuditAnswers<T> {
 }
 
 /** The result is fit for a header, whatever names the client has sent. */
-function someOf(names: readonly string[]): string {
+export function someOf(names: readonly string[]): string {
   const shown = names.slice(0, 3).map((name) => name.slice(0, 214).replace(/[^ -~]/g, '?'))
   return shown.join(', ') + (names.length > shown.length ? ` and ${names.length - shown.length} more` : '')
 }

@@ -104,6 +104,8 @@ export interface RouteCall<P = Record<string, string>> {
    * node passes to the primary once their handler has called this.
    */
   consult<T>(names: readonly string[], consult: Consult<T>): Promise<T[]>
+  /** Whether routes with `asksUpstreams` reach the upstreams at present. False at a node that is cut off. */
+  readonly canConsult: boolean
 }
 
 export interface ReadableRepository {

@@ -54,6 +54,7 @@ interface CallParts {
   through: RepositoryRecord | undefined
   holders: ((digest: Digest, scope?: string) => Promise<ScopedPath[]>) | undefined
   consult: RouteCall['consult']
+  canConsult: boolean
   audit: RouteCall['audit']
   search: FindForClient | undefined
   /** Only the primary builds indexes. */
@@ -232,6 +233,10 @@ export class RepositoryCall implements RouteCall {
     if (!audit?.gap || allowsGap) return audit
     if (!isRequested || !audit.isImpaired) return undefined
     throw new RegistryError('unavailable', `${audit.gap.reason}: nothing was audited`, { code: 'audit_unavailable' })
+  }
+
+  get canConsult(): boolean {
+    return this.#parts.canConsult
   }
 
   consult<T>(names: readonly string[], consult: Consult<T>): Promise<T[]> {

@@ -435,6 +435,7 @@ export class Registry {
         indexed,
         search: this.search,
         audit: () => this.#audit(record, principal),
+        canConsult: this.#options.primary?.reachable ?? true,
         consult: (names, consult) =>
           consultUpstreams(
             {

@@ -132,6 +132,23 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
     assert.equal(upstream.forge.count('/far/lib/zipball/2'), 1)
   })
 
+  it('the newest Composer avoids a vulnerable version beside a package that nobody audits, also with a list of ignored CVEs', async () => {
+    const partial = { advisoryId: 'PKSA-2', affectedVersions: '>=1.1.0' }
+    const versions = [upstream.entry('far/weak', '1.1.0', '7'), upstream.entry('far/weak', '1.0.0', '6')]
+    upstream.serve('/p2/far/weak.json', { packages: { 'far/weak': versions }, 'security-advisories': [partial] })
+    const whole = { ...partial, title: 'Weak', sources: [], reportedAt: '2026-01-01 00:00:00' }
+    upstream.serve('/advisories/', { advisories: { 'far/weak': [whole] } })
+    // The mirror's upstream is not told this name, because a local repository has it.
+    const repositories = [{ type: 'package', package: { name: NAME, version: '1.0.0', type: 'metapackage' } }]
+    for (const ignore of [[], ['CVE-2000-1']]) {
+      const require = { 'far/weak': '^1', [NAME]: '*' }
+      const at = await project({ require, repositories, config: { audit: { ignore } } }, 'far')
+      assert.match((await run(NEW, ['update'], at)).output, /may be incomplete/)
+      assert.equal(await textOf(at, 'vendor/far/weak/code.txt'), 'commit 6')
+      assert.match(await fails(NEW, ['audit', '--format=summary'], at), /nothing was audited/)
+    }
+  })
+
   it('an audit reports the advisories of the upstream and of the registry, each once', async () => {
     const told = {
       advisoryId: 'PKSA-1',

@@ -246,6 +246,17 @@ describe('Composer repositories', () => {
     assert.equal((await listed(NAME)).length, 3)
   })
 
+  it('a tag that is deleted and comes back with a backdated commit waits for the minimum age', async () => {
+    const old = { 'published-time': '2020-01-01T00:00:00+00:00' }
+    await remote({ cooldownDays: 7 })
+    offer('', entry('1.0.0', '1', old))
+    assert.match(await text(`far/${archive('1.0.0', '1')}`), /^PK/)
+    for (const back of [[], [entry('1.0.0', '2', old)]]) {
+      offer('', ...back, entry('0.9.0', '3', old))
+      assert.deepEqual(await listed(NAME), [archive('0.9.0', '3')])
+    }
+  })
+
   it('a stored commit keeps its own age when the tag moves back to it', async () => {
     const moveTo = (digit: string) =>
       offer('', entry('1.0.0', digit, { 'published-time': '2020-01-01T00:00:00+00:00' }))
@@ -355,6 +366,102 @@ describe('Composer repositories', () => {
     assert.equal((await audit('far', NAME, 'acme/log')).status, 200)
     await publish('1.0.0')
     assert.match(await (await audit('far', NAME, 'acme/log')).text(), /about acme\/log: nothing was audited/)
+  })
+
+  describe('an update', () => {
+    const ADVISORY = { advisoryId: 'PKSA-1', affectedVersions: '>=1.1.0' }
+    const [EARLY, LATE] = ['Composer/2.9.1 (Linux; PHP 8.4)', 'Composer/2.11.0 (Linux; PHP 8.4; cmd:require,update)']
+    const client =
+      (agent: string, side: 'primary' | 'node' = 'node') =>
+      async (path: string, init = {}) =>
+        fleet.client(side, `Bearer ${await fleet.token('ann')}`)(`/repository/${path}`, {
+          ...init,
+          headers: { 'user-agent': agent },
+        })
+    /** Asks as ComposerRepository::getSecurityAdvisories does. Returns the ids, or the status with which all are lost. */
+    async function learnt(agent: string, key: string, ...names: string[]): Promise<string[] | number> {
+      const ask = client(agent)
+      assert.equal(JSON.parse(await (await ask(`${key}/packages.json`)).text())['security-advisories'].metadata, true)
+      const found: (typeof ADVISORY)[] = []
+      const left = new URLSearchParams()
+      for (const name of names) {
+        const told = JSON.parse(await (await ask(`${key}/p2/${name}.json`)).text())['security-advisories']
+        if (told) found.push(...told)
+        else left.append('packages[]', name)
+      }
+      if (left.size > 0) {
+        const reply = await ask(`${key}/security-advisories`, { method: 'POST', body: String(left) })
+        if (!reply.ok) return reply.status
+        found.push(...Object.values<typeof found>(JSON.parse(await reply.text()).advisories).flat())
+      }
+      return found.map(({ advisoryId }) => advisoryId)
+    }
+    const tell = (more = {}) => {
+      upstream.serve(`/p2/${NAME}.json`, { packages: { [NAME]: [entry('1.1.0', '1')] }, ...more })
+      upstream.serve('/advisories/', { advisories: { [NAME]: [ADVISORY] } })
+    }
+
+    for (const [where, more] of Object.entries({
+      documents: { 'security-advisories': [ADVISORY] },
+      'service alone': {},
+    }))
+      it(`learns the advisories in the upstream's ${where} beside own, reserved and unaudited packages, but the audit fails`, async () => {
+        tell(more)
+        upstream.serve('/vendor/packages.json', {
+          packages: { 'vendor/paid': [upstream.entry('vendor/paid', '1.0.0', '2')] },
+        })
+        await fleet.repository('vendor', 'composer', { type: 'remote', upstream: `${upstream.index.url}vendor/` })
+        await remote({ reservedNames: ['path/*'] })
+        await fleet.repository('all', 'composer', { type: 'virtual', members: ['own', 'vendor', 'far'] })
+        await publish('1.0.0')
+        for (const [key, other] of [
+          ['all', 'acme/log'],
+          ['all', 'vendor/paid'],
+          ['all', 'path/app'],
+          ['far', 'acme/log'],
+        ] as const) {
+          for (const agent of [EARLY, LATE]) assert.deepEqual(await learnt(agent, key, NAME, other), ['PKSA-1'], other)
+          if (key === 'all' && other === 'acme/log') continue
+          assert.equal((await audit(key, NAME, other)).status, 404, other)
+          // With --format=summary, an audit reads the documents, too.
+          for (const agent of [LATE.replace('require,update', 'audit'), 'Composer/2.5.5 (Linux)'])
+            assert.equal(await learnt(agent, key, NAME, other), 404, other)
+          assert.match(await (await client(EARLY)(`${key}/p2/${other}.json`)).text(), /"warning":"\S+ was not audited/)
+        }
+      })
+
+    it('learns what the upstream knows about a package that it does not have itself', async () => {
+      tell()
+      upstream.serve('/advisories/', { advisories: { 'vendor/paid': [ADVISORY] } })
+      await get(`all/${archive('1.1.0', '1')}`)
+      for (const agent of [EARLY, LATE]) assert.deepEqual(await learnt(agent, 'all', 'vendor/paid'), ['PKSA-1'])
+    })
+
+    it('goes on in a local repository and at a node that is cut off, which still has the advisories', async () => {
+      tell({ 'security-advisories': [ADVISORY] })
+      upstream.serve('/p2/far/tool.json', { packages: { 'far/tool': [upstream.entry('far/tool', '1.0.0', '2')] } })
+      await publish('1.0.0')
+      assert.deepEqual(await learnt(EARLY, 'own', 'acme/log', NAME), [])
+      for (const isCutOff of [false, true]) {
+        fleet.cutOff = isCutOff
+        for (const agent of [EARLY, LATE])
+          assert.deepEqual(await learnt(agent, 'all', 'acme/log', NAME, 'far/tool'), ['PKSA-1'])
+      }
+    })
+
+    it('learns the advisories of a listing that an earlier version has stored without them', async (t) => {
+      tell({ 'security-advisories': [ADVISORY] })
+      const listing = composer.upstream?.listing ?? assert.fail()
+      const { parse } = listing
+      const earlier = t.mock.method(listing, 'parse', async (...given: Parameters<typeof parse>) => ({
+        ...(await parse(...given)),
+        meta: '',
+      }))
+      await listed(NAME)
+      earlier.mock.restore()
+      fleet.nowMs += 3_600_000
+      assert.match(await text(`all/p2/${NAME}.json`), /PKSA-1/)
+    })
   })
 
   it('a leading zero does not replace a release', async () => {

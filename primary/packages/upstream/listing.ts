@@ -120,7 +120,8 @@ export async function recordListing(
   if (check.listing.hasMovableTags) {
     const previous = before && (await parts.listings.read(name, before, () => parts.blobs.open(before, scope)))
     const seen = lastModifiedOf(reply, parts.now()) ?? parts.now()
-    versions = await withMovedTagsDated(versions, previous, seen, (path) => parts.metadata.file(scope, path))
+    const firstIn = async (prefix: string) => (await parts.metadata.files(scope, { prefix, limit: 1 }))[0]
+    versions = await withMovedTagsDated(versions, previous, seen, (path) => parts.metadata.file(scope, path), firstIn)
   }
   const blob = await blamingUpstream(reply.url, () =>
     storeListing(name, { ...parsed, versions }, firstSightings(check, reply, before, parts), parts),

@@ -11,11 +11,15 @@ export async function withMovedTagsDated(
   before: ReadableListing | undefined,
   seen: string,
   storedAt: (path: string) => Promise<FileRecord | undefined>,
+  firstIn: (folder: string) => Promise<FileRecord | undefined>,
 ): Promise<OfferedVersion[]> {
   const dateOf = async (offer: OfferedVersion, { path, promised, publishedAt }: UpstreamFile) => {
     const listed = before?.owner(path)?.file
     if (listed && JSON.stringify(listed.promised) === JSON.stringify(promised)) return listed.publishedAt
-    if (!(await before?.version(offer.version))) return publishedAt && earliest(seen, publishedAt)
+    // A tag may also be deleted, and come back with another commit, whose file then lies beside the stored one.
+    const isStored = async () => (await firstIn(path.slice(0, path.lastIndexOf('/') + 1)))?.version === offer.version
+    const isKnown = before && ((await before.version(offer.version)) || (await isStored()))
+    if (!isKnown) return publishedAt && earliest(seen, publishedAt)
     // A stored file keeps its date when the tag moves back to it.
     const stored = await storedAt(path)
     if (!stored) return seen

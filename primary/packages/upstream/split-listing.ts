@@ -4,6 +4,7 @@
  */
 import type { DocumentRequest, UpstreamListing } from '../../../protocol/format/upstream.js'
 import type { OriginCheck } from '../../../protocol/kinds/origin.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { documentOf, type UpstreamDocument } from './documents.js'
@@ -32,10 +33,12 @@ export async function checkSplitListing(check: ListingCheck, parts: ListingParts
   const unchanged = { known: before !== undefined, stale: false, ageSeconds: 0 }
   if (!before && (await blamingUpstream(base, () => listing.lacks?.(source, name, repository.metadataTtlSeconds))))
     return unchanged
+  const isRevalidated = before !== undefined && !(await isOutdated(check, parts, before))
   const revalidated = await Promise.all(
     [first, ...(listing.askMore?.(name, located) ?? [])].map(async (request, i) => {
       const key = i === 0 ? name : `${name} #${i}`
-      return fetchDocument(check, parts, { key, request }, before && (await documentOf(documents, repository, key)))
+      const known = isRevalidated ? await documentOf(documents, repository, key) : undefined
+      return fetchDocument(check, parts, { key, request }, known)
     }),
   )
   if (!revalidated.some(({ isChanged }) => isChanged)) return unchanged
@@ -57,6 +60,16 @@ export async function checkSplitListing(check: ListingCheck, parts: ListingParts
     await documents.put(repository.scope, key, { ...remembered, urls: key === name ? urls : {} })
   }
   return { ...unchanged, known: true }
+}
+
+async function isOutdated(
+  { listing, name, repository }: ListingCheck,
+  { listings, blobs }: ListingParts,
+  blob: StoredBlob,
+): Promise<boolean> {
+  if (!listing.isOutdated) return false
+  const stored = await listings.read(name, blob, () => blobs.open(blob, repository.scope))
+  return listing.isOutdated(stored.package(0, '').meta)
 }
 
 async function fetchDocument(
