@@ -10,16 +10,17 @@ import type { Repository } from '../../protocol/repository.js'
 import { objectPath, type PlacedObject } from './paths.js'
 import { askForObjects } from './upstream.js'
 
-/** `fetched`: the object has come from an upstream before, but its bytes are not on this machine. */
-export type Holding = 'here' | 'fetched' | 'unknown'
+/** `pushed` and `fetched`: the object is recorded in a local or in a remote repository, but its bytes are not on this machine. */
+export type Holding = 'here' | 'pushed' | 'fetched' | 'unknown'
 
 /** Asks no upstream. Throws if a rule refuses the object, and `missing` if its bytes are lost. */
 export async function holdingOf(repository: Repository, held: Repository, path: string): Promise<Holding> {
   const file = await (hasUpstream(repository) ? held.file(path).catch(ignoreOutage) : repository.file(path))
   if (!file) return 'unknown'
+  if (await held.open(file).catch(ignoreOutage)) return 'here'
   const host = await hostOf(repository, file)
-  if (!host) return (await held.open(file).catch(ignoreOutage)) ? 'here' : 'fetched'
-  if (!(await (host.whole ?? host).target?.hasLost(file))) return 'here'
+  if (!host) return 'fetched'
+  if (!(await (host.whole ?? host).target?.hasLost(file))) return 'pushed'
   throw new RegistryError('missing', `${repository.key} has lost the bytes of this object. Push it again`)
 }
 

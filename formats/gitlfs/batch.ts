@@ -11,6 +11,7 @@ import { isOutage } from '../../protocol/kinds/checks.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { asIncomplete } from '../../protocol/serving/upstream-questions.js'
 import { checkPath } from '../generic/path.js'
 import { isObject } from '../text/json.js'
 import { batchReply, type LfsAnswer, readBatch } from '../text/lfs-batch.js'
@@ -20,6 +21,12 @@ import { objectPath, type PlacedObject } from './paths.js'
 type BatchCall = RouteCall<{ objects: string }>
 /** Whether the client is to transfer the object, or why it cannot. */
 type TransferVerdict = boolean | RegistryError
+
+interface CheckedBatch {
+  verdicts: TransferVerdict[]
+  /** An object is offered on the strength of its record alone. */
+  isUnconfirmed?: boolean
+}
 
 const LOOKUPS_AT_ONCE = 32
 /** Other errors fail the whole batch, so that the client logs in or tries again. */
@@ -35,8 +42,9 @@ export async function answerBatch(call: BatchCall): Promise<Reply> {
   const folder = call.params.objects.slice(0, -'objects'.length)
   const placed = objects.map((object) => ({ folder, ...object }))
   for (const object of placed) checkPath(objectPath(object))
-  const verdicts = await (operation === 'upload' ? checkUploads(call, placed) : checkDownloads(call, placed))
-  return batchReply(
+  const { verdicts, isUnconfirmed }: CheckedBatch =
+    operation === 'upload' ? { verdicts: await checkUploads(call, placed) } : await checkDownloads(call, placed)
+  const reply = batchReply(
     objects.map((object, at): LfsAnswer => {
       const verdict = verdicts[at]
       if (verdict instanceof RegistryError)
@@ -45,6 +53,8 @@ export async function answerBatch(call: BatchCall): Promise<Reply> {
       return verdict ? { ...object, actions: { [operation]: { href } } } : object
     }),
   )
+  // Only the primary knows whether it still has the bytes that a node lacks. A node that is cut off goes by the records.
+  return isUnconfirmed ? asIncomplete(reply) : reply
 }
 
 /** Only this folder counts as having an object: knowing a hash must neither reveal nor grant the files of others. */
@@ -61,7 +71,7 @@ function checkUploads(call: BatchCall, objects: readonly PlacedObject[]): Promis
 }
 
 /** While an upstream cannot be asked, clients still get the objects that are here. A batch without any of those fails as a whole. */
-async function checkDownloads(call: BatchCall, objects: readonly PlacedObject[]): Promise<TransferVerdict[]> {
+async function checkDownloads(call: BatchCall, objects: readonly PlacedObject[]): Promise<CheckedBatch> {
   const { repository } = call
   const held = repository.held()
   const holdings = await checkEach(objects, async (object) => {
@@ -73,13 +83,13 @@ async function checkDownloads(call: BatchCall, objects: readonly PlacedObject[])
   const verdicts = await checkEach(objects, async (object, at): Promise<TransferVerdict> => {
     const holding = holdings[at] ?? 'unknown'
     if (holding instanceof RegistryError) return holding
-    const found = holding === 'here' || (await isOffered?.(object, holding).catch(outageIn))
+    const found = holding === 'here' || holding === 'pushed' || (await isOffered?.(object, holding).catch(outageIn))
     const sentence = `There is no object with this id and ${object.size} bytes in ${repository.key}`
     return found || new RegistryError('missing', sentence)
   })
   const outage = verdicts.find(isOutage)
   if (outage && !verdicts.includes(true)) throw outage
-  return verdicts
+  return { verdicts, isUnconfirmed: holdings.includes('pushed') }
 }
 
 function checkEach<T>(

@@ -89,8 +89,8 @@ export class Forwarding {
     }
     if (!isKnown) return this.send(request)
     if (!route.writes) {
-      const mayNeedUpstream = route.method === 'POST' && primary.reachable && this.#hasUpstream(record)
-      return mayNeedUpstream ? hereUnlessIncomplete(request, subject, primary, here) : here(request)
+      const isQuery = route.method === 'POST' && primary.reachable
+      return isQuery ? hereUnlessIncomplete(request, subject, primary, here) : here(request)
     }
     const publish: Answer = async (asked) => {
       const reply = await here(asked)
@@ -142,7 +142,7 @@ async function thereOrHere(
   }
 }
 
-/** A query that this node can answer from what it holds does not cross the line. The primary answers one that turns out to need an upstream. */
+/** A query that this node can answer from what it holds does not cross the line. The primary answers the others. */
 async function hereUnlessIncomplete(
   request: HttpRequest,
   subject: ChangeSubject,

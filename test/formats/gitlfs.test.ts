@@ -240,12 +240,13 @@ describe('Git LFS', () => {
     }
   })
 
-  it('a batch does not offer an object whose bytes the primary has lost', async () => {
+  it('a batch does not offer an object whose bytes the primary has lost, not even at a node', async () => {
     await fleet.repository('over', 'gitlfs', { type: 'virtual', members: ['open'] })
     await push('open', 'gone')
     await fleet.blobs.delete(pointerOf('gone').oid as Digest)
     for (const key of ['open', 'over'])
       assert.deepEqual(await batch(fleet.client('primary'), key, 'download', 'gone'), [404])
+    assert.deepEqual(await batch(bob, 'open', 'download', 'gone'), [404])
   })
 
   it('a rule that can match no object of Git LFS is refused', () => {
