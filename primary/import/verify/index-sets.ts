@@ -9,11 +9,15 @@ import { askEveryone } from './question.js'
 import type { VerifyRun } from './run.js'
 import { readWith, type Side } from './sides.js'
 
+const JOINED = "Cairn joins the source's channels, so these files are listed at the addresses of the other channels too"
+
 export async function compareIndexSet(run: VerifyRun, pair: RepositoryPair, folder: string): Promise<void> {
   const { findings } = run
   const { bases, inventory } = pair
   if (!bases || !inventory || !pair.once.add(`set ${folder}`)) return
   const place = { ...pair.place, path: folder.slice(0, -1) || ':index' }
+  // Where indexes have sections, the folders of a source become one repository. Files that only Cairn has are found by their paths.
+  const isJoined = pair.format.upstream?.listing?.sections !== undefined && pair.setFolders.size > 1
   /** Without `visit`, only the beginning is read. The value says whether the index lists anything. */
   const read = (side: Side, which: 'source' | 'cairn', visit?: (file: InventoryFile) => unknown) =>
     readWith(side, new URL(`./${folder}`, bases[which]), pair.planned.from, async (registry) => {
@@ -52,7 +56,8 @@ export async function compareIndexSet(run: VerifyRun, pair: RepositoryPair, fold
         })
         await readWhole(cairn, 'cairn', (file) => {
           const [key, byName] = keysOf(file)
-          return !old.has(byName) && old.add(key) && report('Cairn', file)
+          if (old.has(byName) || !old.add(key)) return
+          return isJoined ? findings.note(JOINED, fileNameOf(file.path)) : report('Cairn', file)
         })
         findings.counts.indexes++
       },

@@ -5,24 +5,21 @@ import { RegistryError } from '../../../../protocol/errors.js'
 import { fileNameOf } from '../../placed-item.js'
 import type { SourceItem } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
-import { urlPath } from './api.js'
 
-/** The packages in a folder without an index are passed on unchanged. */
+/** The index lies beside the packages. Those in a folder without one are passed on unchanged. */
 export async function* withChannelRecords(
   http: SourceHttp,
-  root: string,
   items: AsyncIterable<SourceItem>,
 ): AsyncIterable<SourceItem> {
   const folders = new Map<string, Map<string, SourceItem>>()
   for await (const item of items) {
-    const name = fileNameOf(item.path)
-    const folder = item.path.slice(0, -name.length)
-    if (item.refusal !== undefined) yield item
-    else folders.set(folder, (folders.get(folder) ?? new Map()).set(name, item))
+    const folder = item.location?.slice(0, item.location.lastIndexOf('/') + 1)
+    if (folder === undefined || item.refusal !== undefined) yield item
+    else folders.set(folder, (folders.get(folder) ?? new Map()).set(fileNameOf(item.path), item))
   }
   for (const [folder, files] of folders) {
     try {
-      yield* withRecords(http.bytes(root + urlPath(`${folder}repodata.json`)), files)
+      yield* withRecords(http.bytes(`${folder}repodata.json`), files)
     } catch (error) {
       const isAbsent = error instanceof RegistryError && error.kind === 'missing'
       for (const item of files.values()) yield isAbsent ? item : { ...item, ...unreadFile(error, item.path, item.path) }

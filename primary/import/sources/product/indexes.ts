@@ -51,7 +51,7 @@ export function withIndexFacts(
   root: string,
   items: AsyncIterable<SourceItem>,
 ): AsyncIterable<SourceItem> {
-  if (format === 'conda') return withChannelRecords(http, root, items)
+  if (format === 'conda') return withChannelRecords(http, items)
   const index = INDEXES[format]
   if (!index) return items
   const known = new LRUCache<string, { facts?: PackageFacts; refusal?: string | undefined; bytes: number }>({
