@@ -58,6 +58,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'operating/backup': ['backup', 'recovery'],
   'operating/restore': ['backup restore'],
   'operating/rescue': ['rescue'],
+  'operating/clock': ['log confirm-clock'],
   'operating/signed-log': ['log', 'verify', 'node witness'],
   'moving-in/verify': ['import verify'],
   'moving-in/moving-in': ['import'],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import type { BackupSetup } from '../../primary/backups/settings/setup.js'
+import { PrimaryClock } from '../../primary/database/log/clock.js'
 import type { SigningKeys } from '../../primary/database/log/signing.js'
 import { holdersIn } from '../../primary/database/postgres/holders.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
@@ -792,6 +793,7 @@ async function build({ pool }: TestDatabase) {
     whereabouts: async () => ({ share: 1, silent: 0, places: [], repositories: [] }),
     keys,
     signing: over({}) as SigningKeys,
+    clock: new PrimaryClock(),
     exchange: identity.exchange,
     formats: [files],
     registry,

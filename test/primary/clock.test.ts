@@ -211,6 +211,16 @@ describe('a fleet whose primary had a wrong clock', () => {
     wrongMs = 0
     await start()
     await until(async () => (await statusAtNode(token)) === 404)
-    assert.equal((await health()).alarm, null)
+    const { alarm, log_time } = await health()
+    assert.equal(alarm, null)
+    assert.ok(Math.abs(Date.parse(log_time) - Date.now()) < HOUR)
+  })
+
+  it('an administrator confirms a leap that the node contradicts', async () => {
+    wrongMs = 10 * 60_000
+    assert.equal((await findings()).length, 1)
+    const { time = '' } = await api('POST', '/log/confirm-clock')
+    assert.ok(Date.parse(time) > Date.now() + wrongMs / 2)
+    assert.deepEqual(await findings(), [])
   })
 })

@@ -4,6 +4,7 @@ import type { MetadataState } from '../../../protocol/metadata/state.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import { BaselinePublisher } from './baselines.js'
+import { confirmClockEndpoint } from './clock.endpoints.js'
 import { checkLeaps, leapSentence } from './clock-checks.js'
 
 const REFRESH_MS = 10_000
@@ -20,6 +21,7 @@ async function open(
 
 export const logFeature = feature({
   open,
+  endpoints: [confirmClockEndpoint],
   checks: ({ clock, metadata }) => ({ time: () => checkLeaps(clock, metadata) }),
   impairment: ({ clock }) => (clock.leapMs === 0 ? undefined : leapSentence(clock.leapMs)),
   observe: ({ baselines, clock }, metrics) => {

@@ -44,6 +44,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'imports.verify': 'verify the import $2',
   'job_schedules.update': 'change the schedule of $2',
   'jobs.create': 'start the job {kind}',
+  'log.confirm_clock': 'confirm the time of the clock',
   'log.rotate_key': 'replace the key that signs the log',
   'snapshots.create': 'take the snapshot {created} of $2',
   'members.add': 'add {member} to $2',

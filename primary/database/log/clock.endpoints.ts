@@ -1,0 +1,22 @@
+/** An administrator settles a doubt about the primary's clock (clock.ts). */
+import { z } from 'zod'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { API } from '../../../protocol/api/reads.js'
+import { time } from '../../../protocol/api/shapes.js'
+import type { PrimaryClock } from './clock.js'
+
+export function confirmClockEndpoint({ clock }: { clock: Pick<PrimaryClock, 'confirm' | 'dateMs'> }): ApiEndpoint {
+  return endpoint({
+    name: 'log.confirm_clock',
+    method: 'POST',
+    path: `${API}/log/confirm-clock`,
+    summary:
+      "Confirms that the primary's clock is right after a leap, so that the log takes its time and deletions resume",
+    access: 'administrator',
+    reply: z.object({ time: time.meta({ description: 'The time that was confirmed' }) }),
+    handle: async () => {
+      clock.confirm()
+      return { time: new Date(clock.dateMs()).toISOString() }
+    },
+  })
+}
