@@ -351,7 +351,9 @@ describe('backups at a place', () => {
     assert.ok((await prune()).length > 2)
     const vault = await Vault.open(join(dir, 'place'), [])
     const { manifest } = await vault.backup(next.id)
-    const later = await vault.add({ ...manifest, at: new Date(Date.now() + 8 * 86_400_000).toISOString() })
+    // A backup with a date in the future is placed by its position in the log.
+    const at = new Date(Date.now() + 8 * 86_400_000).toISOString()
+    const later = await vault.add({ ...manifest, at, number: manifest.number + 1 })
     assert.deepEqual(await prune(), [later])
     assert.ok((await count()) < before)
     assert.equal((await run('verify', '--recovery-key-file', 'recovery.key')).code, 0)
