@@ -11,7 +11,6 @@ import { dirname, join } from 'node:path'
 import { commandLine, isAlive } from '../primary/database/postgres/process.js'
 import { RegistryError } from '../protocol/errors.js'
 import type { PrimarySettings } from '../protocol/settings.js'
-import { LOCK_FOLDER, lockFolder } from './folder-lock.js'
 
 export type PartName = 'primary' | 'node'
 
@@ -25,6 +24,7 @@ const LAYOUT = 1
 const RESTORE = 'restore'
 /** `npm start` runs `cairn up` in its own process. */
 const PROGRAM = /\bcairn(\.js)?\b|\bstart\.mjs\b/
+const LOCK_FOLDER = 'lock'
 /** Files that systems create in an empty volume, and those that come before the file `version`. */
 const IGNORED = ['lost+found', '.DS_Store', 'version.new', LOCK_FOLDER]
 const IN_USE = 'data_in_use'
@@ -67,7 +67,9 @@ async function claimData(
     // Earlier versions take no lock, and are known only by their process id.
     await refuseRunning(data)
     refuse(await ownerOf(data))
-    const lock = await lockFolder(data)
+    // Commands that claim nothing do not load LevelDB.
+    const { lockFolder } = await import('./folder-lock.js')
+    const lock = await lockFolder(data, LOCK_FOLDER)
     if (!lock) throw inUse(`Cairn runs on ${data} already, perhaps in another container; end that first`)
     undo.push(lock.release)
     await writePid(pidFileOf(data), data)

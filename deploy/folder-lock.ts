@@ -4,9 +4,9 @@
  */
 import { lchown, mkdir, readdir, realpath, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Level } from 'level'
 import { RegistryError } from '../protocol/errors.js'
 
-export const LOCK_FOLDER = 'lock'
 /** The file that LevelDB locks. It is never removed, since two processes could then lock different files. */
 const LOCKED_FILE = 'LOCK'
 /** LevelDB reports the errors of the system only in words. */
@@ -24,9 +24,9 @@ export interface FolderLock {
 /** The folders that this process has locked. A second attempt would open and close the locked file, which ends the first lock. */
 const held = new Set<string>()
 
-/** undefined: somebody else has the lock. */
-export async function lockFolder(data: string): Promise<FolderLock | undefined> {
-  const folder = join(await realpath(data), LOCK_FOLDER)
+/** `name`: the subfolder for the lock. undefined: somebody else has the lock. */
+export async function lockFolder(data: string, name: string): Promise<FolderLock | undefined> {
+  const folder = join(await realpath(data), name)
   if (held.has(folder)) return undefined
   held.add(folder)
   let lock: FolderLock | undefined
@@ -42,7 +42,6 @@ export async function lockFolder(data: string): Promise<FolderLock | undefined> 
 }
 
 async function openLevel(folder: string): Promise<FolderLock | undefined> {
-  const { Level } = await import('level')
   const level = new Level(folder)
   try {
     await level.open()
