@@ -236,6 +236,8 @@ export class PrimaryLink {
       headers,
       ...(options.body === undefined ? {} : { body: options.body as string }),
       ...(options.signal ? { signal: options.signal } : {}),
+      // undici would close the connection, for fear of servers that send a body all the same.
+      ...(method === 'HEAD' ? { reset: false } : {}),
       ...(isWrite ? { headersTimeout: WRITE_MS } : {}),
       ...(options.idleMs === undefined ? {} : { bodyTimeout: options.idleMs }),
     })

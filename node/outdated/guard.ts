@@ -18,6 +18,7 @@ import type { NodeRemoval } from '../membership/removal.js'
 import type { EntitlementCheck } from '../mesh/serving/blob-server.js'
 import type { Replica } from '../replica/replica.js'
 import type { GapConcern, RecordGaps } from './gaps.js'
+import { isSameFile } from './same-file.js'
 
 export interface OutdatedGuardParts {
   gaps: Pick<RecordGaps, 'isAny' | 'isInLog' | 'isUndecided' | 'reason'>
@@ -121,6 +122,7 @@ export class OutdatedGuard implements OutdatedRecords {
     const { format, repositories = [] } = outline
     const primary: Answer = (asked) => forward(asked, format !== undefined)
     try {
+      if (repositories.length > 0 && (await isSameFile(request, primary, here))) return await here(request)
       if (!repositories.some(hasPending)) return await primary(request)
     } catch (error) {
       if (!isRead(request) || !(error instanceof RegistryError) || error.kind !== 'unavailable') throw error

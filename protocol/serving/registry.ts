@@ -190,7 +190,7 @@ export class Registry {
     const named = address ? this.#resolver.formatNamedBy(address) : this.#roots.formatAt(request.path)
     if (!found && !named) return undefined
     // The address is resolved again, since the records may have changed while the request waited.
-    const here = async () => this.#route(request) ?? nothingHere()
+    const here = async (asked: HttpRequest) => this.#route(asked) ?? nothingHere()
     const answer = async () => outdated.answer(request, this.#outline(request, address, named), here)
     return answer().catch((error: unknown) => this.#refuse(error, request, named))
   }

@@ -106,6 +106,8 @@ describe('a node that is outdated', () => {
       status('/ready'),
     ])
     assert.deepEqual(statuses, [401, 401, 401, 401, 404, 200, 503, 503, 503, 200, 503])
+    const allowed = await fetch(url(FILE), { headers: { authorization: fleet.admin } })
+    assert.deepEqual([allowed.headers.get('x-cairn-source'), await allowed.text()], ['cache', 'bytes'])
     assert.match(String((await health()).outdated), /^this node is \d+ changes behind$/)
     line.release()
     await until(async () => (await status('/ready')) === 200)
