@@ -19,7 +19,7 @@ export async function inOtherMember(call: RouteCall<unknown>, name: string, path
       // The name may be private, so an upstream is asked only if it has served a file of the image before.
       const isKnown = (await member.files({ prefix: `${name}/`, limit: 1 })).length > 0
       const file = isKnown ? await member.file(path) : undefined
-      if (file) return await member.open(file)
+      if (file && !(await call.hidesPart(member, file))) return await member.open(file)
     } catch (error) {
       // The client is told to push the file, which it does when the next probe fails in the same way.
       if (!(error instanceof RegistryError)) throw error

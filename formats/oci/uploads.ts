@@ -61,7 +61,7 @@ async function inOtherImages(call: ImageCall, digest: string): Promise<RecordedF
       name !== undefined && call.may('read', blobPath(name, digest))
         ? await repository.file(blobPath(name, digest))
         : undefined
-    if (file) return file
+    if (file && !(await call.hidesPart(repository, file))) return file
   }
   return undefined
 }
@@ -75,7 +75,9 @@ async function mountedFrom(call: ImageCall, digest: string, from: string): Promi
     ? [call.repository.key, from.slice(before.length)]
     : [from.slice(0, slash), from.slice(slash + 1)]
   try {
-    return await call.elsewhere(key, blobPath(name, digest))?.file(blobPath(name, digest))
+    const source = call.elsewhere(key, blobPath(name, digest))
+    const file = await source?.file(blobPath(name, digest))
+    return source && file && !(await call.hidesPart(source, file)) ? file : undefined
   } catch (error) {
     // The layer is withheld there. The client uploads it instead, if it has the bytes.
     if (error instanceof RegistryError && error.kind === 'forbidden') return undefined

@@ -2,8 +2,10 @@
  * Reads one file, or the files that a principal may see, searching only below prefixes where there can be some. A cursor is the path of the
  * last file that was shown.
  */
+import { hidesLoosePart } from '../access/loose-parts.js'
 import { prefixesToSearch } from '../access/path.js'
 import { RegistryError } from '../errors.js'
+import type { Principal } from '../ports.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 
@@ -62,6 +64,18 @@ export async function visibleFiles(
 export async function requireFile(repository: Repository, path: string): Promise<FileRecord> {
   const file = await repository.file(path)
   if (!file) throw noFile(repository.key, path)
+  return file
+}
+
+/** `requireFile` for a client that is to get the file's bytes. */
+export async function requireDownload(
+  reads: Parameters<typeof hidesLoosePart>[0],
+  principal: Principal,
+  repository: Repository,
+  path: string,
+): Promise<FileRecord> {
+  const file = await requireFile(repository, path)
+  if (await hidesLoosePart(reads, principal, repository, file)) throw noFile(repository.key, path)
   return file
 }
 

@@ -12,7 +12,7 @@ import { pace } from '../reading/pace.js'
 import { clientOf } from '../reading/reader.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
-import { requireFile } from './artifacts.js'
+import { requireDownload } from './artifacts.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { after, limit } from './page.js'
 import type { ReadOptions } from './read-options.js'
@@ -29,7 +29,7 @@ export const contentsQuery = z.strictObject({
   limit,
 })
 
-export function contentsEndpoint({ open, contents }: ReadOptions): ApiEndpoint {
+export function contentsEndpoint({ gate, formats, open, contents }: ReadOptions): ApiEndpoint {
   return endpoint({
     name: 'contents.get',
     method: 'GET',
@@ -40,7 +40,7 @@ export function contentsEndpoint({ open, contents }: ReadOptions): ApiEndpoint {
     reply: contentsShape,
     handle: async ({ repository, principal, params: { path }, query, request }) => {
       const opened = open(repository, principal)
-      const record = await requireFile(opened, path)
+      const record = await requireDownload({ gate, formats }, principal, opened, path)
       const file = archiveOf(opened, record, clientOf(request, principal).client)
       return contentsOf(contents, { ...file, path, size: record.size }, query, request.signal)
     },

@@ -14,7 +14,7 @@ import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { accessEndpoints } from './access.js'
 import { advisoryReads } from './advisories.js'
-import { requireFile, visibleFiles } from './artifacts.js'
+import { requireDownload, requireFile, visibleFiles } from './artifacts.js'
 import { compareEndpoint } from './compare.js'
 import { contentsEndpoint } from './contents.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
@@ -137,7 +137,7 @@ function repositoryReads(reads: ReadOptions): ApiEndpoint[] {
   ]
 }
 
-function artifactReads({ gate, open, file: fileReply, downloads }: ReadOptions): ApiEndpoint[] {
+function artifactReads({ gate, formats, open, file: fileReply, downloads }: ReadOptions): ApiEndpoint[] {
   return [
     endpoint({
       name: 'artifacts.list',
@@ -183,7 +183,12 @@ function artifactReads({ gate, open, file: fileReply, downloads }: ReadOptions):
       reply: 'raw',
       handle: async ({ repository, principal, params, request }) => {
         const opened = open(repository, principal)
-        return fileReply(opened, await requireFile(opened, params.path), request, principal)
+        return fileReply(
+          opened,
+          await requireDownload({ gate, formats }, principal, opened, params.path),
+          request,
+          principal,
+        )
       },
     }),
   ]

@@ -87,6 +87,8 @@ export interface RouteCall<P = Record<string, string>> {
   addressed(path: string): Repository | undefined
   /** The repositories of a format that the principal may know of, for links to them. */
   readable(format: string): ReadableRepository[]
+  /** Whether a file of that repository is a part that no version has, and which only its publishers get. `send` checks this by itself. */
+  hidesPart(repository: Repository, file: FileRecord): Promise<boolean>
   /** A file with this digest in any repository of this format where the principal may read it. Only for write routes. */
   copyOf(digest: Digest): Promise<RecordedFile | undefined>
   /**

@@ -3,6 +3,7 @@
 import type { Accounts } from '../access/accounts.js'
 import { folderOfPackage, type GuardParts, guardedTarget, touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
+import { hidesLoosePart, looseIn, mayBeLoose, maySeeLoose } from '../access/loose-parts.js'
 import { requireAccess } from '../access/refusal.js'
 import type { SignedUrls } from '../access/signed-urls.js'
 import type { RepositoryAudit } from '../advisories/audit.js'
@@ -208,9 +209,14 @@ export class RepositoryCall implements RouteCall {
       // Looks the file up as a listing would: blocked files are not copied, and no origin is asked.
       const page = { prefix: path, limit: 1 }
       const [file] = this.#reads(record, path) ? await this.#parts.repository(record).files(page) : []
-      if (file?.path === path && file.digest === digest) return file
+      if (!record || file?.path !== path || file.digest !== digest) continue
+      if (!(await this.hidesPart(this.#parts.repository(record), file))) return file
     }
     return undefined
+  }
+
+  hidesPart(repository: Repository, file: FileRecord): Promise<boolean> {
+    return hidesLoosePart({ gate: this.#parts.access, formats: [this.#format] }, this.principal, repository, file)
   }
 
   /** The paths at which this repository records the digest. Access is not checked. */
@@ -308,6 +314,12 @@ export class RepositoryCall implements RouteCall {
     if (found === undefined) return undefined
     const file = 'digest' in found ? found : await (needsEnd(found, request) ? found.done : found.begun())
     if (file) {
+      const loose = mayBeLoose(this.#format, file) ? await looseIn(this.#format, repository, file) : undefined
+      if (loose?.length) {
+        // Neither a proxy nor this machine may repeat the reply for somebody else.
+        const isSeen = maySeeLoose(this.#parts.access, this.principal, loose, file.path)
+        return isSeen ? fileReply({ ...this.#sending, isPublic: false }, file, headers?.(file)) : undefined
+      }
       const reply = await this.file(file, headers?.(file))
       if (this.#parts.isToBeRepeated) this.#remember(reply, file, number)
       return this.#aged(reply, path)
