@@ -84,7 +84,10 @@ async function run(): Promise<boolean> {
   }
   const reports = await runTests()
   const isPassed = summarize(reports)
-  if (stop.signal.aborted) return false
+  if (stop.signal.aborted) {
+    print(`The run was stopped after ${reports.length} of ${files.length} test files.`)
+    return false
+  }
   const passed = reports.filter(({ failures }) => failures.length === 0)
   if (values.record) record(Object.fromEntries(passed.map(({ file, seconds }) => [file, seconds])), known)
   if (!isWhole) return isPassed
