@@ -29,12 +29,16 @@ export async function versionDetails(
     files.map(({ path }) => path).filter((path) => view.maySeeMetadata(path))
   const countedOf = ({ record }: ShownVersion) =>
     seen([...record.files, ...cached.filter(({ version }) => version === record.version)])
+  // Assessing a large data set reads its whole list of files, which a page cannot do for each commit. Its own page has the assessment.
+  const hasTrees = view.format?.parts?.composition?.treeOf !== undefined
+  const assessed = versions.filter(({ isAbridged }) => !(hasTrees && isAbridged))
   const [counts, assessments] = await Promise.all([
     reads.packageUses?.ofFiles(countingScopes(reads, view, principal), versions.flatMap(countedOf)),
-    reads.listedFindings?.ofVersions(view, versions, principal),
+    reads.listedFindings?.ofVersions(view, assessed, principal),
   ])
   const details: VersionDetails[] = []
-  for (const [i, version] of versions.entries()) {
+  for (const version of versions) {
+    const assessment = assessments?.[assessed.indexOf(version)]
     const { record, label, refusal } = version
     const files = seen(record.files)
     const [guide] =
@@ -44,7 +48,7 @@ export async function versionDetails(
       // One installation may fetch several files of a version, so the most wanted file counts.
       downloads: counts ? Math.max(0, ...countedOf(version).map((path) => counts.get(path) ?? 0)) : null,
       install: (!refusal && guide?.install?.code) || null,
-      ...(assessments?.[i] && { assessment: assessments[i] }),
+      ...(assessment && { assessment }),
     })
   }
   return details

@@ -1,6 +1,8 @@
 /** Creates proofs from a log on this machine: the primary's own log, or a node's copy. */
 import { RegistryError } from '../errors.js'
 import type { Metadata } from '../ports.js'
+import type { Change } from '../records/changes.js'
+import { Memo } from '../runtime/memo.js'
 import { ProofBundle } from './bundle.js'
 import { verifierKey } from './checkpoint.js'
 import { witnessKey, witnessOf } from './cosignature.js'
@@ -41,8 +43,15 @@ export interface ProverOptions {
   witnessed?: () => { number: number; note: string } | undefined
 }
 
+type ChangeOrigin = Pick<Change, 'by' | 'at' | 'lease'>
+
+/** In bytes: an entry whose origin is remembered, and that origin. */
+const [LARGE_ENTRY, ORIGIN_BYTES] = [64 * 1024, 200]
+
 export class Prover {
   readonly #options: ProverOptions
+  /** A list of versions asks for the author of each, and the entry of a data set's commit has megabytes. */
+  readonly #origins = new WeakMap<LogTree, Memo<ChangeOrigin>>()
 
   constructor(options: ProverOptions) {
     this.#options = options
@@ -115,12 +124,26 @@ export class Prover {
 
   /** Finds out who made a change, and when; undefined if its entry is not here. `node`: name of the node that accepted it under a lease. */
   async authorOf(number: number): Promise<{ by: string; at: string; node: string | undefined } | undefined> {
-    const { log, metadata } = this.#options
-    const entry = await log.entry(number)
-    if (!entry) return undefined
-    const { by, at, lease } = decodeChange(entry.body)
+    const { metadata } = this.#options
+    const origin = await this.#originOf(number)
+    if (!origin) return undefined
+    const { by, at, lease } = origin
     const of = lease && metadata.accessAll('lease').find(({ id }) => id === lease.id)
     return { by, at, node: of && metadata.accessAll('node').find(({ id }) => id === of.node)?.name }
+  }
+
+  async #originOf(number: number): Promise<ChangeOrigin | undefined> {
+    const { log, metadata } = this.#options
+    const origins = this.#origins.get(log.tree) ?? new Memo<ChangeOrigin>(ORIGIN_BYTES)
+    this.#origins.set(log.tree, origins)
+    const key = `${metadata.head.epoch} ${number}`
+    const known = origins.get(key)
+    const entry = known ? undefined : await log.entry(number)
+    if (!entry) return known
+    const { by, at, lease } = decodeChange(entry.body)
+    const origin = { by, at, ...(lease && { lease }) }
+    if (entry.body.length > LARGE_ENTRY) origins.set(key, origin)
+    return origin
   }
 
   async #proved(number: number | undefined, length: number): Promise<IncludedEntry | undefined> {

@@ -62,6 +62,8 @@ ${timeline(context, name, page.items, known)}${pager(path, { tab: 'history', ver
 
 /** The last few lines, beside the README. */
 export async function recentHistory(context: PageContext, { version, newest }: OpenPackage): Promise<Content> {
+  // Each entry in the log repeats all files of its version, so the history of a large data set is left to its tab.
+  if (version.files_next !== undefined) return undefined
   const { repository, package: name } = version
   const wanted = { package: name, limit: RECENT }
   const page = await context.rest.find(api`/repositories/${repository}/package/history`, historyList, wanted)
