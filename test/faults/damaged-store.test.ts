@@ -1,8 +1,10 @@
 /** A primary whose packs are cut or gone says so, repairs them from nodes and backups, and calls no backup whole that lacks their files. */
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
 import { readdir, rename, rm, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { PACKED_BYTES } from '../../protocol/blobs/layout.js'
 import { isPackName } from '../../protocol/blobs/packs/pack.js'
 import { cairn } from '../deploy/scripted.js'
 import { sha256 } from '../support/book.js'
@@ -53,8 +55,8 @@ describe('a primary with a damaged store', () => {
   }
   const newestPack = async (): Promise<string> =>
     (await readdir(join(store, 'packs'))).filter(isPackName).sort().at(-1) ?? assert.fail()
-  const runJob = async (kind: string): Promise<EndedJob> => {
-    const { id } = (await fleet.api('POST', '/api/v1/jobs', { kind })) as { id: string }
+  const runJob = async (kind: string, input: object = {}): Promise<EndedJob> => {
+    const { id } = (await fleet.api('POST', '/api/v1/jobs', { kind, input })) as { id: string }
     const job = async () => (await fleet.api('GET', `/api/v1/jobs/${id}`)) as EndedJob
     await until(async () => ['done', 'failed'].includes((await job()).state))
     return job()
@@ -110,6 +112,51 @@ describe('a primary with a damaged store', () => {
     assert.match((await run('doctor', '--url', fleet.primaryUrl)).out, /old, and lacks published files: 1/)
     await send('PUT', 'frozen')
     assert.deepEqual([(await runJob('backup')).error, (await runJob('backup-verify')).error], [null, null])
+  })
+
+  it('misses the files that a snapshot keeps of a deleted repository, and none of its other files', async () => {
+    // Blobs of this size are files of their own, so they can be lost without the rows of the snapshot.
+    const large = (path: string): Buffer => Buffer.alloc(PACKED_BYTES + 1, `${path};`)
+    const put = async (key: string, path: string): Promise<void> => {
+      const request = { method: 'PUT', headers: { authorization: fleet.admin }, body: large(path) }
+      assert.equal((await fetch(`${fleet.primaryUrl}/repository/${key}/${path}`, request)).status, 201)
+    }
+    await fleet.api('POST', '/api/v1/repositories', { key: 'old', format: 'generic' })
+    await put('old', 'kept')
+    assert.equal((await run('repo', 'snapshot', 'old', 'april')).code, 0)
+    await put('old', 'freed')
+    await fleet.api('DELETE', '/api/v1/repositories/old')
+    await restart(async () => {
+      for (const path of ['kept', 'freed']) await loseBlob(store, sha256(large(path)))
+    })
+    assert.match(String((await runJob('backup')).error), /had lost: april\/kept\./)
+    const { code, out, err } = await run('storage', 'check')
+    assert.equal(code, 7, out + err)
+    assert.match(out, /^april: kept .* is missing; no node is connected$/m)
+    assert.doesNotMatch(out, /freed|not published here/)
+    for (const path of ['kept', 'freed']) await put('files', path)
+    assert.deepEqual([(await runJob('storage-check')).error, (await runJob('backup')).error], [null, null])
+  })
+
+  it('raises no alarm at the start for a check that failed before it read a file', async () => {
+    assert.match(String((await runJob('storage-check', { opener: randomUUID() })).error), /recovery key is not kept/)
+    await restart()
+    assert.equal(await isAlarmed(), false)
+  })
+
+  it('fails a backup that lacks an index of a snapshot, which only its source can build again', async () => {
+    await fleet.api('POST', '/api/v1/repositories', { key: 'rpms', format: 'rpm' })
+    assert.equal((await run('repo', 'snapshot', 'rpms', 'may')).code, 0)
+    const index = await fetch(`${fleet.primaryUrl}/repository/may/repodata/repomd.xml`, {
+      headers: { authorization: fleet.admin },
+    })
+    const body = Buffer.from(await index.arrayBuffer())
+    await loseBlob(store, sha256(body))
+    assert.match(String((await runJob('backup')).error), /had lost: may\/repodata\/repomd\.xml\./)
+    const request = { method: 'PUT', headers: { authorization: fleet.admin }, body }
+    assert.equal((await fetch(`${fleet.primaryUrl}/repository/files/index`, request)).status, 201)
+    assert.equal((await runJob('backup')).error, null)
+    await fleet.api('DELETE', '/api/v1/repositories/may')
   })
 
   it('notices a store that is gone as a whole, and backs up every file that it had to leave out', async () => {

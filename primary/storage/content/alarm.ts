@@ -13,7 +13,7 @@ export const CHECK_REMEDY = 'Run `cairn storage check`, which names the files an
 const MOST_LOST = 10_000
 
 export class StoreAlarm {
-  /** Whether the last check of all files has failed. */
+  /** Whether the last check of all files has found lost ones. */
   hasFailedCheck = false
   readonly #disk: AlarmDisk
   readonly #lost = new Set<Digest>()

@@ -13,10 +13,11 @@ import { OWNER } from '../s3/keys.js'
 import { bucketLocation } from '../s3/location.js'
 import { CHECK_REMEDY, type StoreAlarm } from './alarm.js'
 import { DISK, placeName, readPlace } from './place.js'
-import { CHECK_JOBS } from './store-check.js'
+import { CHECK_JOBS, isFinding } from './store-check.js'
 
 const REPAIR_BUCKET = 'Check the S3 service, the AWS_* credentials and CAIRN_STORAGE_ALLOW'
 const NAMED_PACKS = 10
+const RECENT_CHECKS = 100
 
 /** `problem`: what `/ready` has found. */
 export async function checkContent(storage: PrimaryStorage, problem: string | undefined): Promise<Diagnosis[]> {
@@ -27,7 +28,17 @@ export async function checkContent(storage: PrimaryStorage, problem: string | un
 
 /** The check of all files that has ended last. */
 export async function lastCheck(jobs: Pick<Jobs, 'lastRuns'>): Promise<JobRecord | undefined> {
-  const checks = (await jobs.lastRuns()).filter(({ kind }) => CHECK_JOBS.includes(kind))
+  return endedLast((await jobs.lastRuns()).filter(({ kind }) => CHECK_JOBS.includes(kind)))
+}
+
+/** Whether the last check that came to a result has found lost files. A check that failed for another reason says nothing about them. */
+export async function hasFoundLosses(jobs: Pick<Jobs, 'list'>): Promise<boolean> {
+  const checks = (await Promise.all(CHECK_JOBS.map((kind) => jobs.list({ kind, limit: RECENT_CHECKS })))).flat()
+  const complete = checks.filter(({ state, error }) => state === 'done' || (state === 'failed' && isFinding(error)))
+  return endedLast(complete)?.state === 'failed'
+}
+
+function endedLast(checks: readonly JobRecord[]): JobRecord | undefined {
   return checks.toSorted((a, b) => Date.parse(a.endedAt ?? '') - Date.parse(b.endedAt ?? '')).at(-1)
 }
 

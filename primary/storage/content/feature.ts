@@ -5,7 +5,7 @@ import { readiness } from '../../database/postgres/readiness.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../open.js'
-import { checkContent, checkUnopenedBucket, lastCheck } from './checks.js'
+import { checkContent, checkUnopenedBucket, hasFoundLosses } from './checks.js'
 import { LostBlobs } from './lost-blobs.js'
 import { moveJob } from './move-job.js'
 import { DISK, readPlace } from './place.js'
@@ -29,7 +29,7 @@ async function open({ storage, jobs, declared, log }: ProcessParts & { storage: 
 export const contentFeature = feature({
   open,
   start: async ({ storage, jobs }) => {
-    storage.content.alarm.hasFailedCheck = (await lastCheck(jobs))?.state === 'failed'
+    storage.content.alarm.hasFailedCheck = await hasFoundLosses(jobs)
   },
   observe: ({ storage, contentProblem }, metrics) => {
     metrics.gauge('cairn_content_store_up', 'Whether the place with the files answers (1), or not (0).', async () =>

@@ -32,15 +32,22 @@ const PAGE = 10_000
 const COLUMNS = `digest, name as path, value::json ->> 'size' as size, value::json ->> 'package' as owner`
 const VISIBLE = `kind = 'file' and digest = any($1) and value::json ->> 'removedAt' is null`
 const CURRENT = `select scope, ${COLUMNS} from record where ${VISIBLE} and until is null order by scope, name`
-/** A snapshot has the files that its source had when the snapshot was recorded. Its own rows are a blob, which may be among the lost. */
+/**
+ * A snapshot has the files that its source had when the snapshot was recorded. Its own rows are a blob, which may be among the lost. A file
+ * that the source still offers is named only there, unless it belongs to an index set, which a snapshot cannot build again.
+ */
 const FROZEN = `
-  select taken.own as scope, ${COLUMNS} from record
-  join (select value::json ->> 'scope' as own, value::json #>> '{snapshot,source,scope}' as source, min(since) as at
-        from record where kind = 'repository' and value::json ->> 'scope' = any($2) group by 1, 2) as taken
-    on scope = taken.source and since <= taken.at and until > taken.at
-  where ${VISIBLE} and until is not null order by 1, name`
+  with taken as (
+    select value::json ->> 'scope' as own, value::json #>> '{snapshot,source,scope}' as source, min(since) as at
+    from record where kind = 'repository' and value::json ->> 'scope' = any($2) group by 1, 2)
+  select taken.own as scope, ${COLUMNS} from record join taken on scope = taken.source and since <= taken.at
+  where ${VISIBLE} and until is not null and until > taken.at
+  union all
+  select taken.own as scope, ${COLUMNS} from record join taken on scope = taken.source and since <= taken.at
+  where ${VISIBLE} and until is null and (taken.source <> all($3) or value::json ->> 'package' like '%/')
+  order by scope, path`
 
-/** The visible files of all repositories that have one of these blobs. */
+/** The visible files of all repositories, deleted ones too, that have one of these blobs. */
 export async function placesOf(database: Queryable, digests: readonly Digest[]): Promise<FilePlace[]> {
   return (await database.query<FilePlace>(CURRENT, [digests])).rows
 }
@@ -51,15 +58,16 @@ export async function publishedAmong(
   digests: readonly Digest[],
 ): Promise<PublishedFile[]> {
   const snapshots = metadata.repositories().filter(({ type, snapshot }) => type === 'local' && snapshot)
+  const existing = metadata.repositories().map(({ scope }) => scope)
   const files: PublishedFile[] = []
   for (let at = 0; at < digests.length; at += PAGE) {
     const page = digests.slice(at, at + PAGE)
-    const values = [page, snapshots.map(({ scope }) => scope)]
+    const values = [page, snapshots.map(({ scope }) => scope), existing]
     const frozen =
       snapshots.length > 0 ? await database.query<FilePlace>({ text: FROZEN, values, ...LONG_QUERY }) : undefined
     for (const { digest, scope, path, size, owner } of [...(await placesOf(database, page)), ...(frozen?.rows ?? [])]) {
       const record = metadata.scope(scope)
-      if (record?.type === 'local' && !isIndexSet(owner))
+      if (record?.type === 'local' && (record.snapshot || !isIndexSet(owner)))
         files.push({ repository: record.key, path, digest, size: Number(size) })
     }
   }

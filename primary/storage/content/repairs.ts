@@ -6,6 +6,7 @@ import type { PlacedBlob } from '../../../protocol/blobs/scrub.js'
 import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
+import { FLEET } from '../../../protocol/records/changes.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { RunningJob } from '../../jobs/job.js'
@@ -65,10 +66,13 @@ export class Repairs {
   async repair(blobs: readonly FaultyBlob[]): Promise<void> {
     if (blobs.length === 0) return
     const digests = blobs.map(({ stored }) => stored.digest)
-    const places = await placesOf(this.#parts.pool, digests)
+    const places = (await placesOf(this.#parts.pool, digests)).filter(({ scope }) => this.#exists(scope))
     const repairs = blobs.map((blob) => {
-      const own = places.filter(({ digest }) => digest === blob.stored.digest)
-      const repair = () => this.#repair(blob, own.length > 0 ? own : [placeOf(blob)])
+      const own: NamedPlace[] = places.filter(({ digest }) => digest === blob.stored.digest)
+      // Snapshots and reviews hold blobs without a record of a file.
+      const isAnotherPlace = this.#exists(blob.scope) && !own.some(({ scope }) => scope === blob.scope)
+      if (isAnotherPlace || own.length === 0) own.push(placeOf(blob))
+      const repair = () => this.#repair(blob, own)
       return blob.stored.size > PACKED_BYTES ? this.#large.run(repair) : repair()
     })
     await Promise.allSettled(repairs)
@@ -89,10 +93,17 @@ export class Repairs {
     }
   }
 
+  /** The records of files outlast their repository. */
+  #exists(scope: string): boolean {
+    return scope === FLEET || this.#parts.metadata.scope(scope) !== undefined
+  }
+
   async #repair(blob: FaultyBlob, places: readonly NamedPlace[]): Promise<void> {
     const { metadata, alarm } = this.#parts
     const { stored, pack, error } = blob
     const fault = faultOf(error)
+    // Garbage collection frees the files of deleted repositories. A snapshot that keeps one has it checked under its own scope.
+    if (fault === 'missing' && !places.some(({ scope }) => this.#exists(scope))) return
     const types = places.map(({ scope }) => metadata.scope(scope)?.type)
     // A file of an upstream may have been evicted, and is fetched again when somebody wants it.
     if (fault === 'missing' && pack === undefined && types.every((type) => type === 'remote')) return

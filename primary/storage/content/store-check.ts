@@ -26,6 +26,11 @@ const REPAIRED_AT_ONCE = 128
 /** The job's position does not move while faulty blobs wait, so they wait for at most this many others. */
 const MOST_WAITED = 2000
 
+/** Whether the error of a failed check is one that `checkStore` throws for lost files. A job keeps only the message. */
+export function isFinding(error: string | undefined): boolean {
+  return / files could not be (repaired|read)$/.test(error ?? '')
+}
+
 /** Throws `corrupt` if a file is lost. */
 export async function checkStore(parts: StoreCheckParts, job: RunningJob): Promise<JobData> {
   const { alarm } = parts
