@@ -104,8 +104,11 @@ async function requestReports(
   }
   // The upstreams are consulted in the order of the members.
   const asked: Promise<JsonObject | undefined>[] = []
-  const answers = await AuditAnswers.of(call, names, (...given) => {
-    const report = request(...given)
+  // A lookup reaches the upstreams, too, so it is only for names that one of them was told.
+  const disclosed = new Set<string>()
+  const answers = await AuditAnswers.of(call, names, (ask, told, mayRead, withheld) => {
+    for (const name of told) disclosed.add(name)
+    const report = request(ask, told, mayRead, withheld)
     asked.push(report)
     return report
   })
@@ -117,7 +120,7 @@ async function requestReports(
       reports.findLastIndex((report) => report !== undefined),
     )
     .includes(undefined)
-  const isOutdated = isAnyHidden && (await lookUpOrigins(call.repository, names, call.request.signal))
+  const isOutdated = isAnyHidden && (await lookUpOrigins(call.repository, [...disclosed], call.request.signal))
   return isOutdated ? AuditAnswers.of(call, names, request) : answers
 }
 

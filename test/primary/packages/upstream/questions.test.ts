@@ -73,6 +73,17 @@ describe('queries that only an upstream can answer', () => {
     assert.match(await reply.text(), /no upstream could be asked about tool: nothing was audited/)
   })
 
+  it('an audit does not look up the name of a local repository that is no member', async () => {
+    await fleet.repository('vendor', 'npm', { type: 'remote', upstream: `${upstream.url}vendor/` })
+    await fleet.repository('both', 'npm', { type: 'virtual', members: ['vendor', 'remote'] })
+    await publishOwn('secret')
+    upstream.answer(BULK, replying({}))
+    const reply = await post(BULK, { left: ['1.0.0'], secret: ['1.0.0'] }, { key: 'both' })
+    assert.match(reply.headers.get('npm-notice') ?? '', /about secret, so this audit is incomplete/)
+    assert.ok(upstream.count('/vendor/left') > 0)
+    assert.doesNotMatch(JSON.stringify([told, upstream.asked.map(({ path }) => path)]), /secret/)
+  })
+
   it('an audit does not tell the upstream the names of hosted packages and reserved names', async () => {
     const rules = {
       cooldownDays: 0,
