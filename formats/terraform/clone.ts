@@ -49,5 +49,10 @@ function exportRuleIn(line: string, folder: string): string | undefined {
 function isHarmless(pattern: string): boolean {
   if (CONFIGURATION.test(pattern)) return false
   const steps = pattern.split('/').filter((step) => step !== '' && step !== '.')
-  return steps.some((step) => ASIDE.test(step)) || NOT_READ.test(steps.at(-1) ?? '')
+  return isAside(pattern) || NOT_READ.test(steps.at(-1) ?? '')
+}
+
+/** Whether a path belongs to tests, examples, documentation or hidden files. */
+export function isAside(path: string): boolean {
+  return path.split('/').some((step) => ASIDE.test(step))
 }

@@ -2,11 +2,13 @@
  * The entries of an archive as a file system would hold them, and the names that each file has once every link is replaced by a copy of its
  * target. Links are followed step by step, as POSIX does it. All methods throw `invalid` or `too_large`.
  */
+import { RegistryError } from '../../protocol/errors.js'
 import { Budget } from '../../protocol/reading/budget.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { brokenArchive } from '../archive/tar-header.js'
 import { quoted } from '../text/quoted.js'
-import { isConfiguration } from './name.js'
+import { isAside } from './clone.js'
+import { isConfiguration, lastSegment } from './name.js'
 
 export interface ResolvedNames {
   /** The names of each file, by its position in the archive. */
@@ -90,10 +92,11 @@ export class LinkTree {
         this.#budget.spend('entries')
         this.#budget.spend('characters in names', path.length)
         if (Buffer.byteLength(path) > LONGEST_NAME) throw brokenArchive('has links that make a name too long')
-        const node = child.kind === 'link' ? this.#follow(child, folder, root, { hops: 0 }) : child
+        const node = child.kind === 'link' ? this.#target(child, folder, root, path) : child
         if (node?.kind === 'file') this.#name(names, node, path)
-        else if (node && open.has(node)) throw loop(path)
-        else if (node) await visit(node, `${path}/`)
+        else if (node && open.has(node)) {
+          if (!isDispensable(path)) throw loop(path)
+        } else if (node) await visit(node, `${path}/`)
         // Nothing can be read through a dangling link, so it is left out. But clients fail at one that they have to read.
         else if (isConfiguration(name)) throw dangling(path)
       }
@@ -113,6 +116,16 @@ export class LinkTree {
       throw brokenArchive(`has a link to a file of more than ${LINKED_FILE_BYTES / MIB} MiB: ${quoted(path)}`)
     this.#budget.spend('copied bytes', size)
     others.push(path)
+  }
+
+  /** `path`: the link's name in the result. undefined: the link dangles, or is dispensable and cannot be followed. */
+  #target(link: TreeLink, folder: TreeFolder, root: TreeFolder, path: string): TreeFile | TreeFolder | undefined {
+    try {
+      return this.#follow(link, folder, root, { hops: 0 })
+    } catch (error) {
+      if (error instanceof RegistryError && error.kind === 'invalid' && isDispensable(path)) return undefined
+      throw error
+    }
   }
 
   /** `folder` contains the link. undefined: the link dangles. */
@@ -187,6 +200,11 @@ export class LinkTree {
 
 function stepsOf(path: string): string[] {
   return path.split('/').filter((step) => step !== '' && step !== '.')
+}
+
+/** Clients do not read such a link when they use the module. Tests and examples often have one that leads back to the top. */
+function isDispensable(path: string): boolean {
+  return isAside(path) && !isConfiguration(lastSegment(path))
 }
 
 function isLeftOver(name: string, { kind }: TreeNode): boolean {

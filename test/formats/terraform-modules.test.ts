@@ -48,6 +48,7 @@ const DOUBLING = Array.from({ length: 30 }, (_, i) =>
 const MANY = Array.from({ length: 300 }, (_, i) => link(`copy${i}`, 'large'))
 const REFUSED: [what: string, entries: Entry[], reason: RegExp][] = [
   ['a link that leaves it', [link('a.tf', '../../b.tf')], /link that leads out/],
+  ['a .tf file of an example that leaves it', [link('examples/a.tf', '../../../b.tf')], /link that leads out/],
   ['an absolute link', [link('a', '/etc')], /link that leads out/],
   ['a link that leaves it through another one', [link('a/b/up', '../..'), link('a/b/c', 'up/../x')], /link that leads/],
   ['links in a circle', [link('a', 'b'), link('b', 'a')], /link that leads in a circle/],
@@ -133,6 +134,15 @@ describe('Terraform modules', () => {
     assert.deepEqual((await installed('own', 'acme/hard/aws')).files, files)
     await upload('acme/run/aws', zip([{ name: 'top/main.tf' }, { name: 'top/run', mode: 0o100755 }]))
     assert.deepEqual(Object.keys((await installed('own', 'acme/run/aws')).files), ['main.tf', 'run*'])
+  })
+
+  it('looping and escaping links among tests, examples, documentation and hidden files are left out', async () => {
+    const looping = [file('main.tf'), link('test/fixtures/module', '../..'), link('examples/self', 'self')]
+    const all = wrapped([...looping, link('docs/logo.png', '/home/ann/logo.png'), link('.config', '../../shared')])
+    assert.equal((await upload('acme/looping/aws', tgz(wrapped(looping)))).status, 201)
+    assert.equal((await upload('acme/escaping/aws', zipped(all))).status, 201)
+    for (const name of [offer(tgz(all)), 'acme/looping/aws', 'acme/escaping/aws'])
+      assert.deepEqual((await installed('all', name)).files, { 'main.tf': 'main.tf' }, name)
   })
 
   for (const [what, entries, reason] of REFUSED)
