@@ -19,14 +19,20 @@ interface ExtraKind {
   type: string
   /** Must match the beginning of the file. */
   beginning: RegExp
+  /** Must match the end of the file. Default: a file that is cut short cannot be told from a whole one. */
+  ending?: RegExp
 }
 
-const KINDS: ReadonlyMap<string, ExtraKind> = new Map([
+const KINDS: ReadonlyMap<string, ExtraKind> = new Map<string, ExtraKind>([
   ['comps.xml', { type: 'group', beginning: /<comps[\s>/]/ }],
   ['modules.yaml', { type: 'modules', beginning: /^document:\s*["']?modulemd/m }],
-  ['updateinfo.xml', { type: 'updateinfo', beginning: /<updates[\s>/]/ }],
+  [
+    'updateinfo.xml',
+    { type: 'updateinfo', beginning: /<updates[\s>/]/, ending: /<\/updates\s*>|<updates(?:\s[^<>]*)?\/>/ },
+  ],
 ])
 const BEGINNING_BYTES = 16 * 1024
+const ENDING_BYTES = 16 * 1024
 const LIMIT = 256 * 1024 * 1024
 
 /** The path of the current file with this name, if somebody uploaded one. */
@@ -90,13 +96,14 @@ export function readExtras(list: string): (RepomdFile & { blob: StoredBlob })[] 
   })
 }
 
-/** Yields the same bytes. Throws `invalid` when they begin like another kind of file. */
+/** Yields the same bytes. Throws `invalid` when they begin like another kind of file, or are cut short. */
 async function* checked(
   body: AsyncIterable<Uint8Array>,
   name: string,
-  { beginning }: ExtraKind,
+  { beginning, ending }: ExtraKind,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let text = ''
+  let end: Buffer = Buffer.alloc(0)
   let isChecked = false
   const check = () => {
     isChecked = true
@@ -106,9 +113,12 @@ async function* checked(
   for await (const chunk of body) {
     if (!isChecked) text += Buffer.from(chunk).toString('latin1', 0, BEGINNING_BYTES)
     if (!isChecked && text.length >= BEGINNING_BYTES) check()
+    if (ending) end = Buffer.concat([end, chunk.subarray(-ENDING_BYTES)]).subarray(-ENDING_BYTES)
     yield chunk
   }
   if (!isChecked) check()
+  if (ending && !ending.test(end.toString('latin1')))
+    throw new RegistryError('invalid', `This ${name} is cut short; send the whole file`)
 }
 
 function removal(name: string): Step {

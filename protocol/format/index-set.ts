@@ -9,6 +9,7 @@
  * read the whole repository.
  */
 import type { Bytes } from '../blobs/store.js'
+import type { RegistryError } from '../errors.js'
 import type { OfferedVersion } from '../kinds/listing.js'
 import type { Digest, HashName, PromisedHashes, StoredBlob } from '../records/files.js'
 import type { VersionRecord } from '../records/packages.js'
@@ -110,6 +111,8 @@ export interface IndexSetParts {
   open: (blob: StoredBlob) => Promise<Bytes>
   /** Stores a text with gzip. `make` is not called again while a name has the same `inputs`. The result must be among the set's files. */
   derive: (name: string, inputs: string, make: () => AsyncIterable<Uint8Array>) => Promise<DerivedFile>
+  /** Tells the operator about something that the set has to leave out. The build goes on. */
+  onFault: (error: RegistryError) => void
   /** What the upstreams behind a virtual repository add to the set, in order of priority. */
   upstreams?: readonly UpstreamSet[]
 }

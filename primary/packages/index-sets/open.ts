@@ -74,6 +74,7 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
             }
           : undefined,
       ledger,
+      onFault: (error) => options.onError(error, record),
       keys: async () => (support.keyType ? keys.of(record, record.createdAt, support.keyType) : UNSIGNED),
       now,
     })

@@ -43,6 +43,7 @@ export interface RepositoryIndexParts {
   blobs: Pick<Blobs, 'write' | 'has' | 'open'>
   ledger: Pick<Ledger, 'commit'>
   keys: () => Promise<Pick<Keyring, 'fingerprints' | 'signer'>>
+  onFault?: IndexSetParts['onFault']
   /** ISO 8601. */
   now: () => string
 }
@@ -236,7 +237,7 @@ export class RepositoryIndex {
 
   /** Stores the files of the set's next generation, and returns the proposal that records it. undefined: the recorded one is current. */
   async #next(set: string): Promise<Proposal | undefined> {
-    const { record, metadata, support, members, now } = this.#parts
+    const { record, metadata, support, members, now, onFault = () => {} } = this.#parts
     // Sets with packages of upstreams are built only if somebody reads them.
     const recorded = await metadata.version(record.scope, set, '')
     const contents =
@@ -258,7 +259,7 @@ export class RepositoryIndex {
     const open: IndexSetParts['open'] = (blob) => this.#parts.blobs.open(blob, record.scope)
     const derive: IndexSetParts['derive'] = (name, inputs, make) => this.#derive(name, inputs, make)
     const signer = keys.signer(at)
-    const files = await support.files(lists, { record, set, at, signer, upstreams, enclose, open, derive })
+    const files = await support.files(lists, { record, set, at, signer, upstreams, enclose, open, derive, onFault })
     const held: RecordedFile[] = []
     for (const file of files) held.push(await this.#hold(file))
     const named = files.flatMap(({ path, isNamedByDigest }) => (isNamedByDigest ? [path] : []))

@@ -281,6 +281,49 @@ describe('a virtual RPM repository over an upstream', () => {
     assert.equal(w.upstream.asked.filter(({ path }) => path.includes('updateinfo')).length, 1)
   })
 
+  it("leaves out and reports a member's advisories that cannot be read, and refuses a cut upload", async () => {
+    await using w = await world('rpm')
+    const update = (id: string) => `<update><id>${id}</id>${' '.repeat(40_000)}</update>`
+    const page = Buffer.from('<!DOCTYPE html><html><body>Not here</body></html>')
+    const whole = gzipSync(`<updates>${update('FAR-1')}</updates>`)
+    const members: [key: string, named: Buffer, sent?: Buffer][] = [
+      ['page', gzipSync(page)],
+      ['replaced', gzipSync('<updates/>'), page],
+      ['cut', gzipSync(`<updates>${update('CUT-1')}<update>`)],
+      ['broken', whole.subarray(0, -12)],
+      ['empty', gzipSync('')],
+      ['whole', whole],
+    ]
+    for (const [key, named, sent] of members) {
+      const files = { primary: gzipSync('<x packages="0">\n</x>\n'), updateinfo: named }
+      const data = Object.entries(files).map(([type, content]) => {
+        const href = `repodata/${sha256(content)}-${type}.xml.gz`
+        const isPage = sent !== undefined && type === 'updateinfo'
+        w.upstream.answer(`/${key}/${href}`, isPage ? bytes(sent, { 'content-type': 'text/html' }) : bytes(content))
+        return `<data type="${type}"><checksum type="sha256">${sha256(content)}</checksum><location href="${href}"/></data>`
+      })
+      w.upstream.answer(`/${key}/repodata/repomd.xml`, bytes(Buffer.from(`<repomd>${data.join('')}</repomd>`)))
+      await w.fleet.repository(key, 'rpm', { type: 'remote', upstream: `${w.upstream.url}${key}/` })
+    }
+    await w.fleet.repository('all', 'rpm', { ...VIRTUAL, members: ['own', ...members.map(([key]) => key)] })
+    const ann = w.fleet.client('primary', await w.token())
+    const upload = (body: string) => ann('/repository/own/repodata/updateinfo.xml', { method: 'PUT', body })
+    assert.match(await (await upload(`<updates>${update('OWN-1')}`)).text(), /cut short/)
+    assert.equal((await upload(`<updates>${update('OWN-1')}</updates>`)).status, 201)
+    await w.fleet.indexer.settled()
+    const [href = ''] = /repodata\/[^"]+updateinfo[^"]*/.exec(await w.text('repodata/repomd.xml')) ?? []
+    assert.equal(
+      String(gunzipSync(await w.get(href))),
+      `<?xml version="1.0" encoding="UTF-8"?>\n<updates>${update('OWN-1')}${update('FAR-1')}</updates>\n`,
+    )
+    const log = String(w.fleet.failures)
+    const reported = members.filter(([, named]) => log.includes(`leaves out repodata/${sha256(named)}-updateinfo`))
+    assert.deepEqual(
+      reported.map(([key]) => key),
+      ['page', 'replaced', 'cut', 'broken'],
+    )
+  })
+
   async function listsAll(sum: string, digest: (content: Buffer) => string): Promise<void> {
     await using w = await world('rpm')
     const packages = [entryOf('moss', '1.0'), entryOf('leaf', '0.5')]
