@@ -118,11 +118,11 @@ export class OutdatedGuard implements OutdatedRecords {
 
   /** A read that finds the primary gone is answered like those after it. */
   async #passOn(request: HttpRequest, outline: RequestOutline, here: Answer): Promise<Reply> {
-    const { forward, hasPending } = this.#parts
+    const { forward, hasPending, clock } = this.#parts
     const { format, repositories = [] } = outline
     const primary: Answer = (asked) => forward(asked, format !== undefined)
     try {
-      if (repositories.length > 0 && (await isSameFile(request, primary, here))) return await here(request)
+      if (repositories.length > 0 && (await isSameFile(request, primary, here, clock))) return await here(request)
       if (!repositories.some(hasPending)) return await primary(request)
     } catch (error) {
       if (!isRead(request) || !(error instanceof RegistryError) || error.kind !== 'unavailable') throw error
