@@ -23,7 +23,7 @@ describe('notifications of a registry', () => {
     fleet = await testFleet({ primary })
     await run('repo create npm-local --format npm')
     // Messages wait until a test calls `sendNow`, whatever the time is.
-    await database.pool.query("alter table message_recipient alter retry_at set default now() + interval '1 day'")
+    await database.pool.query("alter table message_recipient alter retry_at set default now() + interval '1 hour'")
   })
   afterEach(async () => {
     for (const { id } of JSON.parse(await run('notify list --json'))) await run(`notify delete ${id}`)

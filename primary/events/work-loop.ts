@@ -1,7 +1,7 @@
 /** A loop for background work, and the backoff for receivers that fail. */
 
 const FIRST_RETRY_MS = 5_000
-const LONGEST_RETRY_MS = 3_600_000
+export const LONGEST_RETRY_MS = 3_600_000
 /** After a failure of the database. */
 export const RECOVERY_MS = 10_000
 

@@ -6,8 +6,10 @@ import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
 import { newestFirst } from '../../primary/backups/vault.js'
 import { PrimaryClock } from '../../primary/database/log/clock.js'
+import { checkLeaps } from '../../primary/database/log/clock-checks.js'
 import { doctorShape } from '../../protocol/api/shapes/doctor.js'
 import { OriginChecks } from '../../protocol/kinds/checks.js'
+import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import type { PrimarySettings, RunningPart } from '../../protocol/settings.js'
 import { nodeAt, primaryAt, signIn, until } from '../support/fleet.js'
 import { startNode, startPrimary } from '../support/parts.js'
@@ -126,6 +128,20 @@ describe('dates from a clock that was ahead', () => {
     assert.deepEqual(newestFirst([old, ahead], nowMs), [ahead, old])
     // A clock that is behind must not change the order.
     assert.deepEqual(newestFirst([old, fresh], 0), [fresh, old])
+  })
+
+  it('the doctor names a lease that was closed at such a date, until it is replaced or would have ended', () => {
+    const clock = new PrimaryClock({ wallMs: () => 0, steadyMs: () => 0 })
+    const at = (ms: number) => new Date(ms).toISOString()
+    const [createdAt, until] = [at(-DAY), at(7 * DAY)]
+    const open: LeaseRecord = { id: 'a', node: 'n', scope: 's', prefixes: ['ship'], createdAt, until, promised: until }
+    const closed = { ...open, closed: { at: at(YEARS), by: 'node:n' } }
+    const found = (...leases: LeaseRecord[]) =>
+      checkLeaps(clock, { accessAll: (subject: string) => (subject === 'lease' ? leases : []) as never })
+    assert.match(JSON.stringify(found(closed, { ...open, prefixes: ['other'] })), /lease a was closed.*lease create/)
+    assert.deepEqual(found(closed, open), [])
+    assert.deepEqual(found({ ...closed, until: at(-HOUR) }), [])
+    assert.deepEqual(found({ ...open, closed: { at: at(0), by: 'ann' } }), [])
   })
 
   it('an answer of an upstream with such a date is not fresh', async () => {

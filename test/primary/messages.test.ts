@@ -220,6 +220,24 @@ describe('messages', () => {
     assert.deepEqual(subjects('bob'), [`[Cairn] Daily summary: 2 versions published in ${npm.key}`])
   })
 
+  it('a leap of the clock drops no waiting event, and delays no message after it is corrected', async () => {
+    const leapMs = 100_000 * HOUR_MS
+    await subscribe('bob', { dailyAt: 7 })
+    await publish('left')
+    await pass(0)
+    await new MessageBacklog(database.pool, { mayDelete: false }).forget(new Date(nowMs + leapMs))
+    mails.isAway = true
+    await pass(leapMs)
+    await primary.messages.idle()
+    assert.equal((await waiting())[0]?.attempts, 1)
+    await subscribe('ann')
+    await publish('right')
+    mails.isAway = false
+    await allTold(-leapMs)
+    assert.deepEqual(subjects('bob'), [`[Cairn] Daily summary: 2 versions published in ${npm.key}`])
+    assert.equal(subjects('ann').length, 1)
+  })
+
   it('each member of a group hears only of the packages that they may read', async () => {
     await grant('bob', { path: 'secret/', effect: 'deny', actions: [], denied: ['read'] })
     await subscribe('ann', { ...TEAM, topics: ['version.published', 'version.removed'] })

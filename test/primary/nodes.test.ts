@@ -4,8 +4,10 @@ import type { Heartbeat } from '../../primary/fleet/heartbeat.js'
 import { type NodeDraft, Nodes } from '../../primary/fleet/nodes.js'
 import { Downloaders } from '../../primary/packages/repositories/downloaders.js'
 import { Downloads } from '../../primary/packages/repositories/downloads.js'
+import { Refusals } from '../../primary/packages/repositories/refusals.js'
 import { Directory } from '../../primary/people/accounts/directory.js'
 import { TokenLastUses } from '../../primary/people/accounts/token-last-uses.js'
+import { FleetTraffic } from '../../primary/storage/usage/traffic.js'
 import { joinTokenText, parseJoinToken } from '../../protocol/access/join-token.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import { repositoryRecord } from '../contracts/metadata.js'
@@ -339,6 +341,32 @@ describe('download counts', () => {
       await downloaders.flush()
       assert.equal((await pool.query('select from downloader')).rowCount, left)
     }
+  })
+
+  it('downloaders, traffic and refusals are not deleted by age while the clock is in doubt', async () => {
+    const { pool } = database
+    await pool.query('truncate downloader, traffic, refusal')
+    const clock = { mayDelete: false }
+    let [ms, downloaderDays] = [START, 7]
+    const metadata = { access: () => ({ downloaderDays }) as never, scope: () => undefined }
+    const downloaders = new Downloaders({ pool, metadata, nowMs: () => ms, clock })
+    const traffic = new FleetTraffic(pool, () => ms, clock)
+    const refusals = new Refusals(pool, metadata, () => ms, clock)
+    const rowsAfterFlush = async () => {
+      refusals.pending.add({ scope: 's', rule: 'blocked', package: 'left', version: String(ms), count: 1 })
+      for (const one of [downloaders, traffic, refusals]) await one.flush()
+      const count = async (table: string) => (await pool.query(`select from ${table}`)).rowCount
+      return Promise.all(['downloader', 'traffic', 'refusal'].map(count))
+    }
+    downloaders.count('s', 'file', 1, { user: 'ann', address: '' })
+    traffic.report([{ source: 'cache', files: 1, bytes: 1 }])
+    await rowsAfterFlush()
+    ms += 3650 * 86_400_000
+    assert.deepEqual(await rowsAfterFlush(), [1, 1, 2])
+    downloaderDays = 0
+    assert.deepEqual(await rowsAfterFlush(), [0, 1, 2])
+    clock.mayDelete = true
+    assert.deepEqual(await rowsAfterFlush(), [0, 0, 1])
   })
 
   it('the number of counted files in memory is bounded', async () => {

@@ -70,6 +70,7 @@ describe('webhooks', () => {
   let nowMs = Date.parse('2026-03-01T12:00:00Z')
   let running: { close(): Promise<void> }[] = []
   const paused: string[] = []
+  const clock = { mayDelete: true }
   const key = randomBytes(32)
   const now = () => new Date(nowMs).toISOString()
   const npm = repositoryRecord('npm-local', { format: 'npm' })
@@ -87,6 +88,7 @@ describe('webhooks', () => {
   afterEach(async () => {
     await Promise.all(running.map((one) => one.close()))
     running = []
+    clock.mayDelete = true
     await database.pool.query('delete from webhook')
     await receiver.close()
   })
@@ -106,7 +108,7 @@ describe('webhooks', () => {
     const egress = new Egress({ guard: guard(allow), connectMs: 60_000, connections: 4 })
     logReader = logReaderOf(database.pool, state)
     const webhooks = new Webhooks({
-      table: new WebhookTable(pool, key),
+      table: new WebhookTable(pool, key, clock),
       logReader,
       source: 'https://cairn.example',
       send: (webhook, delivery, signal) => send(webhook, delivery, { egress, nowMs: () => nowMs }, signal),
@@ -240,6 +242,27 @@ describe('webhooks', () => {
     await until(async () => arrivedAt('/down').length === 4)
     assert.deepEqual(arrivedAt('/down'), ['2.0.0', '2.0.0', '2.1.0', '2.2.0'])
     await until(async () => (await webhooks.failing()) === 0)
+  })
+
+  it('a leap of the clock deletes no deliveries, and an attempt that fails during it holds nothing back afterwards', async () => {
+    receiver = await openReceiver()
+    const { webhooks } = await open()
+    await webhooks.create({ name: 'ci', url: receiver.url, isEnabled: true, ...ALL })
+    await publish('leap', '1.0.0')
+    logReader.wake()
+    await until(async () => (await lastState(webhooks, 'ci')) === 'delivered')
+    receiver.answer = (response) => response.writeHead(clock.mayDelete ? 200 : 500).end()
+    const rightMs = nowMs
+    nowMs += 100_000 * HOUR_MS
+    clock.mayDelete = false
+    await publish('leap', '1.1.0')
+    logReader.wake()
+    await until(async () => (await webhooks.failing()) === 1)
+    nowMs = rightMs
+    clock.mayDelete = true
+    logReader.wake()
+    await until(async () => (await lastState(webhooks, 'ci')) === 'delivered')
+    assert.equal((await webhooks.deliveries('ci', { limit: 9 })).length, 2)
   })
 
   it('an event whose acceptance was not noted, because the primary was killed, is sent again by the next one', async () => {

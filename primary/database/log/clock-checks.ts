@@ -1,6 +1,7 @@
 /** What the doctor and the log say about leaps of the primary's clock (clock.ts). */
 import { advice, type Diagnosis, failure, timeSpan, warning } from '../../../protocol/doctor/examine.js'
 import type { Metadata } from '../../../protocol/ports.js'
+import type { LeaseRecord } from '../../../protocol/records/fleet.js'
 import type { PrimaryClock } from './clock.js'
 
 const DAY_MS = 86_400_000
@@ -34,5 +35,22 @@ export function checkLeaps(clock: PrimaryClock, metadata: Pick<Metadata, 'access
           `Replace it, and run \`cairn token revoke ${id}\``,
         ),
       )
+  const leases = metadata.accessAll('lease')
+  const now = new Date(clock.nowMs()).toISOString()
+  for (const lease of leases) {
+    const isCutShort = lease.closed !== undefined && lease.closed.at > tomorrow && lease.until > now
+    if (isCutShort && !leases.some((other) => replaces(other, lease)))
+      found.push(
+        warning(
+          `The lease ${lease.id} was closed while the clock was wrong, although it was to last until ${lease.until}`,
+          'Make a new one with `cairn lease create`',
+        ),
+      )
+  }
   return found
+}
+
+function replaces(other: LeaseRecord, { node, scope, prefixes }: LeaseRecord): boolean {
+  const hasNames = prefixes.every((prefix) => other.prefixes.some((start) => prefix.startsWith(start)))
+  return !other.closed && other.node === node && other.scope === scope && hasNames
 }

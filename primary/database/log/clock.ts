@@ -29,6 +29,9 @@ export interface ClockResumption {
   onError: (error: unknown) => void
 }
 
+/** What a part that deletes by age needs of the clock. A part that is given none always deletes. */
+export type DeletionClock = Pick<PrimaryClock, 'mayDelete'>
+
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 const DAY_MS = 24 * HOUR_MS

@@ -4,6 +4,7 @@
  */
 import type pg from 'pg'
 import type { Position } from '../../../protocol/records/changes.js'
+import type { DeletionClock } from '../../database/log/clock.js'
 import type { WaitingEvent, WantedEvent } from './subscription.js'
 
 /** A recipient for whom events wait. */
@@ -30,9 +31,11 @@ const KEPT_DAYS = 30
 
 export class MessageBacklog {
   readonly #db: Pick<pg.Pool, 'query'>
+  readonly #clock: DeletionClock | undefined
 
-  constructor(db: Pick<pg.Pool, 'query'>) {
+  constructor(db: Pick<pg.Pool, 'query'>, clock?: DeletionClock) {
     this.#db = db
+    this.#clock = clock
   }
 
   /** undefined: the log has not been followed yet. */
@@ -119,7 +122,7 @@ export class MessageBacklog {
            where newest <= told and greatest(last_at, sent_at) < $1::timestamptz - interval '1 day')
        delete from message_event where noted_at < $1::timestamptz - interval '${KEPT_DAYS} days'
          or id <= coalesce((select min(told) from message_recipient where newest > told), id)`,
-      [at],
+      [this.#clock?.mayDelete === false ? null : at],
     )
   }
 }

@@ -8,7 +8,7 @@ import type { Audience, MessageRoute } from './audience.js'
 import type { MessageBacklog, WaitingRecipient } from './backlog.js'
 import { type CourierParts, deliver } from './courier.js'
 import type { OutgoingMessage } from './message.js'
-import { dueMs, streakOf } from './pace.js'
+import { credibleDueMs, streakOf } from './pace.js'
 import type { Subscription } from './subscription.js'
 import { EventSummary } from './summary.js'
 
@@ -67,7 +67,7 @@ export class MessageDispatcher {
     for (const recipient of waiting) {
       const subscription = routesTo(recipient.key)[0]?.subscription
       // A recipient without routes is due at once, so that its events are discarded.
-      const atMs = subscription ? dueMs(recipient, subscription.dailyAt) : 0
+      const atMs = subscription ? credibleDueMs(recipient, subscription.dailyAt, nowMs()) : 0
       const way = subscription && 'digest' in subscription.to ? 'chat' : 'mail'
       const sending = this.#sending[way]
       if (atMs > nowMs()) nextMs = Math.min(nextMs, atMs)

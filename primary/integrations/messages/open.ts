@@ -44,7 +44,7 @@ export async function openMessages(settings: PrimarySettings, parts: OpenMessage
 
 async function start(settings: PrimarySettings, { storage, access, outside, mail, log, life }: OpenMessagesParts) {
   const { assembleMessages } = await import('./assemble.js')
-  const { pool, state, logReader, sealingKey } = storage
+  const { pool, state, logReader, sealingKey, clock } = storage
   const site = siteOf(settings)
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })
   const { messages, subscriptions } = assembleMessages({
@@ -62,6 +62,7 @@ async function start(settings: PrimarySettings, { storage, access, outside, mail
       log.warn({ recipient, reason }, 'a message was not accepted, and will be retried'),
     onError: (error) => log.warn(errorFields(error), 'messages were not sent'),
     nowMs: Date.now,
+    clock,
   })
   const close = async () => {
     await messages.close()

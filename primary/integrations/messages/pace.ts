@@ -2,6 +2,7 @@
  * Computes when a recipient gets the next message. Events are collected until they pause, so that a burst becomes one message. Messages in
  * quick succession are spaced further and further apart, so that an import that lasts hours causes only a few.
  */
+import { LONGEST_RETRY_MS } from '../../events/work-loop.js'
 import type { WaitingRecipient } from './backlog.js'
 
 type RecipientTimes = Pick<WaitingRecipient, 'firstAt' | 'lastAt' | 'sentAt' | 'streak' | 'retryAt'>
@@ -27,6 +28,14 @@ export function dueMs(recipient: RecipientTimes, dailyAt: number | undefined): n
   const streak = streakOf(recipient)
   if (streak === 0 || !sentAt) return gatheredMs
   return Math.max(gatheredMs, sentAt.getTime() + (GAPS_MS[streak - 1] ?? HOUR_MS))
+}
+
+/** Like `dueMs`, but a message is due at once if its wait is longer than any can be: its times were stored while the clock was ahead. */
+export function credibleDueMs(recipient: RecipientTimes, dailyAt: number | undefined, nowMs: number): number {
+  const atMs = dueMs(recipient, dailyAt)
+  const longestMs = recipient.retryAt ? LONGEST_RETRY_MS : dailyAt === undefined ? HOUR_MS : DAY_MS
+  // The extra minute allows for a small step of the clock.
+  return atMs - nowMs > longestMs + MINUTE_MS ? 0 : atMs
 }
 
 /** The length of the streak that the next message would continue. */

@@ -36,7 +36,7 @@ export function openWebhooks(
   { publicUrls }: PrimarySettings,
   { storage, access, repositories, admission, outside, log, life, ...watched }: OpenWebhooksParts,
 ): Webhooks {
-  const { pool, state, keys, logReader, sealingKey } = storage
+  const { pool, state, keys, logReader, sealingKey, clock } = storage
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })
   life.onClose(() => egress.close())
   const verdicts = {
@@ -48,7 +48,7 @@ export function openWebhooks(
     webhooks: (): Promise<Webhook[]> => webhooks.list(),
   }
   const webhooks = new Webhooks({
-    table: new WebhookTable(pool, sealingKey),
+    table: new WebhookTable(pool, sealingKey, clock),
     logReader,
     source: publicUrls[0] ?? `cairn:${keys.fleet}`,
     send: (webhook, delivery, signal) => send(webhook, delivery, { egress, nowMs: Date.now }, signal),

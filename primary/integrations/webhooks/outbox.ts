@@ -8,7 +8,7 @@ import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { RegistryEvent } from '../../events/event.js'
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
-import { retryMs } from '../../events/work-loop.js'
+import { LONGEST_RETRY_MS, retryMs } from '../../events/work-loop.js'
 import { ATTEMPTS_IF_REFUSED, type Sent } from './send.js'
 import { type Delivery, type Webhook, wants } from './webhook.js'
 import type { DeliveryDraft, WebhookTable } from './webhook-table.js'
@@ -77,7 +77,8 @@ export class Outbox {
       if (!webhook?.isEnabled) return undefined
       const next = await table.next(this.#name)
       const waitMs = next ? Date.parse(next.dueAt) - nowMs() : 0
-      if (waitMs > 0) return waitMs
+      // A longer wait was stored while the clock was ahead.
+      if (waitMs > 0 && waitMs <= LONGEST_RETRY_MS) return waitMs
       if (next) await this.#turn.run(() => this.#attemptWaiting(webhook, next.id))
       else if (!(await this.#takeFromLog(webhook))) return undefined
     }

@@ -2,6 +2,7 @@
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Position } from '../../../protocol/records/changes.js'
+import type { DeletionClock } from '../../database/log/clock.js'
 import { seal, unseal } from '../../database/sealing.js'
 import type { Attempt, Delivery, Webhook, WebhookAddress, WebhookSettings } from './webhook.js'
 
@@ -38,11 +39,13 @@ const ALARM_DAYS = 400
 export class WebhookTable {
   readonly #db: Pick<pg.Pool, 'query'>
   readonly #key: Uint8Array
+  readonly #clock: DeletionClock | undefined
 
   /** `key`: encrypts URLs and secrets. */
-  constructor(db: Pick<pg.Pool, 'query'>, key: Uint8Array) {
+  constructor(db: Pick<pg.Pool, 'query'>, key: Uint8Array, clock?: DeletionClock) {
     this.#db = db
     this.#key = key
+    this.#clock = clock
   }
 
   async names(): Promise<string[]> {
@@ -135,7 +138,7 @@ export class WebhookTable {
     )
     if (rows[0]?.is_new !== true) return false
     await this.#db.query(`delete from reported_alarm where at < $1::timestamptz - $2 * interval '1 day'`, [
-      at,
+      this.#ifSure(at),
       ALARM_DAYS,
     ])
     return true
@@ -199,8 +202,13 @@ export class WebhookTable {
     await this.#db.query(
       `delete from webhook_delivery where webhook = $1 and state <> 'waiting' and (created_at < $2::timestamptz - $3 * interval '1 day'
          or id <= (select id from webhook_delivery where webhook = $1 order by id desc offset $4 limit 1))`,
-      [name, at, KEPT_DAYS, KEPT_DELIVERIES],
+      [name, this.#ifSure(at), KEPT_DAYS, KEPT_DELIVERIES],
     )
+  }
+
+  /** The time by which rows are too old. With null, none is. */
+  #ifSure(at: string): string | null {
+    return this.#clock?.mayDelete === false ? null : at
   }
 
   #sealed({ name, url, secret, previous, header }: WebhookAddress & { name: string }): Buffer {

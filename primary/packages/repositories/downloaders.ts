@@ -4,11 +4,13 @@ import type pg from 'pg'
 import { type DownloadCount, type Downloader, DownloadTally } from '../../../protocol/observe/tally.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+import type { DeletionClock } from '../../database/log/clock.js'
 
 export interface DownloadersParts {
   pool: Pick<pg.Pool, 'query'>
   metadata: Pick<Metadata, 'access'>
   nowMs: () => number
+  clock?: DeletionClock
 }
 
 const MAX_PENDING = 100_000
@@ -45,10 +47,11 @@ export class Downloaders {
 
   /** Writes what was counted, and deletes some of what is too old. */
   async flush(): Promise<void> {
-    const { pool, metadata, nowMs } = this.#parts
+    const { pool, metadata, nowMs, clock } = this.#parts
     if (!metadata.access('safeguards', 'registry')) return
     const counts = this.#pending.take(MAX_PENDING).filter(({ by }) => by !== undefined)
     if (counts.length > 0 && this.days > 0) await this.#write(counts)
+    if (this.days > 0 && clock?.mayDelete === false) return
     const from = this.days === 0 ? 'infinity' : new Date(nowMs() - this.days * DAY_MS).toISOString().slice(0, 10)
     if (from === this.#keptFrom) return
     const { rowCount } = await pool.query(

@@ -90,12 +90,12 @@ export function openRepositories(
     noteUses: (files) =>
       storage.usage.noteUses(files.flatMap((file) => holdersOf(file.scope).map((scope) => ({ ...file, scope })))),
   }
-  const downloaders = new Downloaders({ pool, metadata: state, nowMs })
+  const downloaders = new Downloaders({ pool, metadata: state, nowMs, clock })
   const downloads = new Downloads(pool, nowMs, sums, downloaders)
   life.regularly(() => downloads.flush(), DOWNLOADS_FLUSH_MS, 'download counts were not written')
-  const refusals = new Refusals(pool, state, nowMs)
+  const refusals = new Refusals(pool, state, nowMs, clock)
   life.regularly(() => refusals.flush(), DOWNLOADS_FLUSH_MS, 'refusals were not counted')
-  const traffic = new FleetTraffic(pool, nowMs)
+  const traffic = new FleetTraffic(pool, nowMs, clock)
   life.regularly(() => traffic.flush(), DOWNLOADS_FLUSH_MS, 'traffic was not recorded')
 
   const repositories = new Repositories({

@@ -7,6 +7,7 @@ import type pg from 'pg'
 import { type RefusalCount, RefusalTally } from '../../../protocol/observe/refusal-tally.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+import type { DeletionClock } from '../../database/log/clock.js'
 
 export interface StoppedVersion extends Omit<RefusalCount, 'scope'> {
   /** The key of the repository that clients asked. */
@@ -32,11 +33,18 @@ export class Refusals {
   readonly #pool: Pick<pg.Pool, 'query'>
   readonly #metadata: Pick<Metadata, 'scope'>
   readonly #nowMs: () => number
+  readonly #clock: DeletionClock | undefined
 
-  constructor(pool: Pick<pg.Pool, 'query'>, metadata: Pick<Metadata, 'scope'>, nowMs: () => number) {
+  constructor(
+    pool: Pick<pg.Pool, 'query'>,
+    metadata: Pick<Metadata, 'scope'>,
+    nowMs: () => number,
+    clock?: DeletionClock,
+  ) {
     this.#pool = pool
     this.#metadata = metadata
     this.#nowMs = nowMs
+    this.#clock = clock
   }
 
   /** The versions that were refused within the last 30 days, the newest first. Access is the caller's concern. */
@@ -76,7 +84,7 @@ export class Refusals {
       `delete from refusal where last_at <= $1 or ctid in (
          select ctid from (select ctid, row_number() over (partition by rule order by last_at desc) as place from refusal) as ranked
          where place > $2)`,
-      [this.#oldest, KEPT_ROWS],
+      [this.#clock?.mayDelete === false ? null : this.#oldest, KEPT_ROWS],
     )
   }
 

@@ -4,6 +4,7 @@
  */
 import type pg from 'pg'
 import { type TrafficCount, type TrafficSource, TrafficTally } from '../../../protocol/observe/traffic.js'
+import type { DeletionClock } from '../../database/log/clock.js'
 
 export type TrafficPart = 'primary' | 'node'
 
@@ -22,11 +23,13 @@ export class FleetTraffic {
   readonly #nodes = new TrafficTally()
   readonly #pool: Pick<pg.Pool, 'query'>
   readonly #nowMs: () => number
+  readonly #clock: DeletionClock | undefined
   #cleanedDay = ''
 
-  constructor(pool: Pick<pg.Pool, 'query'>, nowMs: () => number = Date.now) {
+  constructor(pool: Pick<pg.Pool, 'query'>, nowMs: () => number = Date.now, clock?: DeletionClock) {
     this.#pool = pool
     this.#nowMs = nowMs
+    this.#clock = clock
   }
 
   /** Takes in the counts of a node's heartbeat. */
@@ -38,7 +41,7 @@ export class FleetTraffic {
     await this.#write('primary', this.own)
     await this.#write('node', this.#nodes)
     const day = new Date(this.#nowMs()).toISOString().slice(0, 10)
-    if (day === this.#cleanedDay) return
+    if (day === this.#cleanedDay || this.#clock?.mayDelete === false) return
     await this.#pool.query(`delete from traffic where hour < $1::timestamptz - interval '${KEPT_DAYS} days'`, [day])
     this.#cleanedDay = day
   }
