@@ -20,7 +20,7 @@ export interface ZipEntry {
   isFolder: boolean
   /** A symbolic link, whose content is its target, or a device. Refused unless `ZipLimits.irregular` is set. */
   isIrregular: boolean
-  isExecutable: boolean
+  isExecutable?: boolean
   isDeflated: boolean
   crc: number
   /** The compressed size in bytes. */

@@ -65,7 +65,8 @@ const DOCUMENT_BYTES = 64 * 1024 * 1024
 const ATTEMPTS = 3
 const THROTTLED_ATTEMPTS = 50
 const THROTTLED = new Set(['upstream_throttled', 'upstream_paused'])
-const BROKEN = new Set(['upstream_broke_off', 'upstream_slow'])
+/** The codes of a reply that began, and did not arrive whole. */
+export const BROKEN = new Set(['upstream_broke_off', 'upstream_slow'])
 
 export class SourceHttp {
   /** Whether a reply has had the header X-Request-Id, as every reply of Cairn does. */

@@ -8,6 +8,7 @@ import type { Destination } from './destination.js'
 import type { Journal, JournalItem } from './journal.js'
 import { FORCE_DELETIONS } from './listing.js'
 import type { SourceItem } from './source.js'
+import { BROKEN } from './source-http.js'
 import { digestOf } from './verify/bytes.js'
 
 type ReadItem = (item: SourceItem) => AsyncIterable<Uint8Array>
@@ -45,7 +46,8 @@ async function whyKept(
   } catch (error) {
     signal.throwIfAborted()
     if (!(error instanceof RegistryError)) throw error
-    if (error.kind !== 'unavailable' || isInternalError(error)) return undefined
+    const isUnanswered = error.kind === 'unavailable' ? !isInternalError(error) : BROKEN.has(error.code)
+    if (!isUnanswered) return undefined
     return `The source no longer lists it, and did not answer whether it still serves it. ${error.message}`
   }
 }

@@ -9,7 +9,8 @@ import { over } from '../access/over.js'
 
 function node(name: string, status: string, lag: number | null): object {
   const unknown = ['last_heartbeat', 'cache_used_bytes', 'version', 'alarm', 'site', 'region', 'replaced_by']
-  return { ...Object.fromEntries(unknown.map((field) => [field, null])), id: name, name, status, lag, repositories: [] }
+  const known = { id: name, name, status, lag, repositories: [], cannot_enforce: [] }
+  return { ...Object.fromEntries(unknown.map((field) => [field, null])), ...known }
 }
 
 async function shown(items: object[]): Promise<string> {

@@ -1,7 +1,7 @@
 /** Plugins in configuration files. A file that has the code itself agrees to it, and needs no digest. */
 
 import type { Metadata } from '../../../protocol/ports.js'
-import { stricterSetting, switchedTo } from '../../../protocol/resources/measure.js'
+import { type EmergencyMeasure, stricterSetting, switchedTo } from '../../../protocol/resources/measure.js'
 import { type ConfigurationSection, replacingSettings } from '../../../protocol/resources/section.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { OpenPlugins } from './open.js'
@@ -26,6 +26,10 @@ export async function rehearse(parts: {
   await installed.start()
   return { plugins: { ...plugins, installed } }
 }
+
+/** A plugin is enabled to stop an attack, and disabled when it misbehaves. A new one is disabled too, so a file's first run may enable it. */
+const switchedByHand: EmergencyMeasure = (field, values, resource) =>
+  (values.applied ? stricterSetting((stored, wanted) => stored !== wanted) : switchedTo(true))(field, values, resource)
 
 export function sections({ plugins: { installed } }: { plugins: OpenPlugins }): ConfigurationSection[] {
   const { repositories, deadlineMs, whenBroken } = DEFAULT_CHOICES
@@ -59,8 +63,7 @@ export function sections({ plugins: { installed } }: { plugins: OpenPlugins }): 
         ...((changed.sha256 || edited) && isGiven('settings') ? { settings } : {}),
         ...('settings' in changed && { settings: replacingSettings(changed.settings, stored.settings) }),
       }),
-      // A plugin is enabled to stop an attack, and disabled when it misbehaves.
-      measures: { is_enabled: stricterSetting((stored, wanted) => stored !== wanted), only_reports: switchedTo(false) },
+      measures: { is_enabled: switchedByHand, only_reports: switchedTo(false) },
       calls: (body, stored) => (stored && body.sha256 ? [{ operation: 'plugins.update', body }] : undefined),
       secrets: ({ declared }) => settingsOfType('secret', declared),
       sensitive: ({ declared }) => settingsOfType('url', declared),

@@ -7,11 +7,14 @@ import type { Format } from '../../../protocol/format.js'
 import type { Proposal } from '../../../protocol/ledger.js'
 import { isMark, markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
 import { rowKey } from '../../../protocol/metadata/rows.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { VersionKey, VersionReview } from '../../../protocol/records/packages.js'
 import { AWAITS_APPROVAL, withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
 import { storedFiles } from './versions.js'
+
+const HEX_DIGEST = /[0-9a-f]{40,128}/g
 
 export function isPart({ parts }: Format, name: string): boolean {
   return parts !== undefined && parts.packageOf(name) !== name
@@ -44,14 +47,24 @@ export async function withholdingSteps(
   const open = (await rowsOf(context, parts)).filter(({ files }) => !files.some(isMark))
   if (open.length === 0) return []
   const needed = new Set<string>()
-  // The entry of a version names its parts by their digests.
-  for await (const usable of context.metadata.versions(context.repository.scope, name))
-    if (!withholds(usable.review))
-      for (const { version } of open) if (usable.meta.includes(version)) needed.add(version)
+  for await (const usable of context.metadata.versions(context.repository.scope, name)) {
+    if (pace.isDue) await pace.rest()
+    const isNamed = withholds(usable.review) ? undefined : partsNamedIn(usable.meta)
+    for (const { version } of open) if (isNamed?.(version)) needed.add(version)
+  }
   const files = [markOf({ state: 'part', reasons, since, by, arrived: [] })]
   return open
     .filter(({ version }) => !needed.has(version))
     .map((part) => ({ kind: 'add', package: part.package, version: part.version, files }))
+}
+
+/** The entry of a version names its parts by their digests. It is read only once, since it can have megabytes and thousands of parts. */
+function partsNamedIn(entry: string): (part: string) => boolean {
+  const digests = new Set(entry.match(HEX_DIGEST))
+  return (part) => {
+    const [digest] = part.match(HEX_DIGEST) ?? []
+    return digest === undefined ? entry.includes(part) : digests.has(digest)
+  }
 }
 
 /** The parts of a refused version have been stored already. They stay withheld until a usable version needs them, or the upkeep removes them. */

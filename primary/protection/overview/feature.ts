@@ -26,7 +26,7 @@ type OverviewParts = AdvisoryGuardParts &
   OfflineNodeParts &
   RuleGuardParts &
   ScannerDatabaseParts &
-  StoppedParts & { rulesInForce: RulesInForce }
+  StoppedParts & { rulesInForce: RulesInForce; storage: PrimaryStorage }
 
 interface TallyFeatureParts extends ProcessParts, Pick<OpenRepositories, 'registry'> {
   storage: PrimaryStorage
@@ -73,6 +73,7 @@ async function guards(parts: OverviewParts, { only, repositories }: ProtectionQu
     ...ruleGuards(parts, guarded),
     ...arrivalGuards(parts, guarded),
   ]
-  const observed = await withOutdatedDatabases(parts, await withObserved(parts, rows, guarded), repositories)
+  const whole = only ? { repositories: parts.storage.state.repositories(), rules: parts.rulesInForce.all() } : guarded
+  const observed = await withOutdatedDatabases(parts, await withObserved(parts, rows, guarded, whole), repositories)
   return withStopped(parts, await withOfflineNodes(parts, observed, repositories), repositories)
 }

@@ -37,15 +37,22 @@ const BEHIND: GuardGap = {
   page: '/docs/protection/start',
 }
 
+/** `whole`: all repositories, with all rules. */
 export async function withObserved(
   parts: ObservedParts,
   rows: readonly GuardRow[],
   { repositories, rules }: GuardedRepositories,
+  whole: GuardedRepositories,
 ): Promise<GuardRow[]> {
   const records = repositories.filter(({ type, snapshot }) => type !== 'virtual' && !snapshot)
   const reaches = (isWanted: (rule: RuleInForce) => boolean) => reachOf(rules.filter(isWanted), repositories)
-  const byLicence = reaches(({ block }) => block?.licence !== undefined)
-  const requests = records.map((record) => ({ record, withLicences: byLicence.has(record.key) }))
+  const byLicence = reaches(isByLicence)
+  // A repository is counted anew when this changes, so it must not depend on which repository was asked about.
+  const licensed = reachOf(whole.rules.filter(isByLicence), whole.repositories)
+  const requests = records.map((record) => ({
+    record,
+    withLicences: licensed.has(record.key) || byLicence.has(record.key),
+  }))
   const { byScope, isCurrent } = await parts.versionTally.of(requests)
   const stores = records.map((record) => ({ record, ...(byScope.get(record.scope) ?? NO_VERSIONS) }))
   const under = (kind: RuleInForce['kind']) => {
@@ -85,6 +92,10 @@ function reachOf(rules: readonly RuleInForce[], repositories: readonly Repositor
   // The loop also visits the keys that are added on the way.
   for (const key of keys) for (const member of members.get(key) ?? []) keys.add(member)
   return keys
+}
+
+function isByLicence({ block }: RuleInForce): boolean {
+  return block?.licence !== undefined
 }
 
 function isRemote({ record }: TalliedStore): boolean {

@@ -140,7 +140,9 @@ describe('a restore in place', () => {
     // The schedule makes such backups later on this day, and a week later.
     const later = [1, 8 * DAY_MS].map((ms) => new Date(Date.now() + ms).toISOString())
     const ids: string[] = []
-    for (const at of later) ids.push(await vault.add({ ...manifest, reason: 'schedule', epoch: 9, at }))
+    // A backup with a date in the future is placed by its position in the log.
+    for (const [i, at] of later.entries())
+      ids.push(await vault.add({ ...manifest, reason: 'schedule', epoch: 9, number: manifest.number + 1000 + i, at }))
     const { removed } = await pruneVault(vault, { days: 7, weeks: 4, months: 12 })
     assert.ok(removed.length > 0)
     for (const id of ids) await vault.files.delete(manifestPath(id))
@@ -175,7 +177,7 @@ describe('a restore in place', () => {
     const before = await paths()
     // A backup of another registry in the same place.
     const at = new Date(Date.now() + DAY_MS).toISOString()
-    await vault.add({ ...manifest, fleet: 'another', reason: 'restore', at })
+    await vault.add({ ...manifest, fleet: 'another', reason: 'restore', number: manifest.number + 1000, at })
     const refused = await restore('--backup-id', id)
     assert.equal(refused.code, 5)
     assert.match(refused.err, /could not be backed up first \(.*another primary.*\)\. --discard gives it up/)

@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
 import { consoleSession } from '../../../support/console-session.js'
 import { ADMIN_PASSWORD } from '../../../support/fleet.js'
-import { pluginSource } from '../../../support/plugin.js'
+import { installing, pluginSource } from '../../../support/plugin.js'
 import { type ApplySite, applySite } from './site.js'
 
 const repositories = (...keys: string[]) =>
@@ -281,6 +281,21 @@ users: [{username: outsider}]`,
     site.environment.KEY = 'hush-hush'
     await site.apply('asks.yaml', text)
     await move('https://a.example/other')
+  })
+
+  it('the first run of a file enables a plugin that was installed by hand, and later runs leave it disabled', async () => {
+    const source = pluginSource({ name: 'dormant' }, 'export function facts() {}')
+    const path = '/api/v1/plugins/dormant'
+    const isEnabled = async () => ((await site.api('GET', path)) as { is_enabled: boolean }).is_enabled
+    await site.api('POST', '/api/v1/plugins', installing(source))
+    await site.api('PATCH', path, { is_enabled: false })
+    await site.write('dormant.js', source)
+    const text = 'plugins: [{name: dormant, source: {file: dormant.js}, is_enabled: true}]'
+    await site.apply('dormant.yaml', text)
+    assert.equal(await isEnabled(), true)
+    await site.api('PATCH', path, { is_enabled: false })
+    await site.apply('dormant.yaml', text)
+    assert.equal(await isEnabled(), false)
   })
 
   it('a deny is created before the grant that it narrows, and pruned after it', async () => {
