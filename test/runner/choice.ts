@@ -38,17 +38,22 @@ export function byPart(known: readonly string[], part: number): TestChoice {
 export function byBudget(known: readonly string[], seconds: number): TestChoice {
   const files = known.filter(isLong)
   const { paths, commit } = lastChanges(TIMES_FILE)
+  const times = recordedTimes()
+  const edited = paths.flatMap((path) => files.filter((file) => sourceOf(file) === path))
+  // A file without a time has not passed in a recorded run.
+  const unrecorded = files.filter((file) => times[file] === undefined && !edited.includes(file))
   const { core, changed, drawn, postponed } = shareOf({
     files,
-    changed: paths.flatMap((path) => files.filter((file) => sourceOf(file) === path)),
+    changed: [...edited, ...unrecorded],
     seed: commit,
-    times: recordedTimes(),
+    times,
     seconds: seconds * USABLE * longAtOnce(2),
   })
   const notes = [
-    `Of ${files.length} long test files, these run: ${core.length} that always do, ${changed.length} that have changed, and ${drawn.length} by lot.`,
+    `Of ${files.length} long test files, these run: ${core.length} that always do, ${changed.length} that are new or have changed, and ${drawn.length} by lot.`,
   ]
-  if (postponed.length > 0) notes.push(`These have changed, but do not fit into ${seconds} s: ${postponed.join(' ')}`)
+  if (postponed.length > 0)
+    notes.push(`These are new or have changed, but do not fit into ${seconds} s: ${postponed.join(' ')}`)
   return { files: [...core, ...changed, ...drawn].sort(), notes }
 }
 

@@ -20,7 +20,13 @@ interface RepositoriesFeatureParts extends ProcessParts, OpenRepositoriesParts {
 
 async function open(parts: RepositoriesFeatureParts) {
   const { settings, storage, declared, jobs, baselines } = parts
-  const maintenance = maintainStore(settings, { storage, declared, jobs, nowMs: storage.clock.nowMs, keeps: (digest) => baselines.has(digest) })
+  const maintenance = maintainStore(settings, {
+    storage,
+    declared,
+    jobs,
+    nowMs: storage.clock.nowMs,
+    keeps: (digest) => baselines.has(digest),
+  })
   const opened = openRepositories(settings, parts, await openCaches(settings, parts.life))
   const { registry } = opened
   return {
