@@ -31,7 +31,7 @@ const NO_CONFIGURATION = {
     edge_nodes.create edge_nodes.revoke recovery.* *.rotate_key`,
   'work that is done once': `jobs.* imports.* export.create backups.verify backups.prune backups.restore_repository
     *.test *.sync upstreams.check signatures.verify webhook_deliveries.send plugins.preview plugins.try lock_surveys.*
-    doctor.run configuration.* storage.check`,
+    doctor.run configuration.* storage.check log.confirm_clock`,
   'decisions about one version, or for some time': 'quarantine.* held.* advisory_exceptions.* leases.*',
   'shortcuts to what other sections describe': 'who_uses.block who_uses.unblock protection.start',
   'the choices of one person': 'subscriptions.*',
