@@ -66,10 +66,11 @@ export async function assignBuild(
     root,
     hashes,
   }))
-  const suffixes = new Set([sent.rest, ...kept.map(({ at }) => at.rest)])
+  // A time before the beginning of the build marks a file as taken over, also if the clock has not moved since it was sent.
+  const earlier = kept.map(({ at: { rest } }) => [rest, Math.min(before[rest] ?? 0, nowMs - 1)])
   return {
     at: next,
-    sentAt: Object.fromEntries(Object.entries(sentAt).filter(([rest]) => suffixes.has(rest))),
+    sentAt: { ...Object.fromEntries(earlier), [sent.rest]: nowMs },
     inherited: { from: newest, files: copies },
   }
 }
