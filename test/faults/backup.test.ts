@@ -22,6 +22,8 @@ const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
 const ARMED = new URL('../support/armed.js', import.meta.url).href
 const START_MS = 120_000
 const WRITERS = 3
+/** The exit code for a backup that is undamaged, but lacks the file that was damaged at the primary. */
+const INCOMPLETE = 3
 
 interface RunningPrimary {
   url: string
@@ -115,7 +117,7 @@ describe('a backup in a folder', () => {
     assert.equal(made.code, 7, made.err)
     const { blobs, damaged } = JSON.parse(made.out) as { blobs: { count: number; added: number }; damaged: string[] }
     assert.deepEqual([damaged, blobs.added < blobs.count], [[digest], true])
-    assert.equal((await run('verify', 'backup')).code, 0)
+    assert.equal((await run('verify', 'backup')).code, INCOMPLETE)
     const back = await run('restore', 'backup', '--data', at('back'), '--to-number', '9')
     assert.deepEqual([back.code, /name it with --recovery-key-file/.test(back.err)], [2, true])
   })
@@ -137,7 +139,7 @@ describe('a backup in a folder', () => {
     assert.deepEqual(await vault.ids(), before)
     const made = await run('create', 'backup', '--data', at('original'), '--json')
     assert.ok((JSON.parse(made.out) as { added: number }).added < 20, made.out)
-    assert.equal((await run('verify', 'backup')).code, 0)
+    assert.equal((await run('verify', 'backup')).code, INCOMPLETE)
   })
 
   it('pruning that is killed while it replaces a pack loses nothing, and the next run completes it', async () => {
@@ -153,10 +155,10 @@ describe('a backup in a folder', () => {
     const prune = async () => JSON.parse((await run('prune', 'backup', '--json')).out) as { files: number }
     for (const step of ['backup-pack-written', 'backup-pack-replaced'] as const) {
       await killedAt(step, 'prune', at('backup'))
-      assert.equal((await run('verify', 'backup')).code, 0, step)
+      assert.equal((await run('verify', 'backup')).code, INCOMPLETE, step)
     }
     assert.deepEqual([(await prune()).files > 0, (await prune()).files], [true, 0])
-    assert.equal((await run('verify', 'backup')).code, 0)
+    assert.equal((await run('verify', 'backup')).code, INCOMPLETE)
   })
 
   it('a restore without keys and blobs needs the keys, and reports missing blobs', async () => {
