@@ -18,7 +18,7 @@ export interface ModuleArchiveSource {
 }
 
 const SHORT = /^(?:github\.com|bitbucket\.org)\//
-/** By the number of their digits. */
+/** The names of hashes, by the number of their digits. */
 const HASHES: Record<number, string> = { 32: 'md5', 40: 'sha1', 64: 'sha256', 128: 'sha512' }
 
 export function isGitSource(address: string): boolean {

@@ -50,7 +50,7 @@ export class Pending {
   #entries: PendingEntry[]
   readonly #stopped: Set<string>
   readonly #shown: Map<string, number>
-  /** By the key of the entry. */
+  /** The marks of withheld entries, by the key of each entry. */
   readonly #marks: Map<string, WithheldMark>
   readonly #accepted = new Map<string, number>()
   #base: Rows | undefined

@@ -35,9 +35,9 @@ export interface NodesOptions {
   lastUses?: Pick<TokenLastUses, 'merge'>
   /** The address and keys that join tokens pin; both keys in base64url. */
   primary: { readonly url: string; readonly logKey: string; readonly tlsPin: string }
-  /** Called once for each alarm. */
   /** Called with the time of a node's own clock. Ephemeral nodes are not asked. */
   onClock?: (node: string, clockMs: number) => void
+  /** Called once for each alarm. */
   onAlarm?: (node: NodeRecord, sentence: string) => void
   nowMs?: () => number
 }

@@ -20,7 +20,7 @@ import { FileScan } from './scan.js'
 export interface ForeignOptions extends ForeignParts {
   /** At a node: the primary's reply to a request that the node must not answer itself. */
   forwarded?: (request: HttpRequest, principal: Principal, writes: boolean) => Promise<Reply> | undefined
-  /** As in `RegistryOptions`. */
+  /** At a node: decides about requests while its records may lack a restriction. */
   outdated?: OutdatedRecords
   /** As in `RefusalOptions`. */
   doubted?: (error: unknown) => unknown

@@ -8,7 +8,7 @@ import { SETTINGS } from '../../deploy/config/table.js'
 import { program } from '../../deploy/program.js'
 import { anyOf, type ShapeMembers } from './shape.js'
 
-/** By source file: the titles of each table, joined by commas. */
+/** The titles of the tables in each source file. Those of one table are joined by commas. */
 export type TableColumns = Record<string, string[]>
 
 const TITLE = /^([A-Z][A-Z0-9 /%-]*)?$/

@@ -9,7 +9,7 @@ export interface ShapeMembers {
   [member: string]: Shape
 }
 
-/** Who makes a value. Cairn may add anything to what it gives, and only optional members to what it takes. */
+/** The side that makes a value. Cairn may add anything to what it gives, and only optional members to what it takes. */
 export type Direction = 'given' | 'taken' | 'either'
 
 /** The named shapes of two releases. */

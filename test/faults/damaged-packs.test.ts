@@ -15,7 +15,7 @@ import { Cache } from '../../protocol/cache/cache.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { readAll, sha256, treeRoot } from '../contracts/blobs.js'
 
-/** So large that erasing some of them begins a compaction. */
+/** The blobs are so large that erasing some of them begins a compaction. */
 const SIZE = 100_000
 const BODIES = [0, 1, 2, 3, 4].map((number) => Buffer.alloc(SIZE, `blob ${number};`))
 const RECORD = HEADER_BYTES + SIZE

@@ -84,7 +84,7 @@ describe('a node that is outdated', () => {
     await fleet.close()
   })
 
-  it('with a backlog, lets the primary answer, shows no pages, takes no leased publish, and is not ready', async () => {
+  it('lets the primary answer during a backlog, shows no pages, takes no leased publish, and is not ready', async () => {
     await api('POST', 'leases', { repository: 'files', node: 'office', names: ['deck/*'] })
     await put('/repository/open/deleted')
     const revoked = await revokeWhileOff()

@@ -76,7 +76,7 @@ describe('the clock of the primary', () => {
     assert.equal(clock.mayDelete, true)
   })
 
-  it('without nodes, an hour settles a leap forwards, and only an administrator a long leap backwards', () => {
+  it('accepts a leap forwards after an hour if there are no nodes, and a long leap backwards only from an administrator', () => {
     wrongMs = -YEARS
     assert.equal(clock.leapMs, -YEARS)
     realMs += 2 * DAY

@@ -19,7 +19,7 @@ const DISABLED = { verdict: 'hold', reason: 'The plugin was disabled during the 
 export class PluginRuntime {
   readonly #parts: PluginRuntimeParts
   readonly #enabled = new Map<string, EnabledPlugin>()
-  /** By the scope of the repository. */
+  /** The counts of each repository, by its scope. */
   readonly #runs = new Map<string, ValidatorRuns>()
 
   constructor(parts: PluginRuntimeParts) {
