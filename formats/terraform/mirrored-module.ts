@@ -4,17 +4,21 @@ import { isRefusedInput } from '../../protocol/format/imported-file.js'
 import type { LocatedFile } from '../../protocol/format/upstream.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { topFolder, UNPACKING_MS } from './archive.js'
-import { type ModuleArchive, readModuleArchive } from './module-archive.js'
+import { type AskedForge, hiddenDifference } from './forge-check.js'
+import { readModuleArchive } from './module-archive.js'
 import type { ArchiveEnding } from './name.js'
 
 /** An archive that stands in for a clone loses the forge's folder, unless clients have already got the version with it. */
-export function converterFor(ending: ArchiveEnding, isClone: boolean): NonNullable<LocatedFile['convert']> {
+export function converterFor(
+  ending: ArchiveEnding,
+  forge: AskedForge | undefined,
+): NonNullable<LocatedFile['convert']> {
   return async (bytes, held) => {
     const signal = deadline(UNPACKING_MS)
     try {
       const archive = await readModuleArchive(bytes, ending, signal)
-      if (isClone) requireLikeClone(archive)
-      const unwraps = isClone && (!held || (await topFolder(held, ending, signal)) === '')
+      if (forge) requireLikeClone(archive.whyUnlikeClone ?? (await hiddenDifference(bytes, forge, signal)))
+      const unwraps = forge && (!held || (await topFolder(held, ending, signal)) === '')
       return unwraps || archive.hasLinks ? await archive.repack(unwraps ? archive.onlyFolder : '') : undefined
     } catch (error) {
       throw error instanceof RegistryError && isRefusedInput(error) ? unservable(error.message) : error
@@ -23,7 +27,7 @@ export function converterFor(ending: ArchiveEnding, isClone: boolean): NonNullab
 }
 
 /** Throws `invalid`. */
-export function requireLikeClone({ whyUnlikeClone }: ModuleArchive): void {
+export function requireLikeClone(whyUnlikeClone: string | undefined): void {
   if (whyUnlikeClone !== undefined)
     throw new RegistryError('invalid', `The forge's archive differs from a clone: ${whyUnlikeClone}`)
 }

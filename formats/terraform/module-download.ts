@@ -88,7 +88,7 @@ async function examined(
     try {
       const archive = await readModuleArchive(bytes, ending, signal)
       const top = isOfForge ? await topFolder(bytes, ending, signal) : ''
-      if (top !== '') requireLikeClone(archive)
+      if (top !== '') requireLikeClone(archive.whyUnlikeClone)
       if (archive.hasLinks) await archive.repack(isOfForge ? archive.onlyFolder : '')
       return { top, hasLinks: archive.hasLinks }
     } catch (error) {

@@ -15,13 +15,22 @@ export interface ModuleArchiveSource {
   folder: string
   /** The address's `?checksum=`. */
   promised?: PromisedHashes
+  /** Set if clients would clone. */
+  forge?: ForgeProject
+}
+
+export interface ForgeProject {
+  /** The address for Git, without a slash at its end. */
+  project: string
+  /** The address of the folder that has the single files of the reference. */
+  rawFiles: string
 }
 
 const SHORT = /^(?:github\.com|bitbucket\.org)\//
 /** The names of hashes, by the number of their digits. */
 const HASHES: Record<number, string> = { 32: 'md5', 40: 'sha1', 64: 'sha256', 128: 'sha512' }
 
-export function isGitSource(address: string): boolean {
+function isGitSource(address: string): boolean {
   return SHORT.test(address) || address.startsWith('git::')
 }
 
@@ -36,7 +45,7 @@ export function archiveSource(address: string, base: string): ModuleArchiveSourc
   const checksum = url.searchParams.get('checksum')
   if (isGitSource(address)) {
     if (checksum) throw uncheckable()
-    return { url: forgeArchive(url), ending: 'tar.gz', folder: below === '' ? '*' : `*/${below}` }
+    return { ...atForge(url), ending: 'tar.gz', folder: below === '' ? '*' : `*/${below}` }
   }
   const type = url.searchParams.get('archive') ?? /\.(zip|tgz|tar\.gz)$/.exec(path)?.[1]
   if (type !== 'zip' && type !== 'tgz' && type !== 'tar.gz') throw unmirrorable()
@@ -65,12 +74,19 @@ function uncheckable(): RegistryError {
 }
 
 /** GitHub, Gitea and Forgejo share one form of address. */
-function forgeArchive({ origin, hostname, pathname, searchParams }: URL): string {
+function atForge({ origin, hostname, pathname, searchParams }: URL): { url: string; forge: ForgeProject } {
   const project = origin + pathname.replace(/(?:\.git)?\/?$/, '')
   const ref = encodePath(searchParams.get('ref') ?? 'HEAD')
   if (ref.includes('..')) throw unmirrorable()
-  if (hostname.startsWith('gitlab.')) return `${project}/-/archive/${ref}/${lastSegment(project)}.tar.gz`
-  return `${project}/${hostname === 'bitbucket.org' ? 'get' : 'archive'}/${ref}.tar.gz`
+  const isGitLab = hostname.startsWith('gitlab.')
+  const url = isGitLab
+    ? `${project}/-/archive/${ref}/${lastSegment(project)}.tar.gz`
+    : `${project}/${hostname === 'bitbucket.org' ? 'get' : 'archive'}/${ref}.tar.gz`
+  const forge = {
+    project: origin + pathname.replace(/\/$/, ''),
+    rawFiles: `${project}${isGitLab ? '/-' : ''}/raw/${ref}/`,
+  }
+  return { url, forge }
 }
 
 function unmirrorable(): RegistryError {

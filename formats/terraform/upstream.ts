@@ -32,7 +32,7 @@ import {
   USUAL_PLATFORMS,
 } from './name.js'
 import type { ProviderRelease } from './release.js'
-import { archiveSource, isGitSource } from './source.js'
+import { archiveSource } from './source.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 const DISCOVERY_SECONDS = 600
@@ -162,10 +162,10 @@ async function locateModule(
     (await source.get(`${folder}${file.version}/download`)) ?? (await source.get(`${folder}v${file.version}/download`))
   if (!reply) return undefined
   const address = reply.headers.get('x-terraform-get') ?? stringIn(objectIn(reply.body).location)
-  const { url, ending, folder: inside, promised } = archiveSource(address, reply.url)
+  const { url, ending, folder: inside, promised, forge } = archiveSource(address, reply.url)
   if (file.ending === 'json') return { url, content: JSON.stringify({ ending, folder: inside }) }
   if (file.ending !== ending) return undefined
-  return { url, ...(promised && { promised }), convert: converterFor(ending, isGitSource(address)) }
+  return { url, ...(promised && { promised }), convert: converterFor(ending, forge && { ...forge, get: source.get }) }
 }
 
 function objectIn(document: Uint8Array): JsonObject {

@@ -154,12 +154,13 @@ export interface UpstreamProbe {
 
 export interface FileLocator extends Pick<DocumentSource, 'base' | 'read'> {
   /**
-   * Requests a small document, also at another host, and by POST if there is a `query`. `url` in the result is that after all redirects.
-   * undefined: it does not exist.
+   * Requests a small document, also at another host, and by POST if the query has a body. `url` in the result is that after all
+   * redirects. undefined: it does not exist. `mostBytes` is 256 KiB by default.
    */
   get(
     url: string,
-    query?: { headers: Record<string, string>; body: Uint8Array },
+    query?: { headers: Record<string, string>; body?: Uint8Array },
+    mostBytes?: number,
   ): Promise<(Pick<DocumentSource, 'url' | 'headers'> & { body: Buffer }) | undefined>
 }
 

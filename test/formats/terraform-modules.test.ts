@@ -8,6 +8,7 @@ import type { RecordedFile } from '../../protocol/records/files.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { inMemory } from '../support/builds.js'
+import { GitForge } from '../support/git-forge.js'
 import { grant, MemoryFleet, type Send } from '../support/memory-fleet.js'
 import { type Entry, tgz } from '../support/tar-writer.js'
 import { TerraformUpstream, unpacked } from '../support/terraform.js'
@@ -45,6 +46,10 @@ const RESOLVED = {
 const DOUBLING = Array.from({ length: 30 }, (_, i) =>
   ['a', 'b'].map((name) => link(`${i}/${name}`, `../${i + 1}`)),
 ).flat()
+/** Git sends such folders as deltas of each other. */
+const ALIKE_FOLDERS = Object.fromEntries(
+  ['x', 'y'].flatMap((folder) => [...'abcdefgh', folder].map((name) => [`${folder}/${name}.tf`, name])),
+)
 const MANY = Array.from({ length: 300 }, (_, i) => link(`copy${i}`, 'large'))
 const REFUSED: [what: string, entries: Entry[], reason: RegExp][] = [
   ['a link that leaves it', [link('a.tf', '../../b.tf')], /link that leads out/],
@@ -234,6 +239,7 @@ describe('Terraform modules', () => {
       ['modules/a/.gitattributes', '/policies export-ignore'],
       ['.gitattributes', 'examples/*.tf export-ignore'],
       ['.gitattributes', 'version.txt export-subst'],
+      ['lambda.zip', `version https://git-lfs.example/spec/v1\noid sha256:${sha256('code')}\nsize 4\n`],
       ['.gitmodules', '[submodule "a"]\n\tpath = modules/a\n'],
     ] as const)
       for (const module of [offer(withFile(name, text)), await cachedEarlier('far', withFile(name, text))])
@@ -241,5 +247,24 @@ describe('Terraform modules', () => {
     const harmless =
       '# a.tf export-ignore\n/.github export-ignore\ntests/ export-ignore\n*.md export-ignore\nb -export-ignore'
     assert.equal((await locate('far', offer(withFile('.gitattributes', harmless)))).status, 200)
+  })
+
+  for (const access of ['filtering Git', 'Git', 'loose objects', 'raw files'] as const)
+    it(`a module whose .gitattributes excludes itself and needed files is refused, at a forge with ${access}`, async (t) => {
+      const forge = await GitForge.open(t, access)
+      const answer = async (files: Record<string, string>) => {
+        const source = await forge.commit({ ...ALIKE_FOLDERS, 'main.tf': 'a', 'sub/b.tf': '$Format:%H$', ...files })
+        return (await locate('far', offer(Buffer.alloc(0), source))).text()
+      }
+      const hidden = (rule: string) => `.gitattributes export-ignore\n${rule}\n`
+      assert.match(await answer({ '.gitattributes': hidden('sub export-ignore') }), /from a clone.*sub/)
+      assert.match(await answer({ 'sub/.gitattributes': hidden('b.tf export-subst') }), /from a clone.*sub\/b\.tf/)
+      const harmless = { '.gitattributes': hidden('/examples export-ignore'), 'examples/a/main.tf': 'a' }
+      assert.match(await answer(harmless), /"location"/)
+    })
+
+  it('a module is refused if the forge fails at Git and has no raw files either', async (t) => {
+    const source = await (await GitForge.open(t, 'broken Git')).commit({ 'main.tf': 'a' })
+    assert.match(await (await locate('far', offer(Buffer.alloc(0), source))).text(), /neither by Git nor by raw files/)
   })
 })

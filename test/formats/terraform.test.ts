@@ -400,8 +400,11 @@ it("the source addresses of an upstream's modules lead to archives, or are refus
     ['git::https://gitlab.example/a/b?ref=v1', 'https://gitlab.example/a/b/-/archive/v1/b.tar.gz', '*'],
     ['https://forge.example/tarball/v1//*?archive=tar.gz', 'https://forge.example/tarball/v1', '*'],
     ['./a.tgz?ticket=a%20b~', 'https://registry.example/m/a.tgz?ticket=a%20b~', ''],
-  ] as const)
-    assert.deepEqual(archiveSource(address, base), { url, folder, ending: 'tar.gz' })
+  ] as const) {
+    const { forge, ...source } = archiveSource(address, base)
+    assert.deepEqual(source, { url, folder, ending: 'tar.gz' })
+    assert.equal(forge?.rawFiles, address.startsWith('git::') ? url.replace(/archive\/.*/, 'raw/v1/') : undefined)
+  }
   for (const address of ['git::ssh://git@forge.example/a', 's3::https://a.example/b.zip', 'file:///a.zip', './a', ''])
     assert.throws(() => archiveSource(address, base), /cannot fetch/)
 })

@@ -25,11 +25,11 @@ export function locateFile(
   path: string,
 ): Promise<LocatedFile | undefined> {
   const base = requests.baseOf(repository)
-  const get: FileLocator['get'] = async (address, query) => {
+  const get: FileLocator['get'] = async (address, query, mostBytes = MAX_BYTES) => {
     const reply = await requests.get(repository, { subject, url: new URL(address, base), headers: {}, ...query })
     if (GONE.has(reply.status)) return void reply.cancel()
     if (reply.status !== 204) requireFound(reply)
-    return { url: reply.url.href, headers: reply.headers, body: await readDocument(reply, MAX_BYTES) }
+    return { url: reply.url.href, headers: reply.headers, body: await readDocument(reply, mostBytes) }
   }
   const source = { ...sideDocuments.sourceOf(repository, subject), get }
   return blamingUpstream(base, () => requests.formatOf(repository).upstream?.locateFile?.(path, source))
