@@ -209,6 +209,26 @@ describe('a mirror of a conda channel', () => {
       assert.match((await at('all')(SHARDS)).headers.get('warning') ?? '', /Stale/)
     })
 
+  it('does not take an address without any index for an empty channel, but does without noarch', async (t) => {
+    const { fleet, upstream, files, at } = await openChannels(t)
+    for (const key of ['far', 'all']) assert.match(await (await at(key)(SHARDS)).text(), /no index at all/)
+    upstream.answer('/osx-64/repodata.json', bytes(repodataOf([])))
+    fleet.nowMs += 61_000
+    assert.deepEqual(await files('far'), [])
+  })
+
+  it('reads a conda channel whose server sends a web page for every file that it lacks', async (t) => {
+    const { fleet, files, at } = await openChannels(t)
+    const upstream = await scriptedUpstream(bytes(gzipSync('<!DOCTYPE html><p>Hello'), { 'content-encoding': 'gzip' }))
+    t.after(() => upstream.close())
+    await fleet.repository('paged', 'conda', { type: 'remote', upstream: upstream.url })
+    assert.match(await (await at('paged')('/osx-64/repodata.json')).text(), /sent a page/)
+    upstream.answer('/noarch/repodata.json', bytes(repodataOf([moss])))
+    fleet.nowMs += 61_000
+    assert.deepEqual(await files('paged'), [moss.file])
+    assert.deepEqual(await files('paged', 'osx-64'), [])
+  })
+
   it('refuses a conda package that differs from the index, or that the upstream has replaced', async (t) => {
     const { upstream, offer, files, at } = await openChannels(t)
     offer([moss, fern])
@@ -311,7 +331,8 @@ describe('a virtual conda channel', () => {
   })
 
   it('a reader of one conda package gets indexes with only that, and no other shard by its digest', async (t) => {
-    const { fleet, publish, at } = await openChannels(t)
+    const { fleet, offer, publish, at } = await openChannels(t)
+    offer([])
     await publish(moss, fern)
     await fleet.configure([grant('bob', 'own', { path: 'moss/' })])
     const bob = `Bearer ${await fleet.token('bob')}`

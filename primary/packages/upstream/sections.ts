@@ -35,6 +35,7 @@ import type { ReplacedFiles } from './replaced-files.js'
 import { blamingUpstream, conditionalHeaders, GONE, requireFound, validators } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 import { SHELVING_REVISION, shelve } from './shelving.js'
+import { unlessPageReply, WebPageError } from './web-page.js'
 
 export interface UpstreamSectionsParts extends Omit<ListingParts, 'replaced'> {
   requests: UpstreamRequests
@@ -47,6 +48,13 @@ interface AskedSection {
   section: string
   /** The section was recorded by this revision of the code, and none of its blobs was lost. */
   isHeld: boolean
+}
+
+interface SectionReplies {
+  found?: { path: string; reply: UpstreamReply }
+  /** One error for each form in whose place a web page came. */
+  pages: WebPageError[]
+  refusal?: RegistryError
 }
 
 const MOST_UNPACKED_BYTES = 2 * 1024 ** 3
@@ -63,27 +71,20 @@ export class UpstreamSections {
     this.#parts = parts
   }
 
-  /** A section that the upstream has dropped stays as it was. */
+  /** A section that the upstream has dropped stays as it was. Throws `upstream` if the address has no index of any section. */
   async check(repository: RepositoryRecord, support: SectionSupport, section: string): Promise<OriginCheck> {
-    const { requests, documents, metadata } = this.#parts
-    const row = await metadata.listing(repository.scope, section)
+    const row = await this.#parts.metadata.listing(repository.scope, section)
     const isHeld = row !== undefined && (await this.#isWhole(row.blob, repository.scope))
-    let refusal: UpstreamReply | undefined
-    for (const path of support.documents(section)) {
-      const before = isHeld ? await documentOf(documents, repository, path) : undefined
-      const headers = { 'accept-encoding': 'gzip', ...conditionalHeaders(before) }
-      const reply = await requests.get(repository, {
-        subject: section,
-        url: fileUrl(requests.baseOf(repository), path),
-        headers,
-      })
-      if (GONE.has(reply.status) || reply.status === 304) reply.cancel()
-      else await this.#receive({ repository, support, section, isHeld }, path, reply)
-      if (!GONE.has(reply.status)) return { known: true, stale: false, ageSeconds: 0 }
-      // Buckets answer 403 for what they lack, but an upstream that refuses everything must not look empty.
-      if (reply.status === 401 || (reply.status === 403 && section === support.common)) refusal = reply
-    }
-    if (refusal) throw invalidReply(refusal.url, `the status ${refusal.status}`)
+    const asked = { repository, support, section, isHeld }
+    const { found, pages, refusal } = await this.#request(asked)
+    if (found && found.reply.status !== 304) await this.#receive(asked, found.path, found.reply)
+    if (found) return { known: true, stale: false, ageSeconds: 0 }
+    if (refusal) throw refusal
+    // Some servers send a page for whatever they lack. Only another section's index tells them from one under maintenance.
+    const [page] = pages
+    if (page && (row || pages.length < support.documents(section).length)) throw page
+    if (!row && (page || section === support.common) && !(await this.#hasOtherSection(asked)))
+      throw page ?? noIndex(repository, support)
     return { known: row !== undefined, stale: false, ageSeconds: 0 }
   }
 
@@ -108,6 +109,40 @@ export class UpstreamSections {
     await ledger.commit({ scope, steps: [{ kind: 'listing', package: name, blob }], by })
   }
 
+  /** Asks for each form of the index until one exists. */
+  async #request({ repository, support, section, isHeld }: AskedSection): Promise<SectionReplies> {
+    const { requests, documents } = this.#parts
+    const replies: SectionReplies = { pages: [] }
+    for (const path of support.documents(section)) {
+      const before = isHeld ? await documentOf(documents, repository, path) : undefined
+      const headers = { 'accept-encoding': 'gzip', ...conditionalHeaders(before) }
+      const url = fileUrl(requests.baseOf(repository), path)
+      const sent = await requests.get(repository, { subject: section, url, headers })
+      const { status } = sent
+      if (GONE.has(status) || status === 304) sent.cancel()
+      else requireFound(sent)
+      // Buckets answer 403 for what they lack, but an upstream that refuses everything must not look empty.
+      if (status === 401 || (status === 403 && section === support.common))
+        replies.refusal = invalidReply(sent.url, `the status ${status}`)
+      if (GONE.has(status)) continue
+      const reply = status === 304 ? sent : await unlessPageReply(sent)
+      if (reply) return { ...replies, found: { path, reply } }
+      replies.pages.push(new WebPageError(path, sent.url))
+    }
+    return replies
+  }
+
+  async #hasOtherSection({ repository, support, section }: AskedSection): Promise<boolean> {
+    const recorded = await recordedSections(this.#parts.metadata, repository.scope)
+    for (const other of new Set([...recorded, support.common, ...(support.all ?? [])])) {
+      if (other === section) continue
+      const { found } = await this.#request({ repository, support, section: other, isHeld: true })
+      found?.reply.cancel()
+      if (found) return true
+    }
+    return false
+  }
+
   async #isWhole(directory: StoredBlob, scope: string): Promise<boolean> {
     const { blobs } = this.#parts
     if (!(await blobs.has(directory.digest))) return false
@@ -121,7 +156,6 @@ export class UpstreamSections {
 
   async #receive(asked: AskedSection, path: string, reply: UpstreamReply): Promise<void> {
     const { repository } = asked
-    requireFound(reply)
     const hash = createHash('sha256')
     const isGzip = codingOf(reply) === 'gzip'
     const { content, leave } = await waitingRoom.admit(hashed(reply.body, hash), `upstream ${repository.scope}`)
@@ -208,4 +242,9 @@ export class UpstreamSections {
   #store(bytes: Buffer): Promise<StoredBlob> {
     return this.#parts.blobs.write(singleChunk(bytes), { limit: bytes.length })
   }
+}
+
+function noIndex({ key }: RepositoryRecord, support: SectionSupport): RegistryError {
+  const expected = support.documents(support.common).join(', ')
+  return new RegistryError('upstream', `The upstream of ${key} has no index at all (${expected}). Check its address`)
 }

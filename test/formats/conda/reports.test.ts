@@ -22,8 +22,9 @@ describe('faults of other conda registries', () => {
 
   // go-gitea/gitea#25554, jfrog/artifactory-user-plugins#161
   it('a channel without noarch packages has an empty index for them', async (t) => {
-    const { publish, files } = await openChannels(t)
+    const { upstream, publish, files } = await openChannels(t)
     await publish(condaOf({ name: 'moss', subdir: 'win-64' }))
+    upstream.answer('/win-64/repodata.json', bytes(repodataOf([])))
     for (const key of ['own', 'far', 'all']) assert.deepEqual(await files(key), [])
   })
 
