@@ -5,6 +5,7 @@ import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { readBeginning } from '../archive/beginning.js'
 import { isGzip } from '../archive/gzip-members.js'
+import { withoutClaims } from './claims.js'
 import { fieldOf, readStanza, writeEntry, writeStanza } from './entry.js'
 import { indexText, signedIndex } from './index-archive.js'
 import { listBeside } from './index-sets.js'
@@ -18,6 +19,7 @@ const entries: EntryShape = {
   after: '',
   nameOf: (stanza) => fieldOf(stanza, 'P') ?? '',
   versionOf: (stanza) => fieldOf(stanza, 'V') ?? '',
+  withoutClaims,
   // The time of the build only keeps young packages out of merged indexes. A download is judged by the date of its file.
   dateOf: (stanza) => {
     const seconds = Number(fieldOf(stanza, 't'))

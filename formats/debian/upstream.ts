@@ -12,6 +12,7 @@ import { readBeginning } from '../archive/beginning.js'
 import { filesBeside } from '../text/beside.js'
 import { signedText } from '../text/clear-signed.js'
 import { sourceEntry } from './advisories.js'
+import { withoutClaims } from './claims.js'
 import { DebReader } from './deb.js'
 import { filesInStanza } from './listed-files.js'
 import { FLAT_SET, lastingPath } from './lists.js'
@@ -77,6 +78,7 @@ const indexSets: UpstreamIndexSupport = {
       after: '',
       nameOf: (stanza) => canonicalName(fieldOf(stanza, /^Package:[ \t]*(\S+)/im)),
       versionOf: (stanza) => fieldOf(stanza, /^Version:[ \t]*(\S+)/im),
+      withoutClaims,
     },
   },
 }

@@ -2,12 +2,14 @@
  * Reads other RPM repositories as upstreams, and passes everything on unchanged, because their indexes are signed. A package has no list of
  * its own versions there, and may have any path, so its name and version are read from the package itself.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { MergedPart, NamedList, UpstreamIndexSupport, UpstreamSet } from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { Digest, HashName } from '../../protocol/records/files.js'
 import { readBeginning } from '../archive/beginning.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
+import { withoutClaims } from './claims.js'
 import { isMutable, parseFileName } from './name.js'
 import { fileInEntry, readOffer } from './offer.js'
 import { RpmReader } from './reader.js'
@@ -54,7 +56,15 @@ const indexSets: UpstreamIndexSupport = {
     setOf: () => undefined,
     lists: (path, document) => (path.endsWith('/repomd.xml') ? listsToMerge(path, document) : undefined),
     partOf,
-    entries: { begin: '<package ', end: '</package>', after: '\n', nameOf, versionOf: versionIn, dateOf },
+    entries: {
+      begin: '<package ',
+      end: '</package>',
+      after: '\n',
+      nameOf,
+      versionOf: versionIn,
+      dateOf,
+      withoutClaims,
+    },
   },
 }
 

@@ -232,6 +232,11 @@ export interface EntryShape {
   versionOf(entry: Uint8Array): string
   /** ISO 8601: when the upstream got the package's file. Default, and undefined: the list does not tell. */
   dateOf?(entry: Uint8Array): string | undefined
+  /**
+   * The entry without its claims to stand in for packages whose names are taken, such as by `Provides`. The text is Latin-1. `isTaken` must
+   * be asked about every claimed name that a package could have. Default: clients install a package only by its own name.
+   */
+  withoutClaims?(entry: string, isTaken: (name: string) => boolean): string
 }
 
 export interface SignedDocument {

@@ -288,6 +288,21 @@ describe('Alpine repositories', () => {
     )
   })
 
+  it('a merged index lets no package of the upstream provide a local name, which apk would take for the newer one', async () => {
+    const stanzas = [
+      apkStanza({ name: 'fern' }, 'p:moss=99 cmd:moss=1\n'),
+      apkStanza({ name: 'reed' }, 'p:moss\nk:9\n'),
+    ]
+    upstream.answer(`/claiming/${INDEX}`, bytes(apkIndex(stanzas)))
+    await remote('claiming')
+    await fleet.repository('claimed', 'alpine')
+    await fleet.repository('both', 'alpine', { type: 'virtual', members: ['claimed', 'claiming'] })
+    await put('claimed/v3.22/main', { name: 'moss' })
+    assert.equal((await listed(`both/${DIRECTORY}`)).length, 3)
+    const index = gunzipSync(await (await get(`both/${INDEX}`)).arrayBuffer()).toString()
+    assert.deepEqual(index.match(/^p:.*moss.*/gm), ['p:cmd:moss=1'])
+  })
+
   it("apko's lock file is resolved whichever mirror it was made with, and its checksums are compared", async () => {
     await fleet.repository('built', 'alpine')
     await remote('os')

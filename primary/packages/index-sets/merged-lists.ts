@@ -23,6 +23,8 @@ import { whyTooYoung, type YoungPackages, youngPackagesOf } from './young-packag
 export interface MergedListsParts {
   scope: string
   merging: MergeSupport
+  /** Whether a package of this name was published here. */
+  isOwn: (name: string) => boolean
   /** Whether a package that was published here hides this version of an upstream's package. */
   hides: (name: string, version: () => string) => boolean | Promise<boolean>
   /** Whether packages of several members are shown for the name. */
@@ -59,8 +61,9 @@ interface Beginning {
   sources: Source[]
   /** Identifies the lists of the upstreams. */
   from: string
-  /** Names in these lists, except for those that are hidden altogether. */
+  /** Names that packages in these lists have or claim, except for those that are hidden altogether. */
   names: Set<string>
+  /** The packages and claims that are left out. */
   hidden: Set<string>
   entries: number
   /** Where the compressed beginning can be copied from, and what it says about the text. */
@@ -188,7 +191,7 @@ export class MergedLists {
 
   /** The entries of upstreams that nothing hides. `notes`: their names are remembered. */
   async *#visible({ sources, names, hidden }: Beginning, notes = false): AsyncGenerator<Buffer[], void, undefined> {
-    const { merging, hides, merges, mergesUpstreams } = this.#parts
+    const { merging, isOwn, hides, merges, mergesUpstreams } = this.#parts
     const { nameOf, versionOf }: EntryShape = merging.entries
     /** Names of upstreams that come first. */
     const earlier = new Set<string>()
@@ -205,7 +208,15 @@ export class MergedLists {
           const isTaken = (earlier.has(name) && !isMerged) || set.member.reserves?.(name) === true
           const isRefused = !isTaken && (isBlocked(set.member, name, versionOf(entry)) || isYoung(name, entry))
           const isHidden = isTaken || isRefused || (await hides(name, () => versionOf(entry)))
-          if (!isHidden) visible.push(entry)
+          const isClaimTaken = (claimed: string): boolean => {
+            if (claimed === name) return false
+            const isOfOthers = (isOwn(claimed) || earlier.has(claimed)) && !merges(claimed)
+            const isRemoved = isOfOthers || set.member.reserves?.(claimed) === true
+            if (notes && isRemoved) hidden.add(`${name} as ${claimed}`)
+            else if (notes) names.add(detached(claimed))
+            return isRemoved
+          }
+          if (!isHidden) visible.push(withoutTakenClaims(merging.entries, entry, isClaimTaken))
           if (!notes) continue
           if (isHidden) hidden.add(isMerged || isRefused ? `${name} ${versionOf(entry)}` : name)
           if (!isHidden || isMerged) names.add(name)
@@ -297,6 +308,19 @@ async function readableForm(set: RecordedSet, texts: readonly string[]): Promise
     forms = forms.filter((one) => one.path !== path)
   }
   return undefined
+}
+
+/** The package stays installable by its own name, since distributions let many packages stand in for others. */
+function withoutTakenClaims(shape: EntryShape, entry: Buffer, isTaken: (name: string) => boolean): Buffer {
+  if (!shape.withoutClaims) return entry
+  const text = entry.toString('latin1')
+  const kept = shape.withoutClaims(text, isTaken)
+  return kept === text ? entry : Buffer.from(kept, 'latin1')
+}
+
+/** A part of a string keeps the whole string in memory, and a copy does not. */
+function detached(part: string): string {
+  return Buffer.from(part).toString()
 }
 
 function isShort({ set, texts }: { set: RecordedSet; texts: string[] }): boolean {

@@ -65,6 +65,7 @@ export class IndexMerging {
       onYoung,
       onFault,
       frame: (list, entries) => support.frame?.(list, entries) ?? {},
+      isOwn: (name) => this.#known.has(name),
       hides: (name, version) => this.#known.has(name) && (!merges(name) || hasVersion(packages, name, version())),
     })
   }

@@ -5,6 +5,7 @@ import { describe, it } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type { RepositoryRecord } from '../../../../protocol/records/repositories.js'
 import { DAY_MS } from '../../../../protocol/rules/minimum-age.js'
+import { NO_RULES } from '../../../../protocol/rules/review.js'
 import { NO_SAFEGUARDS } from '../../../../protocol/rules/safeguards.js'
 import { debOf } from '../../../support/debian-package.js'
 import { untilDespiteErrors } from '../../../support/fleet.js'
@@ -66,6 +67,23 @@ describe('a virtual Debian repository over an upstream', () => {
     await w.fleet.repository('all', 'debian', { ...VIRTUAL, rules })
     await w.fleet.indexer.settled()
     assert.deepEqual(await w.packages(), ['fern 1.0', 'moss 0.5', 'moss 1.0'])
+  })
+
+  it("removes an upstream's claim to provide a name once that is published here or reserved, and keeps its package", async () => {
+    await using w = await world()
+    w.replace({ fern: '1.0' }, 'SHA256', 'provides: Moss:any (= 9),\n plant, acme-tool\n')
+    const provided = async () => {
+      assert.ok((await w.packages()).includes('fern 1.0'))
+      return /^provides: (.*?)\nFilename/ims.exec(gunzipSync(await w.get(AMD64)).toString())?.[1]
+    }
+    await w.publish('leaf')
+    assert.equal(await provided(), 'Moss:any (= 9),\n plant, acme-tool')
+    await w.publish('moss')
+    assert.equal(await provided(), 'plant, acme-tool')
+    const rules = { ...NO_RULES, reservedNames: ['acme-*'], mergedNames: ['moss'] }
+    await w.fleet.repository('all', 'debian', { ...VIRTUAL, rules })
+    await w.fleet.indexer.settled()
+    assert.equal(await provided(), 'Moss:any (= 9), plant')
   })
 
   it('leaves out versions of the upstream that rules block, so that apt chooses another one', async () => {
@@ -212,6 +230,21 @@ describe('a virtual RPM repository over an upstream', () => {
       }
       assert.match(String(w.fleet.failures[0]), /upstream/)
     })
+
+  it('lets no package of the upstream provide or obsolete one that was published here, but require it', async () => {
+    await using w = await world('rpm')
+    const claims = (moss: string) =>
+      `<rpm:provides><rpm:entry name="fern"/><rpm:entry name="${moss}(x86-64)"/><rpm:entry name="plant"/></rpm:provides>` +
+      `<rpm:requires><rpm:entry name="moss"/></rpm:requires><rpm:obsoletes><rpm:entry name="${moss}"/></rpm:obsoletes>`
+    const list = gzipSync(`<x>${entryOf('fern', '1.0').replace('</package>', `${claims('moss')}</package>`)}</x>`)
+    const href = `repodata/${sha256(list)}-primary.xml.gz`
+    const data = `<data type="primary"><checksum type="sha256">${sha256(list)}</checksum><location href="${href}"/></data>`
+    w.upstream.answer(`/${href}`, bytes(list))
+    w.upstream.answer('/repodata/repomd.xml', bytes(Buffer.from(`<repomd>${data}</repomd>`)))
+    await w.upload('moss')
+    const [, primary = ''] = /href="([^"]+primary[^"]+)"/.exec(await w.text('repodata/repomd.xml')) ?? []
+    assert.ok(gunzipSync(await w.get(primary)).includes(claims('upstream(moss)')))
+  })
 
   it('leaves out the packages that the list dates within the minimum age, for as long as the registry has one', async () => {
     await using w = await world('rpm')
@@ -423,12 +456,12 @@ async function world(format = 'debian') {
         .sort()
     },
     /** Replaces the suite of the upstream by one with these packages, which are listed for all architectures as in Debian. */
-    replace: (packages: Record<string, string>, field: 'SHA256' | 'SHA512' = 'SHA256') => {
+    replace: (packages: Record<string, string>, field: 'SHA256' | 'SHA512' = 'SHA256', more = '') => {
       const stanzas = Object.entries(packages).map(([name, version]) => {
         const path = `pool/main/${name}_${version}_amd64.deb`
         const content = Buffer.from(`${name} ${version}`)
         upstream.answer(`/${path}`, bytes(content))
-        return `Package: ${name}\nVersion: ${version}\nFilename: ${path}\nSize: ${content.length}\nSHA256: ${sha256(content)}\n`
+        return `Package: ${name}\nVersion: ${version}\n${more}Filename: ${path}\nSize: ${content.length}\nSHA256: ${sha256(content)}\n`
       })
       const lists = ['amd64', 'arm64', 'all'].map((name) => `main/binary-${name}/Packages`)
       const files: [string, Buffer][] = lists.flatMap((path) => [
