@@ -3,7 +3,7 @@
 import type pg from 'pg'
 import type { Digest } from '../../protocol/records/files.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
-import type { DeclaredState } from '../database/declared-state.js'
+import type { KeptBlob } from '../database/feature-state.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 import { PackedBlobs } from './contents/packed-blobs.js'
 import { type Sealing, type SealingOutcome, type SealingSetup, withSealing } from './sealing.js'
@@ -46,10 +46,9 @@ const BATCH = { blobs: 256, bytes: 16 * 1024 * 1024 }
 export async function listBlobs(
   vault: Vault,
   client: pg.Client,
-  declared: Pick<DeclaredState, 'blobsForBackup'>,
+  kept: readonly KeptBlob[],
   after: number,
 ): Promise<Digest[]> {
-  const kept = await declared.blobsForBackup(client, after)
   await client.query(
     `declare blobs no scroll cursor for
      select distinct on (digest) digest, size from (
@@ -58,7 +57,7 @@ export async function listBlobs(
        from record where since > ${after} and kind in ('file', 'listing')
        union all select * from unnest($1::text[], $2::bigint[])) as found
      where digest is not null order by digest`,
-    [[...kept.keys()], [...kept.values()]],
+    [kept.map(({ stored }) => stored.digest), kept.map(({ stored }) => stored.size)],
   )
   const lists: Digest[] = []
   for (;;) {

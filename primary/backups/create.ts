@@ -15,6 +15,7 @@ import type { RecoveryRecord } from '../../protocol/records/recovery.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import type { DeclaredState } from '../database/declared-state.js'
+import type { KeptBlob } from '../database/feature-state.js'
 import { fleetIn } from '../database/log/keys.js'
 import { type DatabaseShape, shapeOf, withSnapshot } from '../database/postgres/contents.js'
 import { PostgresRows } from '../database/postgres/rows.js'
@@ -54,7 +55,7 @@ export interface VaultReport extends Pick<AddedBlobs, 'added' | 'addedBytes' | '
   isFull: boolean
   /** Position in the log. */
   changes: number
-  /** Files of local repositories that the backup lacks, because the primary has lost their bytes. */
+  /** Files that must exist (published-files.ts) and that the backup lacks, because the primary has lost their bytes. */
   lost: PublishedFile[]
 }
 
@@ -64,6 +65,8 @@ interface DatabasePart extends Omit<VaultManifest, 'layout' | 'cairn' | 'fleet' 
   setup: SealingSetup
   /** Lists of blobs that may be new. */
   recorded: Digest[]
+  /** The blobs among them that features name. */
+  kept: KeptBlob[]
   bytes: number
 }
 
@@ -90,7 +93,7 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
   return await withVaultLock(vault.files, 'write', async (checkLock) => {
     const at = now().toISOString()
     // The snapshot ends before blobs are copied, since Postgres can remove no old rows while it is open.
-    const { base, sealer, setup, recorded, bytes, ...database } = await withSnapshot(url, (client) =>
+    const { base, sealer, setup, recorded, kept, bytes, ...database } = await withSnapshot(url, (client) =>
       readDatabase(client, vault, { ...options, fleet, at }),
     )
     const { key, without } = database
@@ -103,7 +106,8 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
       await vault.files.settle()
     }
     const blobs = await addBlobs(vault, { ...setup, recorded, isFull: !base, signal, onProgress })
-    const lost = blobs.leftOut.length === 0 ? [] : await withSnapshot(url, (client) => lostFiles(client, blobs.leftOut))
+    const lost =
+      blobs.leftOut.length === 0 ? [] : await withSnapshot(url, (client) => lostFiles(client, blobs.leftOut, kept))
     const lostBlobs = [...new Map(lost.map(({ digest, size }) => [digest, { digest, size }])).values()]
     checkLock()
     const before = base?.blobs ?? { count: 0, bytes: 0, lists: [] }
@@ -130,12 +134,13 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
   })
 }
 
-async function lostFiles(client: pg.Client, leftOut: readonly Digest[]): Promise<PublishedFile[]> {
-  return await publishedAmong(
-    client,
-    await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 }),
-    leftOut,
-  )
+async function lostFiles(
+  client: pg.Client,
+  leftOut: readonly Digest[],
+  kept: readonly KeptBlob[],
+): Promise<PublishedFile[]> {
+  const metadata = await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 })
+  return await publishedAmong(client, metadata, leftOut, kept)
 }
 
 /** Whether a backup still says which blobs it has left out. An earlier release removes these lists when it prunes. */
@@ -210,6 +215,8 @@ async function readDatabase(
       onProgress(tables.length, 'tables')
     }
   })
+  const after = base?.number ?? 0
+  const kept = hasBlobs ? await declared.blobsForBackup(client, after) : []
   return {
     key,
     without,
@@ -220,7 +227,8 @@ async function readDatabase(
     base,
     sealer,
     setup,
-    recorded: hasBlobs ? await listBlobs(vault, client, declared, base?.number ?? 0) : [],
+    recorded: hasBlobs ? await listBlobs(vault, client, kept, after) : [],
+    kept,
     bytes,
   }
 }

@@ -4,8 +4,8 @@
  */
 import { Worker } from 'node:worker_threads'
 import pg from 'pg'
-import type { Digest } from '../../protocol/records/files.js'
 import { shareRequestCount } from '../../protocol/runtime/giving-way.js'
+import type { KeptBlob } from '../database/feature-state.js'
 import { withSnapshot } from '../database/postgres/contents.js'
 import type { VaultCreateOptions, VaultReport } from './create.js'
 import type { KeptBackups, PruneReport } from './prune.js'
@@ -38,7 +38,7 @@ export interface KeptBlobsQuestion {
   after: number
 }
 
-export type ToJobThread = 'stop' | { kept: Map<Digest, number> } | { failure: ThreadFailure }
+export type ToJobThread = 'stop' | { kept: KeptBlob[] } | { failure: ThreadFailure }
 export type FromJobThread =
   | { done: number; unit: 'tables' | 'files' }
   | KeptBlobsQuestion

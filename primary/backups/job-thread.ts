@@ -1,7 +1,7 @@
 /** Adds, prunes or verifies a backup for a job of the primary (in-thread.ts). */
 import { parentPort, workerData } from 'node:worker_threads'
 import type pg from 'pg'
-import type { Digest } from '../../protocol/records/files.js'
+import type { KeptBlob } from '../database/feature-state.js'
 import { addBackup } from './create.js'
 import type { FromJobThread, JobThreadData, ToJobThread } from './in-thread.js'
 import { pruneVault } from './prune.js'
@@ -42,7 +42,7 @@ async function run(vault: Vault): Promise<unknown> {
   }
 }
 
-async function blobsForBackup(database: Pick<pg.Pool, 'query'>, after: number): Promise<Map<Digest, number>> {
+async function blobsForBackup(database: Pick<pg.Pool, 'query'>, after: number): Promise<KeptBlob[]> {
   const { rows } = await database.query<{ id: string }>('select pg_export_snapshot() as id')
   return await new Promise((resolve, reject) => {
     onAnswer = (answer) => ('kept' in answer ? resolve(answer.kept) : reject(errorOf(answer.failure)))

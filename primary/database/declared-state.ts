@@ -96,12 +96,11 @@ export class DeclaredState {
     return (digest) => keepers.some((keeps) => keeps(digest))
   }
 
-  /** The sizes of the blobs that a backup needs besides those of the records after the position `after`. */
-  async blobsForBackup(database: Queryable, after: number): Promise<Map<Digest, number>> {
-    const sizes = new Map<Digest, number>()
-    for (const { others } of this.#keepers)
-      for (const [digest, size] of (await others?.forBackup(database, after)) ?? []) sizes.set(digest, size)
-    return sizes
+  /** The blobs that a backup needs besides those of the records after the position `after`. */
+  async blobsForBackup(database: Queryable, after: number): Promise<KeptBlob[]> {
+    const blobs: KeptBlob[][] = []
+    for (const { others } of this.#keepers) if (others) blobs.push(await others.forBackup(database, after))
+    return blobs.flat()
   }
 
   #names(matches: (table: DeclaredTable) => boolean): string[] {

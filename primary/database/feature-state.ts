@@ -73,8 +73,8 @@ interface OtherBlobs {
   list: (database: Queryable, metadata: KeepingMetadata, options: KeptBlobsOptions) => AsyncIterable<KeptBlob>
   /** For everything that deletes blobs: returns a function that says whether a blob must stay. */
   keeper: (database: Queryable, metadata: KeeperMetadata, within: KeeperLimits) => Promise<(digest: Digest) => boolean>
-  /** Sizes by digest. Blobs that a backup up to the position `after` of the log has may be left out. */
-  forBackup: (database: Queryable, after: number) => Promise<Map<Digest, number>>
+  /** Blobs that a backup up to the position `after` of the log has may be left out. */
+  forBackup: (database: Queryable, after: number) => Promise<KeptBlob[]>
 }
 
 export type KeepingMetadata = Pick<Metadata, 'snapshots' | 'repositories' | 'accessAll'>
@@ -88,6 +88,9 @@ export interface KeptBlob {
   /** The package of a file; undefined: the blob is no file. */
   package?: string
 }
+
+/** The name of the blob that holds the rows of a snapshot. */
+export const WHOLE_SNAPSHOT = '(the whole snapshot)'
 
 export interface KeptBlobsOptions {
   /** Receives a name for something whose blobs cannot be listed now, such as 'The snapshot march'. */

@@ -159,6 +159,43 @@ describe('a primary with a damaged store', () => {
     await fleet.api('DELETE', '/api/v1/repositories/may')
   })
 
+  /** Backup and check must both name a file whose bytes are lost, and pass again when these are back. */
+  const assertMissed = async (body: Buffer, repository: string, path: string): Promise<void> => {
+    await loseBlob(store, sha256(body))
+    assert.ok(String((await runJob('backup')).error).includes(`had lost: ${repository}/${path}.`))
+    const { code, out } = await run('storage', 'check')
+    assert.deepEqual([code, out.includes(`${repository}: ${path} with`)], [7, true], out)
+    const request = { method: 'PUT', headers: { authorization: fleet.admin }, body }
+    assert.equal((await fetch(`${fleet.primaryUrl}/repository/files/${randomUUID()}`, request)).status, 201)
+    assert.deepEqual([(await runJob('storage-check')).error, (await runJob('backup')).error], [null, null])
+  }
+
+  it('fails a backup and a check that lack an index of the snapshot of a virtual repository', async () => {
+    await fleet.api('POST', '/api/v1/repositories', {
+      key: 'all',
+      format: 'rpm',
+      repo_type: 'virtual',
+      members: ['rpms'],
+    })
+    assert.equal((await run('repo', 'snapshot', 'all', 'june')).code, 0)
+    const index = await fetch(`${fleet.primaryUrl}/repository/june/repodata/repomd.xml.asc`, {
+      headers: { authorization: fleet.admin },
+    })
+    await assertMissed(Buffer.from(await index.arrayBuffer()), 'june', 'repodata/repomd.xml.asc')
+  })
+
+  it('fails a backup and a check that lack a file which the rejection of its replacement would bring back', async () => {
+    await fleet.api('POST', '/api/v1/repositories', { key: 'held', format: 'generic', allow_redeploy: true })
+    const put = async (body: Buffer): Promise<void> => {
+      const request = { method: 'PUT', headers: { authorization: fleet.admin }, body }
+      assert.ok((await fetch(`${fleet.primaryUrl}/repository/held/tool`, request)).ok)
+    }
+    await put(bodyOf('approved'))
+    assert.equal((await run('repo', 'update', 'held', '--quarantine')).code, 0)
+    await put(bodyOf('waiting'))
+    await assertMissed(bodyOf('approved'), 'held', 'tool')
+  })
+
   it('notices a store that is gone as a whole, and backs up every file that it had to leave out', async () => {
     const paths = Array.from({ length: 1010 }, (_, number) => `many/${number}`)
     for (let at = 0; at < paths.length; at += 50)

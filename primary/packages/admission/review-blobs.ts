@@ -5,9 +5,9 @@
 
 import type pg from 'pg'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import type { Digest, RecordedFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
-import type { BlobKeeper } from '../../database/feature-state.js'
+import type { BlobKeeper, KeptBlob } from '../../database/feature-state.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import { includesFile, storedFiles } from './versions.js'
 
@@ -18,17 +18,16 @@ const IS_HELD = `value like '%"review":{"state":%' and substring(value from '"re
 
 export const quarantinedBlobs: BlobKeeper = {
   others: {
-    async *list(database, metadata) {
+    list(database, metadata) {
       const scopes = metadata.repositories().map(({ scope }) => scope)
-      for await (const { stored, scope } of blobsOfReviews(database, scopes))
-        yield { stored, scope, name: stored.path, package: '' }
+      return blobsOfReviews(database, scopes)
     },
     keeper: async (database, _, { scopes, removedSince }) => {
       const removed = async () => (removedSince === undefined ? [] : blobsOfRemoved(database, removedSince, scopes))
       // A version may be restored or removed between two queries, so the removed ones are read before and after the others.
       const before = await removed()
-      const kept = await keptForReviews(database, scopes)
-      for (const { digest, size } of [...before, ...(await removed())]) kept.set(digest, size)
+      const held = (await keptForReviews(database, scopes)).map(({ stored }) => stored)
+      const kept = new Set([...before, ...held, ...(await removed())].map(({ digest }) => digest))
       return (digest) => kept.has(digest)
     },
     forBackup: (database) => keptForReviews(database),
@@ -45,7 +44,7 @@ export function filesOfReview({ files, review }: VersionRecord): RecordedFile[] 
 async function* blobsOfReviews(
   database: Queryable,
   scopes?: readonly string[],
-): AsyncGenerator<{ stored: RecordedFile; scope: string }, void, undefined> {
+): AsyncGenerator<KeptBlob, void, undefined> {
   for (let after = ['', '', '']; ; ) {
     const { rows } = await database.query<Record<'scope' | 'name' | 'sub' | 'value', string>>(
       // The conditions repeat those of the index `record_review`, so that the query uses it.
@@ -55,7 +54,7 @@ async function* blobsOfReviews(
       [...after, scopes ?? null],
     )
     for (const { scope, name, sub, value } of rows) {
-      for (const stored of filesIn(value)) yield { stored, scope }
+      for (const stored of filesIn(value)) yield { stored, scope, name: stored.path, package: '' }
       after = [scope, name, sub]
     }
     if (rows.length < PAGE) return
@@ -81,9 +80,8 @@ function filesIn(row: string): RecordedFile[] {
   return filesOfReview(unmarked(JSON.parse(row) as VersionRecord))
 }
 
-/** The sizes of these blobs, by digest. */
-async function keptForReviews(database: Queryable, scopes?: readonly string[]): Promise<Map<Digest, number>> {
-  const sizes = new Map<Digest, number>()
-  for await (const { stored } of blobsOfReviews(database, scopes)) sizes.set(stored.digest, stored.size)
-  return sizes
+async function keptForReviews(database: Queryable, scopes?: readonly string[]): Promise<KeptBlob[]> {
+  const blobs: KeptBlob[] = []
+  for await (const blob of blobsOfReviews(database, scopes)) blobs.push(blob)
+  return blobs
 }

@@ -4,7 +4,13 @@ import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
-import type { BlobKeeper, KeepingMetadata, KeptBlob, KeptBlobsOptions } from '../../database/feature-state.js'
+import {
+  type BlobKeeper,
+  type KeepingMetadata,
+  type KeptBlob,
+  type KeptBlobsOptions,
+  WHOLE_SNAPSHOT,
+} from '../../database/feature-state.js'
 
 const BATCH = 1000
 
@@ -12,18 +18,18 @@ export const snapshotBlobs: BlobKeeper = {
   first: (metadata) =>
     metadata.snapshots
       .all()
-      .map(({ record: { scope, snapshot } }) => ({ stored: snapshot.rows, scope, name: '(the whole snapshot)' })),
+      .map(({ record: { scope, snapshot } }) => ({ stored: snapshot.rows, scope, name: WHOLE_SNAPSHOT })),
   others: { list: contentsOfSnapshots, keeper: (_, metadata) => metadata.snapshots.keeper(), forBackup: rowsSince },
 }
 
 /** A backup needs only the rows, because it also has the files of records that were replaced later. */
-async function rowsSince(database: Pick<pg.Pool, 'query'>, after: number): Promise<Map<Digest, number>> {
-  const { rows } = await database.query<{ blob: StoredBlob }>(
-    `select value::json #> '{snapshot,rows}' as blob from record
+async function rowsSince(database: Pick<pg.Pool, 'query'>, after: number): Promise<KeptBlob[]> {
+  const { rows } = await database.query<{ stored: StoredBlob; scope: string }>(
+    `select value::json #> '{snapshot,rows}' as stored, value::json ->> 'scope' as scope from record
      where since > $1 and kind = 'repository' and value::json #> '{snapshot,rows}' is not null`,
     [after],
   )
-  return new Map(rows.map(({ blob }) => [blob.digest, blob.size]))
+  return rows.map((row) => ({ ...row, name: WHOLE_SNAPSHOT }))
 }
 
 async function* contentsOfSnapshots(

@@ -5,6 +5,7 @@ import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { DeclaredState } from '../../database/declared-state.js'
+import type { KeptBlob } from '../../database/feature-state.js'
 import { isShared } from '../../database/term.js'
 import { type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import type { PrimaryStorage } from '../open.js'
@@ -57,7 +58,7 @@ export function moveJob(storage: MoveParts, declared: DeclaredState): JobKind {
   })
 }
 
-/** The names of the published and quarantined files that a store lacks. */
+/** The names of the files that must exist and that a store lacks. */
 async function lackingIn(
   target: ContentStore,
   { pool, state }: MoveParts,
@@ -69,15 +70,16 @@ async function lackingIn(
     job.signal.throwIfAborted()
     if (!(await target.has(stored.digest))) absent.push(stored.digest)
   }
-  const names = new Set((await publishedAmong(pool, state, absent)).map((file) => `${file.repository}/${file.path}`))
+  const kept: KeptBlob[] = []
   const others = declared.otherBlobs(pool, state, { onUnreadable: (name) => job.log(`${name} cannot be read`) })
-  for (const kept of [declared.firstBlobs(state), others])
-    for await (const { stored, scope, name } of kept) {
+  for (const some of [declared.firstBlobs(state), others])
+    for await (const blob of some) {
       job.signal.throwIfAborted()
-      const record = state.scope(scope)
-      if (record?.type === 'local' && !(await target.has(stored.digest))) names.add(`${record.key}/${name}`)
+      if (await target.has(blob.stored.digest)) continue
+      kept.push(blob)
+      absent.push(blob.stored.digest)
     }
-  return [...names]
+  return (await publishedAmong(pool, state, absent, kept)).map(({ repository, path }) => `${repository}/${path}`)
 }
 
 function incomplete(names: readonly string[], from: string): RegistryError {

@@ -1,16 +1,23 @@
 /**
- * Tells which blobs are losses if they are gone: those that local repositories and their snapshots offer as files. The others belong to
- * replaced or removed files, to indexes that the primary builds again, or to upstreams.
+ * Tells which blobs must exist, because nothing can make or fetch them again. Backups, moves and checks of the store all ask here. They are:
+ *
+ * - the files of local repositories, and those that a quarantined version there needs for its decision;
+ * - everything of a snapshot, except the files that an upstream can send again.
+ *
+ * The others belong to replaced or removed files, to indexes that the primary builds again, or to upstreams.
  */
 import type pg from 'pg'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Digest } from '../../../protocol/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { type KeptBlob, WHOLE_SNAPSHOT } from '../../database/feature-state.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 
 export interface PublishedFile {
   /** Key of the repository. */
   repository: string
+  scope: string
   path: string
   digest: Digest
   /** Bytes. */
@@ -22,29 +29,35 @@ export interface FilePlace {
   scope: string
   path: string
   size: string
-  /** The package. */
-  owner: string
+  /** The package; null for a listing. */
+  owner: string | null
 }
 
 type Queryable = Pick<pg.Pool, 'query'>
 
 const PAGE = 10_000
-const COLUMNS = `digest, name as path, value::json ->> 'size' as size, value::json ->> 'package' as owner`
-const VISIBLE = `kind = 'file' and digest = any($1) and value::json ->> 'removedAt' is null`
-const CURRENT = `select scope, ${COLUMNS} from record where ${VISIBLE} and until is null order by scope, name`
+/** An upstream's list with such a path is cached like a package file, so it may have been evicted before the snapshot was taken. */
+const NAMED_BY_DIGEST = /[0-9a-f]{32}/
+const COLUMNS = `coalesce(digest, listing_digest) as digest, name as path, value::json ->> 'package' as owner,
+  coalesce(value::json ->> 'size', value::json #>> '{blob,size}') as size`
+const VISIBLE = `value::json ->> 'removedAt' is null`
+const CURRENT_FILES = `kind = 'file' and digest = any($1) and until is null and ${VISIBLE}`
+const CURRENT = `select scope, ${COLUMNS} from record where ${CURRENT_FILES} order by scope, name`
+const OF_SOURCE = `select taken.own as scope, ${COLUMNS} from record join taken on scope = taken.source and since <= taken.at`
 /**
- * A snapshot has the files that its source had when the snapshot was recorded. Its own rows are a blob, which may be among the lost. A file
- * that the source still offers is named only there, unless it belongs to an index set, which a snapshot cannot build again.
+ * A snapshot has the files and listings that its source had when the snapshot was recorded. Its own rows are a blob, which may be among the
+ * lost. A file that a local source still offers is named only there, unless it belongs to an index set, which a snapshot cannot build again.
+ * Each of the three parts uses an index of its own.
  */
 const FROZEN = `
   with taken as (
     select value::json ->> 'scope' as own, value::json #>> '{snapshot,source,scope}' as source, min(since) as at
     from record where kind = 'repository' and value::json ->> 'scope' = any($2) group by 1, 2)
-  select taken.own as scope, ${COLUMNS} from record join taken on scope = taken.source and since <= taken.at
-  where ${VISIBLE} and until is not null and until > taken.at
+  ${OF_SOURCE} where coalesce(digest, listing_digest) = any($1) and until is not null and until > taken.at and ${VISIBLE}
   union all
-  select taken.own as scope, ${COLUMNS} from record join taken on scope = taken.source and since <= taken.at
-  where ${VISIBLE} and until is null and (taken.source <> all($3) or value::json ->> 'package' like '%/')
+  ${OF_SOURCE} where ${CURRENT_FILES} and (taken.source <> all($3) or value::json ->> 'package' like '%/')
+  union all
+  ${OF_SOURCE} where kind = 'listing' and listing_digest = any($1) and until is null
   order by scope, path`
 
 /** The visible files of all repositories, deleted ones too, that have one of these blobs. */
@@ -52,33 +65,40 @@ export async function placesOf(database: Queryable, digests: readonly Digest[]):
   return (await database.query<FilePlace>(CURRENT, [digests])).rows
 }
 
+/** `kept`: blobs that features name (feature-state.ts). They count if they are among `digests`. */
 export async function publishedAmong(
   database: Queryable,
   metadata: Pick<Metadata, 'scope' | 'repositories'>,
   digests: readonly Digest[],
+  kept: readonly KeptBlob[] = [],
 ): Promise<PublishedFile[]> {
-  const snapshots = metadata.repositories().filter(({ type, snapshot }) => type === 'local' && snapshot)
-  const existing = metadata.repositories().map(({ scope }) => scope)
-  const files: PublishedFile[] = []
+  const snapshots = metadata.repositories().filter(({ snapshot }) => snapshot)
+  const locals = metadata.repositories().flatMap(({ scope, type }) => (type === 'local' ? scope : []))
+  const files = new Map<string, PublishedFile>()
+  const add = (scope: string, owner: string | undefined, file: Omit<PublishedFile, 'repository' | 'scope'>): void => {
+    const record = metadata.scope(scope)
+    if (record && mustExist(record, owner, file.path))
+      files.set(JSON.stringify([scope, file.path, file.digest]), { repository: record.key, scope, ...file })
+  }
   for (let at = 0; at < digests.length; at += PAGE) {
     const page = digests.slice(at, at + PAGE)
-    const values = [page, snapshots.map(({ scope }) => scope), existing]
+    const values = [page, snapshots.map(({ scope }) => scope), locals]
     const frozen =
       snapshots.length > 0 ? await database.query<FilePlace>({ text: FROZEN, values, ...LONG_QUERY }) : undefined
-    for (const { digest, scope, path, size, owner } of [...(await placesOf(database, page)), ...(frozen?.rows ?? [])]) {
-      const record = metadata.scope(scope)
-      if (record?.type === 'local' && (record.snapshot || !isIndexSet(owner)))
-        files.push({ repository: record.key, path, digest, size: Number(size) })
-    }
+    for (const { digest, scope, path, size, owner } of [...(await placesOf(database, page)), ...(frozen?.rows ?? [])])
+      add(scope, owner ?? undefined, { path, digest, size: Number(size) })
   }
   const wanted = new Set(digests)
-  for (const { key, snapshot } of snapshots)
-    if (snapshot && wanted.has(snapshot.rows.digest))
-      files.push({
-        repository: key,
-        path: '(the whole snapshot)',
-        digest: snapshot.rows.digest,
-        size: snapshot.rows.size,
-      })
-  return files
+  const rows = snapshots.flatMap(({ scope, snapshot }): KeptBlob[] =>
+    snapshot ? [{ stored: snapshot.rows, scope, name: WHOLE_SNAPSHOT }] : [],
+  )
+  for (const { stored, scope, name, package: owner } of [...rows, ...kept])
+    if (wanted.has(stored.digest)) add(scope, owner, { path: name, digest: stored.digest, size: stored.size })
+  return [...files.values()]
+}
+
+/** `owner`: the package of a file; undefined for a listing, and for the rows of a snapshot. */
+function mustExist({ type, snapshot }: RepositoryRecord, owner: string | undefined, path: string): boolean {
+  if (snapshot) return type !== 'remote' || owner === undefined || (isIndexSet(owner) && !NAMED_BY_DIGEST.test(path))
+  return type === 'local' && !isIndexSet(owner ?? '')
 }

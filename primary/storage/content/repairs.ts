@@ -9,14 +9,15 @@ import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import type { KeptBlob } from '../../database/feature-state.js'
 import type { RunningJob } from '../../jobs/job.js'
 import type { StoreAlarm } from './alarm.js'
 import { type PieceRequests, piecesFromNodes } from './piece-requests.js'
-import { type FilePlace, placesOf } from './published-files.js'
+import { type FilePlace, placesOf, publishedAmong } from './published-files.js'
 
 export interface RepairParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'scope'>
+  metadata: Pick<Metadata, 'scope' | 'repositories'>
   blobs: Pick<ContentStore, 'check' | 'write' | 'packOf'>
   pieceRequests: Pick<PieceRequests, 'fetch' | 'retry' | 'nodes'>
   alarm: StoreAlarm
@@ -66,13 +67,17 @@ export class Repairs {
   async repair(blobs: readonly FaultyBlob[]): Promise<void> {
     if (blobs.length === 0) return
     const digests = blobs.map(({ stored }) => stored.digest)
-    const places = (await placesOf(this.#parts.pool, digests)).filter(({ scope }) => this.#exists(scope))
+    const { pool, metadata } = this.#parts
+    const places = (await placesOf(pool, digests)).filter(({ scope }) => this.#exists(scope))
+    const required = await publishedAmong(pool, metadata, digests, blobs.map(keptBlobOf))
     const repairs = blobs.map((blob) => {
       const own: NamedPlace[] = places.filter(({ digest }) => digest === blob.stored.digest)
       // Snapshots and reviews hold blobs without a record of a file.
       const isAnotherPlace = this.#exists(blob.scope) && !own.some(({ scope }) => scope === blob.scope)
       if (isAnotherPlace || own.length === 0) own.push(placeOf(blob))
-      const repair = () => this.#repair(blob, own)
+      const needing = required.filter(({ digest }) => digest === blob.stored.digest)
+      own.push(...needing.filter(({ scope }) => !own.some((place) => place.scope === scope)))
+      const repair = () => this.#repair(blob, own, needing.length > 0)
       return blob.stored.size > PACKED_BYTES ? this.#large.run(repair) : repair()
     })
     await Promise.allSettled(repairs)
@@ -98,7 +103,7 @@ export class Repairs {
     return scope === FLEET || this.#parts.metadata.scope(scope) !== undefined
   }
 
-  async #repair(blob: FaultyBlob, places: readonly NamedPlace[]): Promise<void> {
+  async #repair(blob: FaultyBlob, places: readonly NamedPlace[], mustExist: boolean): Promise<void> {
     const { metadata, alarm } = this.#parts
     const { stored, pack, error } = blob
     const fault = faultOf(error)
@@ -106,7 +111,7 @@ export class Repairs {
     if (fault === 'missing' && !places.some(({ scope }) => this.#exists(scope))) return
     const types = places.map(({ scope }) => metadata.scope(scope)?.type)
     // A file of an upstream may have been evicted, and is fetched again when somebody wants it.
-    if (fault === 'missing' && pack === undefined && types.every((type) => type === 'remote')) return
+    if (fault === 'missing' && !mustExist && pack === undefined && types.every((type) => type === 'remote')) return
     const tried: string[] = []
     // A bucket that does not answer cannot take a repaired blob either.
     const source = error.code.startsWith('bucket_') ? undefined : await this.#replace(stored, places, tried)
@@ -114,7 +119,8 @@ export class Repairs {
       alarm.forget(stored.digest)
       return this.#report(blob, places, 'repaired', `was ${fault}, and was repaired from ${source}`)
     }
-    if (fault === 'missing' && !types.includes('local'))
+    // A local repository cannot serve a lost index until it builds the next one.
+    if (fault === 'missing' && !mustExist && !types.includes('local'))
       return this.#report(blob, places, 'unpublished', ['is missing, but was not published here', ...tried].join('; '))
     this.#counts[fault]++
     const problem = fault === 'unreadable' ? `cannot be read: ${error.message}` : `is ${fault}`
@@ -187,6 +193,13 @@ export class Repairs {
 
 function placeOf({ stored, scope }: PlacedBlob): NamedPlace {
   return { scope, path: 'path' in stored ? String(stored.path) : 'the file' }
+}
+
+/** The record of a file has a path, and names its package unless a review holds it. */
+function keptBlobOf(blob: PlacedBlob): KeptBlob {
+  const { stored, scope } = blob
+  const owner = 'package' in stored ? String(stored.package) : ''
+  return { stored, scope, name: placeOf(blob).path, ...('path' in stored && { package: owner }) }
 }
 
 function faultOf({ kind, code }: RegistryError): BlobFault {
