@@ -159,6 +159,8 @@ async function compose(
   }
 
   // Mesh, and the blobs that it transfers
+  const { uploadRate: upload, downloadRate: download, linkRate } = settings
+  const limits = new BandwidthLimits({ upload, download, link: linkRate }, Date.now)
   const mesh = new Mesh({
     seed: Buffer.from(self.seed, 'base64url'),
     keyring,
@@ -171,6 +173,7 @@ async function compose(
     site: settings.site,
     region: settings.region,
     hub: settings.hub,
+    limits,
     onFault: (sentence, error) => log.warn(errorFields(error), sentence),
     onOffence: (peer, certificate, offence, refused) =>
       log.warn({ peer, name: certificate?.name, offence, refused }, 'a peer violated the protocol'),
@@ -194,8 +197,6 @@ async function compose(
     () => state.head.epoch * 2 ** 40 + state.head.number,
   )
   const entitled: EntitlementCheck = (...asked) => (isStale(asked[1]) ? undefined : guard.forPeer(recordedFor, asked))
-  const { uploadRate: upload, downloadRate: download, linkRate } = settings
-  const limits = new BandwidthLimits({ upload, download, link: linkRate }, Date.now)
   const patches = openPatches(settings, {
     link,
     mesh,

@@ -30,6 +30,7 @@ import { DIAL_MS, dialTargets, type MeshNode, newMeshNode, peerStoreSweep } from
 import { type NodeLocation, PeerLocations } from './connections/locations.js'
 import { pingConnections } from './connections/ping.js'
 import { directAddresses, relayedAddresses, relayForPeers } from './connections/relay.js'
+import { paceRelay, type RelayLimits } from './connections/relay-pace.js'
 import { type Offence, type RateLimitedAction, Reputation } from './connections/reputation.js'
 import type { PeerRequestOptions } from './connections/request-client.js'
 import { RequestStreams } from './connections/request-streams.js'
@@ -79,6 +80,8 @@ export interface MeshOptions extends NodeLocation {
   mdns?: boolean
   /** The node dials no further peers at this many connections, and accepts twice as many. Default 64; 1,024 for a hub. */
   connections?: number
+  /** Limits what this node passes on as a relay. Default: nothing does. */
+  limits?: RelayLimits
   now?: () => number
   random?: () => number
   /** Receives errors of this program and of peers, for the log. */
@@ -169,6 +172,7 @@ export class Mesh {
       this.#requests.forget(peer)
       this.#locations.report(peer)
     })
+    if (this.#options.limits) paceRelay(node.services.relay, this.#options.limits)
     pingConnections(node, (peer) => this.#locations.review(peer))
     node.addEventListener('peer:connect', ({ detail }) => this.#connected(detail))
     node.addEventListener('peer:disconnect', ({ detail }) => this.#disconnected(detail))

@@ -47,6 +47,44 @@ test('two nodes that cannot dial each other connect through a third one, and ser
     }
   }))
 
+test('what a relay passes on waits for its bandwidth limits, in both directions', () =>
+  withRig(async (rig) => {
+    const counted = new Map<string, number>()
+    let permission = Promise.resolve()
+    const count = (direction: string) => (peer: string, bytes: number) => {
+      counted.set(`${direction} ${peer}`, (counted.get(`${direction} ${peer}`) ?? 0) + bytes)
+      return permission
+    }
+    const third = await rig.join('third', {}, { limits: { download: count('from'), upload: count('to') } })
+    const [a, b] = [await rig.join('a'), await rig.join('b')]
+    for (const mesh of [a, b]) await mesh.dial(third.addresses)
+    await reached(third, 2)
+    await a.dial([`/p2p/${third.self}/p2p-circuit/p2p/${b.self}`])
+    await Promise.all([reached(a, 2), reached(b, 2)])
+    const bytes = randomBytes(3_000_000)
+    for (const [asker, holder] of [
+      [a, b],
+      [b, a],
+    ] as const) {
+      let isAsked = false
+      holder.handle('body', async function* () {
+        isAsked = true
+        yield bytes
+      })
+      let permit = (): void => undefined
+      permission = new Promise((resolve) => {
+        permit = resolve
+      })
+      counted.clear()
+      const body = collect(asker.request(holder.self, 'body', Buffer.of(), { signal: never, limit: 1e7, bulk: true }))
+      await until(async () => counted.has(`from ${asker.self}`))
+      assert.equal(isAsked, false)
+      permit()
+      assert.ok((await body).equals(bytes))
+      for (const key of [`from ${holder.self}`, `to ${asker.self}`]) assert.ok((counted.get(key) ?? 0) > bytes.length)
+    }
+  }))
+
 test('relayed nodes switch to a direct connection as soon as that is possible, and their requests need the relay no more', () =>
   withRig(async (rig) => {
     const [a, b, third] = [await rig.join('a'), await rig.join('b'), await rig.join('third')]
