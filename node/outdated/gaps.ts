@@ -2,7 +2,7 @@
  * What a node may be lacking although its primary is there: changes of the log, any of which may revoke or block something, lists of
  * advisories, and the changes of repositories that this version cannot apply. The cause, such as a start, a thin line or a full disk, does
  * not matter here. A node that is cut off has no gaps in this sense: it serves what it knows, which an administrator has accepted and may
- * limit.
+ * limit. The exception is a node that is undoing changes after a restore, since it knows that its records are wrong.
  */
 import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
 import { RegistryError } from '../../protocol/errors.js'
@@ -17,7 +17,10 @@ import { LogEnd, type LogEndParts } from './log-end.js'
 import { PrimaryPresence } from './presence.js'
 
 export interface RecordGapsParts extends Pick<LogEndParts, 'ask'> {
-  replica: Pick<Replica, 'head' | 'highest' | 'current' | 'refusal' | 'contradiction' | 'stopped'> & {
+  replica: Pick<
+    Replica,
+    'head' | 'highest' | 'current' | 'refusal' | 'contradiction' | 'stopped' | 'isUndoing' | 'onEpoch'
+  > & {
     state: Pick<Replica['state'], 'accessAll'>
   }
   link: Pick<PrimaryLink, 'reachable' | 'isConnected' | 'receivedBytes' | 'onChange'>
@@ -57,8 +60,13 @@ export class RecordGaps {
   }
 
   start(): void {
-    const { link } = this.#parts
+    const { link, replica } = this.#parts
     link.onChange(() => this.#followLink())
+    // A node that hears of a restore from its peers may never have missed the primary.
+    replica.onEpoch(() => {
+      this.end.forget()
+      this.end.ask()
+    })
     if (link.reachable) this.#presence.stopExpecting()
     else this.#presence.expect()
     this.end.ask()
@@ -101,12 +109,14 @@ export class RecordGaps {
   }
 
   get #isCutOff(): boolean {
-    return !this.#presence.isPresent || this.end.isRefused || this.#parts.replica.contradiction !== undefined
+    const { replica } = this.#parts
+    if (replica.contradiction !== undefined) return true
+    return !replica.isUndoing && (!this.#presence.isPresent || this.end.isRefused)
   }
 
   get #lacksChanges(): boolean {
     const { replica } = this.#parts
-    return !this.end.isReached || (replica.refusal !== undefined && !replica.current)
+    return !this.end.isReached || replica.isUndoing || (replica.refusal !== undefined && !replica.current)
   }
 
   get #lacksAnything(): boolean {
@@ -129,7 +139,8 @@ export class RecordGaps {
   }
 
   #describeLog(): string {
-    const { head, highest } = this.#parts.replica
+    const { head, highest, isUndoing } = this.#parts.replica
+    if (isUndoing) return 'this node is undoing the changes that a restore of the primary took back'
     const behind = (highest?.number ?? 0) - head.number
     if (behind > 0) return `this node is ${behind} ${behind === 1 ? 'change' : 'changes'} behind`
     return 'this node is waiting for news from the primary'

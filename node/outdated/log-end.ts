@@ -1,6 +1,6 @@
 /**
  * The position that a node must reach before it may trust its rights and rules. It is the end of the primary's log at the node's start,
- * after each outage, and whenever the node has fallen far behind. The position does not follow every change, so a node that is always a few
+ * after each outage or restore, and whenever the node has fallen far behind. The position does not follow every change, so a node that is always a few
  * changes behind a busy primary has reached it.
  */
 import { RegistryError } from '../../protocol/errors.js'
@@ -52,7 +52,7 @@ export class LogEnd {
     return this.#isRefused
   }
 
-  /** Called when the primary was lost. */
+  /** Called when the primary was lost, or has begun a new epoch. */
   forget(): void {
     this.#isKnown = false
   }

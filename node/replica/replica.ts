@@ -53,6 +53,7 @@ export class Replica {
   readonly #timers: TimerClock
   readonly #turn: SerialQueue
   readonly #waiting = new Set<() => void>()
+  readonly #epochListeners = new Set<() => void>()
 
   private constructor(belief: LogTrust, records: Records, files: LateFiles, turn: SerialQueue, timers: TimerClock) {
     this.#belief = belief
@@ -144,6 +145,17 @@ export class Replica {
   /** False while there are known entries that have not been applied: after a damaged start, or while catching up. */
   get current(): boolean {
     return this.head.number >= (this.highest?.number ?? 0)
+  }
+
+  /** True while the records contain changes that a new epoch has taken back. */
+  get isUndoing(): boolean {
+    const { epoch, number } = this.head
+    return (this.#belief.begun(epoch).kept?.checkpoint.number ?? number) < number
+  }
+
+  /** The listener is called as soon as a new epoch is known, before anything is undone. */
+  onEpoch(listener: () => void): void {
+    this.#epochListeners.add(listener)
   }
 
   /** True if this node has all records that it ever had. False after it joined, and after it lost some, until they have arrived. */
@@ -376,12 +388,14 @@ export class Replica {
       await this.#files.write()
     }
     // Entries beyond the beginning of an epoch would look like a fork of it.
-    const { kept } = this.#belief.begun(this.head.epoch)
-    if (kept && kept.checkpoint.number < this.head.number) await this.#follow()
+    if (this.isUndoing) await this.#follow()
   }
 
   async #receive(items: LogItem[], note: string, live: boolean, beginnings: readonly string[]): Promise<BatchResult> {
-    for await (const _ of this.#belief.begin(beginnings, this.#records)) await this.#follow()
+    for await (const _ of this.#belief.begin(beginnings, this.#records)) {
+      for (const listener of this.#epochListeners) listener()
+      await this.#follow()
+    }
     const { checkpoint, isPast } = this.#belief.read(note)
     if (isPast) return this.#judgePast(checkpoint)
     const signed = { checkpoint, note }

@@ -20,14 +20,14 @@ async function open(parts: ProcessParts & OpenStorageParts) {
   const { settings, root, life } = parts
   const storage = await openStorage(settings, root, parts)
   life.onClose(await waitingRoom.useFolder(join(settings.data, 'reading')))
-  const { pool, state: metadata, ledger, blobs, signing } = storage
+  const { pool, state: metadata, ledger, blobs, signing, signer } = storage
   const embedded = settings.databaseUrl === undefined ? join(settings.data, 'postgres') : undefined
   const databaseProblem = withDiskSpace(
     // The check fails while the ledger waits for the database.
     readiness(() => ledger.check(), DATABASE_SILENT),
     embedded,
   )
-  return { storage, pool, metadata, ledger, blobs, signing, keys: signing.publicKeys, databaseProblem }
+  return { storage, pool, metadata, ledger, blobs, signing, signer, keys: signing.publicKeys, databaseProblem }
 }
 
 export const storageFeature = feature({

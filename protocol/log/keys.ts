@@ -46,6 +46,15 @@ export function signSuccession(
   return cosign(cosign(`${body}\n`, fleet, from), fleet, to)
 }
 
+/**
+ * The time for a new succession. Nodes ignore one that is not later than an epoch which returned to an older key (`returnTo`), and after a
+ * correction of the clock, the time of that epoch may lie ahead. `beginnings`: the notes that began keys and epochs.
+ */
+export function successionTime(nowMs: number, beginnings: readonly string[]): Date {
+  const epochs = beginnings.flatMap((note) => parseNote(note) ?? [])
+  return new Date(Math.max(nowMs, ...epochs.map(({ time }) => Date.parse(time) + 1)))
+}
+
 export function isSuccession(note: string): boolean {
   return NOTE.test(note)
 }

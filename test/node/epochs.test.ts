@@ -5,9 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { Level } from 'level'
+import { RecordGaps } from '../../node/outdated/gaps.js'
 import { type BatchResult, Replica } from '../../node/replica/replica.js'
+import { RegistryError } from '../../protocol/errors.js'
 import type { LogItem } from '../../protocol/log/entry.js'
-import { signSuccession } from '../../protocol/log/keys.js'
+import { signSuccession, successionTime } from '../../protocol/log/keys.js'
 import type { Rows } from '../../protocol/metadata/rows.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { RecoveryRecord } from '../../protocol/records/recovery.js'
@@ -19,9 +21,11 @@ import {
   type RecoveryKey,
 } from '../../protocol/recovery/key.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
+import { wallClock } from '../../protocol/runtime/clock.js'
 import { decodeFrames } from '../../protocol/wire/feed.js'
 import { publish, repositoryRecord } from '../contracts/metadata.js'
 import { FlakyDisk } from '../support/flaky-disk.js'
+import { until } from '../support/fleet.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { SignedLog } from '../support/signed-log.js'
 
@@ -97,6 +101,40 @@ describe('an epoch', () => {
     await replica.close()
     await rm(dir, { recursive: true })
   })
+
+  for (const reachable of [true, false])
+    it(`a ${reachable ? 'connected' : 'cut-off'} node that hears of a restore from a peer is outdated while it undoes changes`, async (t) => {
+      await publishAll('lost')
+      let newest = log.batch()
+      await replica.receive(newest.items, newest.note)
+      const gaps = new RecordGaps({
+        replica,
+        link: { reachable, isConnected: reachable, receivedBytes: 0, onChange: () => () => undefined },
+        lists: { revision: 0, table: () => undefined },
+        removal: { note: async () => undefined },
+        clock: wallClock,
+        ask: async () => {
+          if (!reachable) throw new RegistryError('unavailable', 'The primary is away', { code: 'cut_off' })
+          await replica.receive([], newest.note, true)
+        },
+      })
+      t.after(() => gaps.close())
+      gaps.start()
+      await until(async () => !gaps.isAny)
+      const beginning = await begin(4)
+      await publishAll('after')
+      newest = log.batch()
+      let meanwhile: string | undefined
+      onNewRows = () => {
+        meanwhile = gaps.reason()
+      }
+      await replica.receive([], beginning, false, [beginning])
+      assert.equal(meanwhile, 'this node is undoing the changes that a restore of the primary took back')
+      await gaps.end.settled()
+      assert.equal(gaps.reason(), reachable ? 'this node is 1 change behind' : undefined)
+      await replica.receive(newest.items, newest.note)
+      assert.equal(gaps.reason(), undefined)
+    })
 
   it('an epoch that begins while the disk is full is followed once there is room, and not mistaken for a fork', async () => {
     await publishAll('lost-a', 'lost-b')
@@ -276,6 +314,31 @@ describe('an epoch', () => {
       await replica.receive(items, note, true, [succession, beginning])
       assert.deepEqual([head(), await knows('after'), await knows('lost')], [{ epoch: 2, number: 5 }, true, false])
     }
+  })
+
+  it('a key can be replaced after an epoch that returned to an older key while the checkpoints were ahead of the calendar', async () => {
+    const old = log.key
+    const replace = (time: Date) => {
+      const { privateKey } = generateKeyPairSync('ed25519')
+      const note = signSuccession(
+        { fleet: log.fleet, time: time.toISOString(), until: time.toISOString() },
+        old,
+        privateKey,
+      )
+      Object.assign(log, { key: privateKey })
+      return note
+    }
+    const ahead = '2099-01-01T00:00:00.000Z'
+    const takenBack = replace(new Date())
+    await replica.receive([], log.batch(ahead).note, true, [takenBack])
+    Object.assign(log, { key: old })
+    ledger = await restored(4)
+    const beginning = log.begin(4, ledger, key.signing, ahead)
+    await replica.receive([], beginning, true, [beginning])
+    const succession = replace(successionTime(Date.now(), [takenBack, beginning]))
+    await publishAll('after')
+    const { items, note } = log.batch(ahead)
+    assert.equal(await replica.receive(items, note, true, [succession, beginning]), 'applied')
   })
 
   it('an epoch can be begun by the newest endorsed recovery key, and by no other key that the log names', async () => {

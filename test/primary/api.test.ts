@@ -793,6 +793,7 @@ async function build({ pool }: TestDatabase) {
     whereabouts: async () => ({ share: 1, silent: 0, places: [], repositories: [] }),
     keys,
     signing: over({}) as SigningKeys,
+    signer: { beginnings: [] },
     clock: new PrimaryClock(),
     exchange: identity.exchange,
     formats: [files],

@@ -8,9 +8,10 @@ import type { SigningKeyType } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import { verifierKey } from '../../../protocol/log/checkpoint.js'
-import type { LogKeys } from '../../../protocol/log/keys.js'
+import { type LogKeys, successionTime } from '../../../protocol/log/keys.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Signer } from '../../database/log/signer.js'
 import type { SigningKeys } from '../../database/log/signing.js'
 import type { Indexer } from '../../packages/index-sets/indexer.js'
 import type { PostgresSigningKeys } from '../../packages/index-sets/signing-keys.js'
@@ -77,13 +78,14 @@ export interface LogKeyOptions {
   escrow: Pick<Escrow, 'refresh'>
   keys: LogKeys
   signing: Pick<SigningKeys, 'successor'>
+  signer: Pick<Signer, 'beginnings'>
   nowMs: () => number
 }
 
 /** A checkpoint has room for this many signatures, besides those of witnesses. */
 const MAX_SIGNING = 8
 
-export function logKeyEndpoints({ ledger, escrow, keys, signing, nowMs }: LogKeyOptions): ApiEndpoint[] {
+export function logKeyEndpoints({ ledger, escrow, keys, signing, signer, nowMs }: LogKeyOptions): ApiEndpoint[] {
   return [
     endpoint({
       name: 'log.rotate_key',
@@ -106,7 +108,7 @@ export function logKeyEndpoints({ ledger, escrow, keys, signing, nowMs }: LogKey
             'Too many keys sign the log: end the older ones with an overlap of 0 days',
           )
         const until = new Date(now + body.overlap_days * DAY_MS)
-        const record = await signing.successor(new Date(now), until)
+        const record = await signing.successor(successionTime(now, signer.beginnings), until)
         // The key is sealed to the recovery key before it takes effect, because a log whose key is lost could not be rescued.
         await escrow.refresh()
         const steps = [{ kind: 'access', subject: 'succession', id: record.id, record } as const]
