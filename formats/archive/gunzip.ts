@@ -16,6 +16,11 @@ export interface InflateLimits {
   ratioFrom: number
 }
 
+interface InflatedWhole {
+  buffer: Buffer
+  engine: Gunzip
+}
+
 const SHORT_BYTES = 64 * 1024
 /** In bytes. Inflating this much in one call takes about 1 ms, and reading it as tar headers 5 ms. */
 const SHORT_INFLATED_BYTES = 512 * 1024
@@ -31,10 +36,16 @@ export class Inflater {
   #short: Buffer[] | undefined = []
   #in = 0
   #stream: Stream | undefined
+  #consumed = 0
 
   constructor(sink: (bytes: Uint8Array) => void, limits: InflateLimits) {
     this.#sink = sink
     this.#limits = limits
+  }
+
+  /** After `end`: the bytes of input that were inflated. zlib stops at a zero byte behind a member, and ignores whatever follows. */
+  get consumed(): number {
+    return this.#stream?.consumed ?? this.#consumed
   }
 
   /** Resolves when the chunk has been consumed. Throws `invalid`, and whatever `sink` throws. */
@@ -63,14 +74,17 @@ export class Inflater {
   /** Returns false when the content is too large to be inflated in one call. */
   #inflateShort(compressed: Buffer): boolean {
     const inflated = inflate(compressed, Math.min(SHORT_INFLATED_BYTES, this.#limits.bytes))
-    if (inflated) this.#sink(inflated)
-    return inflated !== undefined
+    if (!inflated) return false
+    this.#consumed = inflated.engine.bytesWritten
+    this.#sink(inflated.buffer)
+    return true
   }
 }
 
-function inflate(compressed: Buffer, maxOutputLength: number): Buffer | undefined {
+function inflate(compressed: Buffer, maxOutputLength: number): InflatedWhole | undefined {
   try {
-    return gunzipSync(compressed, { maxOutputLength, chunkSize: SHORT_BYTES })
+    // The types of Node do not know that `info` changes the result.
+    return gunzipSync(compressed, { maxOutputLength, chunkSize: SHORT_BYTES, info: true }) as unknown as InflatedWhole
   } catch (error) {
     if (error instanceof RangeError) return undefined
     throw broken(error)
@@ -118,6 +132,10 @@ class Stream {
       this.#failure ??= broken(error)
     })
     this.#gunzip.on('data', (bytes: Uint8Array) => this.#give(bytes))
+  }
+
+  get consumed(): number {
+    return this.#gunzip.bytesWritten
   }
 
   async write(chunk: Uint8Array): Promise<void> {

@@ -8,12 +8,13 @@ import type {
   BeforeUnpacking,
   InstalledFile,
   InstalledItems,
+  InstalledPackage,
   InstalledProgram,
   ProgramScanner,
   ReportGap,
 } from '../../protocol/format/installed.js'
 import { ChunkSearch } from '../text/chunk-search.js'
-import { objectInFile } from '../text/installed.js'
+import { objectInFile, unnamed } from '../text/installed.js'
 import { isObject } from '../text/json.js'
 
 const SECTION = Buffer.from('.dep-v0\0')
@@ -49,13 +50,17 @@ export const installed: readonly (InstalledProgram | InstalledFile)[] = [
     path: /^[^/]+\/Cargo\.toml$/,
     within: /\.crate$/,
     bytes: 64 * 1024,
-    read: (content) => {
-      // Cargo rewrites the file when it packs a crate, with the table `package` first.
-      const [name, version] = [/^name = "(.+)"/m, /^version = "(.+)"/m].map((field) => field.exec(String(content))?.[1])
-      return name && version ? [{ package: name, version }] : []
-    },
+    read: (content, path, report) => crateIn(content) ?? unnamed(path, report),
   },
+  // `cargo vendor` unpacks crates into this folder. Other projects in it may have manifests without a version.
+  { path: /(?:^|\/)vendor\/[^/]+\/Cargo\.toml$/, bytes: 64 * 1024, read: (content) => crateIn(content) ?? [] },
 ]
+
+/** Cargo rewrites the manifest when it packs a crate, with the table `package` first. */
+function crateIn(manifest: Buffer): InstalledPackage[] | undefined {
+  const [name, version] = [/^name = "(.+)"/m, /^version = "(.+)"/m].map((field) => field.exec(String(manifest))?.[1])
+  return name && version ? [{ package: name, version }] : undefined
+}
 
 class RustScanner implements ProgramScanner {
   readonly #sections: SectionScanner | undefined

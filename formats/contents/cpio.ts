@@ -1,6 +1,6 @@
 /** Reads the files of a cpio archive (the form "newc" that RPM packages contain) as it arrives. Its memory use is bounded. */
 import type { ArchiveEntry } from '../../protocol/format/archives.js'
-import { brokenArchive } from '../archive/tar-header.js'
+import { brokenArchive, isZero } from '../archive/tar-header.js'
 import { type EntryVisitor, plain } from './visitor.js'
 
 const HEADER = 110
@@ -40,7 +40,8 @@ export class CpioReader {
   }
 
   write(chunk: Uint8Array): void {
-    for (let at = 0; at < chunk.length && !this.#ended; ) {
+    let at = 0
+    while (at < chunk.length && !this.#ended) {
       const skipped = Math.min(this.#skip, chunk.length - at)
       this.#pass(chunk.subarray(at, at + skipped))
       this.#skip -= skipped
@@ -53,6 +54,8 @@ export class CpioReader {
       at += taken.length
       if (this.#filled === this.#part.length) this.#finish(this.#part)
     }
+    // Linux reads the further archives that follow the first one in an initramfs.
+    if (!isZero(chunk.subarray(at))) throw brokenArchive('goes on behind its end')
   }
 
   end(): void {

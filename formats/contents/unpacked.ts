@@ -7,9 +7,9 @@ import { pace } from '../../protocol/reading/pace.js'
 import { type Packing, Unpacking } from '../../protocol/runtime/unpacking.js'
 import { type InflateLimits, InflateMeter, Inflater } from '../archive/gunzip.js'
 import { type TarFile, TarReader } from '../archive/tar.js'
-import { parseHeader } from '../archive/tar-header.js'
+import { brokenArchive, isZero, parseHeader } from '../archive/tar-header.js'
 import { CPIO_MAGIC, CpioReader } from './cpio.js'
-import { type ByteSpan, readSpan } from './span.js'
+import { type ByteSpan, partOf, readSpan } from './span.js'
 import { type EntryVisitor, plain } from './visitor.js'
 
 /** Text compresses well. Zeros compress a thousandfold, so small files may exceed the ratio. */
@@ -81,8 +81,18 @@ export async function visitUnpacked(span: ByteSpan, visitor: EntryVisitor, optio
     }
     await unpacker?.end()
     content.end()
+    if (unpacker instanceof Inflater) await requirePadding(partOf(span, unpacker.consumed, span.end), signal)
   } finally {
     unpacker?.close()
+  }
+}
+
+/** Python skips the zeros behind a member of gzip, and unpacks the members that follow them. */
+async function requirePadding(rest: ByteSpan, signal: AbortSignal): Promise<void> {
+  if (rest.start >= rest.end) return
+  for await (const chunk of readSpan(rest, signal)) {
+    if (!isZero(chunk)) throw brokenArchive('goes on behind its end')
+    if (pace.isDue) await pace.rest()
   }
 }
 

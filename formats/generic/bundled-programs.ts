@@ -10,6 +10,9 @@ const MARKS = Object.entries({
   'a bundle of PyInstaller': 'MEI\x0c\x0b\x0a\x0b\x0e',
   // Node.js itself has this text with a zero at its end.
   'a single executable application of Node.js': 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2:1',
+  // The headers of the compressed files.
+  'an installer of NSIS': '\xef\xbe\xad\xdeNullsoftInst',
+  'an installer of Inno Setup': 'Inno Setup Setup Data (',
 }).map(([what, mark]) => ({ what, mark: Buffer.from(mark, 'latin1') }))
 
 /** Every host of .NET has this signature. The eight bytes before it are the place of the bundle, or zero if there is none. */

@@ -4,6 +4,7 @@
  * header: the list is among the program's data, and the version is in the section that names the compiler.
  */
 import type {
+  InstalledFile,
   InstalledItems,
   InstalledPackage,
   InstalledProgram,
@@ -24,9 +25,33 @@ const LIST_START = Buffer.concat([Buffer.from('3077af0c9274080241e1c107e6d618e6'
 const LIST_END = Buffer.from('f932433186182072008242104116d8f2', 'hex')
 const COMPILER = Buffer.from('\x0eGo cmd/compile')
 
-export const installed: readonly InstalledProgram[] = [
+export const installed: readonly (InstalledProgram | InstalledFile)[] = [
   { scan: (beginning) => (beginning.toString('latin1') === '\0asm' ? new WasmScanner() : new BuildInfoScanner()) },
+  // `go mod vendor` writes this list. What Go itself has vendored belongs to its standard library.
+  {
+    path: /(?<!\/src\/|\/src\/cmd\/)(?<![^/])vendor\/modules\.txt$/,
+    bytes: MOST_BYTES,
+    isWhole: true,
+    read: vendoredIn,
+  },
+  {
+    // A proxy packs each module into a folder with its name and version.
+    path: /^[^@]+@v\d[^/@]*\/go\.mod$/,
+    within: /\.zip$/,
+    bytes: 1,
+    read: (_, path) => [
+      { package: path.slice(0, path.indexOf('@')), version: path.slice(path.indexOf('@') + 1, -'/go.mod'.length) },
+    ],
+  },
 ]
+
+/** A module that another one replaces has a line `# OLD VERSION => NEW VERSION`. */
+function* vendoredIn(content: Buffer): InstalledItems {
+  for (const [line] of String(content).matchAll(/^# .*/gm)) {
+    const [path, version = ''] = line.trim().split(' ').slice(-2)
+    yield path && /^v\d/.test(version) ? { package: path, version } : undefined
+  }
+}
 
 class BuildInfoScanner implements ProgramScanner {
   /** The bytes from the mark on, once it is found. */

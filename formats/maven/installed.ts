@@ -2,7 +2,7 @@
  * Artifacts in Java archives, by the file `pom.properties` that Maven puts into each. Shaded jars keep those of their parts. For a jar
  * without that file, its name and its manifest give a guess.
  */
-import type { InstalledArchive, InstalledPackage } from '../../protocol/format/installed.js'
+import type { InstalledArchive, InstalledFile, InstalledPackage, ReportGap } from '../../protocol/format/installed.js'
 
 const ARCHIVE = /\.(?:[jweanks]ar|[hj]pi)$/i
 const PROPERTIES = /(?:^|\/)META-INF\/maven\/([^/]+)\/([^/]+)\/pom\.properties$/
@@ -10,14 +10,21 @@ const PROPERTIES = /(?:^|\/)META-INF\/maven\/([^/]+)\/([^/]+)\/pom\.properties$/
 const RUNTIME_JAR = /(?:^|\/)(?:lib\/jrt-fs|jre\/lib\/(?:ext\/|security\/(?:policy\/\w+\/)?)?[A-Za-z_-]+)\.jar$/
 const MANIFEST = 'META-INF/MANIFEST.MF'
 
-export const installed: readonly InstalledArchive[] = [
+export const installed: readonly (InstalledArchive | InstalledFile)[] = [
   { archive: ARCHIVE, notes: new RegExp(`${PROPERTIES.source}|^META-INF/MANIFEST\\.MF$`), described, guess },
+  // Tomcat unpacks wars, and many images hold an application in that form.
+  {
+    path: PROPERTIES,
+    bytes: 64 * 1024,
+    read: (content, path, report) => described(new Map([[path, String(content)]]), report),
+  },
 ]
 
-function* described(notes: ReadonlyMap<string, string>): Iterable<InstalledPackage | undefined> {
+function* described(notes: ReadonlyMap<string, string>, report: ReportGap): Iterable<InstalledPackage | undefined> {
   for (const [path, text] of notes) {
     const [, group, artifact] = PROPERTIES.exec(path) ?? []
-    const version = group === undefined ? undefined : /^version[ \t]*[=:][ \t]*(\S+)/m.exec(text)?.[1]
+    const version = group === undefined ? undefined : /^[ \t]*version[ \t]*[=:][ \t]*(\S+)/m.exec(text)?.[1]
+    if (group !== undefined && version === undefined) report('has a pom.properties that names no version')
     yield version === undefined ? undefined : { package: `${group}:${artifact}`, version }
   }
 }

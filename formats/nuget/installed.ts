@@ -1,6 +1,6 @@
 /** The packages of a published .NET application, and the runtime that it brings along, as its `deps.json` lists them; and packed ones. */
 import type { InstalledFile, InstalledProgram } from '../../protocol/format/installed.js'
-import { objectInFile } from '../text/installed.js'
+import { objectInFile, unnamed } from '../text/installed.js'
 import { isObject } from '../text/json.js'
 import { windowsPrograms } from '../text/windows-program.js'
 
@@ -13,18 +13,19 @@ export const installed: readonly (InstalledFile | InstalledProgram)[] = [
     path: /^[^/]+\.nuspec$/,
     within: /\.nupkg$/i,
     bytes: 64 * 1024,
-    read: (content) => {
+    read: (content, path, report) => {
       const [name, version] = [/<id>([^<]+)</, /<version>([^<]+)</].map((field) => field.exec(String(content))?.[1])
-      return name && version ? [{ package: name.trim(), version: version.trim() }] : []
+      return name && version ? [{ package: name.trim(), version: version.trim() }] : unnamed(path, report)
     },
   },
   {
     path: /\.deps\.json$/,
     bytes: 8 * 1024 * 1024,
     isWhole: true,
-    *read(content) {
-      const { libraries } = objectInFile(content)
-      if (!isObject(libraries)) return
+    *read(content, path, report) {
+      const { libraries, ...others } = objectInFile(content)
+      // Other tools write files with this ending, too.
+      if (!isObject(libraries)) return yield* Object.keys(others).length > 0 ? [] : unnamed(path, report)
       for (const id of Object.keys(libraries)) {
         const library = libraries[id]
         const [name, version] = id.replace(/^runtimepack\./, '').split('/', 2)
@@ -40,9 +41,10 @@ export const installed: readonly (InstalledFile | InstalledProgram)[] = [
     path: /(?:^|\/)packages\.lock\.json$/,
     bytes: 8 * 1024 * 1024,
     isWhole: true,
-    *read(content) {
+    *read(content, path, report) {
       const { dependencies: frameworks } = objectInFile(content)
-      for (const packages of Object.values(isObject(frameworks) ? frameworks : {}))
+      if (!isObject(frameworks)) return yield* unnamed(path, report)
+      for (const packages of Object.values(frameworks))
         for (const [name, locked] of Object.entries(isObject(packages) ? packages : {})) {
           const version = isObject(locked) ? locked.resolved : undefined
           yield typeof version === 'string' ? { package: name, version } : undefined

@@ -9,6 +9,7 @@ const PARAGRAPH_BYTES = 1024 * 1024
 const EMPTY_LINE = '\n\n'
 /** The `deps.json` of an application with a thousand packages has about 30,000. */
 const MOST_VALUES = 100_000
+const SAMPLES = /(?:^|\/)(?:_{0,2}(?:tests?|fixtures?)_{0,2}|testdata|examples?|benchmarks?|templates?)\//
 
 /** Decodes a MiB at a time, and yields an item for each paragraph. */
 export function* packagesInParagraphs(
@@ -30,6 +31,12 @@ export function* packagesInParagraphs(
     }
     at += isCut ? PARAGRAPH_BYTES : end + EMPTY_LINE.length
   }
+}
+
+/** The result for a file that should name packages and does not. That is a gap, except among tests and examples. */
+export function unnamed(path: string, report: ReportGap): InstalledPackage[] {
+  if (!SAMPLES.test(path)) report('is damaged: it names no package')
+  return []
 }
 
 /** The object in a file; empty if the file is no JSON, as templates and test data are. Throws `too_large`. */

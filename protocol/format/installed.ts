@@ -48,7 +48,7 @@ export interface InstalledFile {
   readonly isWhole?: true
   /** The file installs nothing. It names the licences of packages that another file names. */
   readonly isNotice?: true
-  /** A file that is not of this kind names no package. Throwing reports the file as damaged. */
+  /** Throwing reports the file as damaged. A file whose path leaves no doubt about its kind is a gap if it names no package. */
   read(content: Buffer, path: string, report: ReportGap, beforeUnpacking: BeforeUnpacking): InstalledItems
 }
 
@@ -58,7 +58,7 @@ export interface InstalledArchive {
   readonly archive: RegExp
   /** Matches the entries that describe the archive. The functions below get their first 64 KiB as text, by path. */
   readonly notes: RegExp
-  described(notes: ReadonlyMap<string, string>): InstalledItems
+  described(notes: ReadonlyMap<string, string>, report: ReportGap): InstalledItems
   /** What the archive probably is, unless `found`, the result of `described`, has it. A repository with the same bytes overrules it. */
   guess(
     path: string,

@@ -130,6 +130,21 @@ describe('the packages inside a file', () => {
       ['rpm vim 2:9.0-1.cm2.x86_64', 'nuget Leaf 2.0.0', 'generic archive_tar 1.4.14'],
     ],
     ['tool.gz', gzipSync(GO), IN_GO],
+    ['universal', Buffer.concat([Buffer.from('cafebabe00000002'.padEnd(8192, '0'), 'hex'), GO]), IN_GO],
+    ['padded.tgz', Buffer.concat([tgzOf({ 'logs.jar': LOGS }), Buffer.alloc(100)]), ['maven org.acme:logs 2.1']],
+    ['a.crx', Buffer.concat([Buffer.from('Cr24\x03\0\0\0'), LOGS]), ['maven org.acme:logs 2.1']],
+    ['unpacked.tgz', tgzOf(POM), ['maven org.acme:logs 2.1']],
+    ['empty.whl', zipOf({ 'leaf-2.0.dist-info/METADATA': '' }), ['pypi leaf 2.0']],
+    [
+      'sources.zip',
+      zipOf({
+        'app/vendor/modules.txt': '# go.example/a v1.0.0\n## explicit\n# go.example/b v1.0.0 => go.example/c v2.0.0\n',
+        'go/src/vendor/modules.txt': '# go.example/d v1.0.0\n',
+        'app/vendor/serde/Cargo.toml': '[package]\nname = "serde"\nversion = "1.0.1"\n',
+        'v0.3.0.zip': zipOf({ 'go.example/text@v0.3.0/go.mod': 'module go.example/text\n' }),
+      }),
+      ['go go.example/a v1.0.0', 'go go.example/c v2.0.0', 'cargo serde 1.0.1', 'go go.example/text v0.3.0'],
+    ],
     ['tool.zip', zipOf({ 'tool.tar.zst': zstd(tar(entriesOf({ 'bin/tool.xz': xz(GO) }))) }), IN_GO],
     [
       'tool.deb',
@@ -237,12 +252,29 @@ describe('gaps', () => {
     ['graal', program('\0.svm_heap\0'), /native image of GraalVM/],
     ['frozen', program('MEI\x0c\x0b\x0a\x0b\x0e'), /PyInstaller/],
     ['single', dotnetHost(4096), /single-file application of \.NET/],
+    ['nsis.exe', program('\xef\xbe\xad\xdeNullsoftInst'), /installer of NSIS/],
+    ['launch4j.exe', Buffer.concat([program(''), LOGS, Buffer.alloc(9000)]), /has an archive attached/],
+    ['long.run', Buffer.concat([Buffer.from(`#!/bin/sh\n${`${text}\n`.repeat(600)}`), tgzOf({})]), /archive attached/],
+    ['base64.sh', `#!/bin/sh\n${tgzOf({ a: text }).toString('base64')}`, /packed in a way/],
+    ['upx', program('').fill('UPX!', 236, 240), /packed in a way/],
+    ['disk', Buffer.from(`QFI\xfb${text}`, 'latin1'), /packed in a way/],
+    ['root.gz', gzipSync(Buffer.alloc(4096).fill('53ef', 1080, 1082, 'hex')), /packed in a way/],
+    ['text.tar.gz', gzipSync(text), /packed in a way/],
+    ['a.tar.gz.gpg', text, /packed in a way/],
+    ['a.zip.002', text, /packed in a way/],
+    ['initrd', Buffer.concat([cpioOf({ a: 'x' }), Buffer.alloc(8), gzipSync(cpioOf({}))]), /behind its end/],
+    ['members.gz', Buffer.concat([gzipSync(text), Buffer.alloc(8), gzipSync(GO)]), /behind its end/],
+    ['node_modules/a/package.json', manifest('a').slice(0, -1), /names no package/],
+    ['a.egg-info/PKG-INFO', text, /names no package/],
+    ['specifications/a-1.gemspec', text, /names no package/],
+    ['app.deps.json', '{"libraries":', /names no package/],
+    ['fat.jar', zipOf({ ...POM, 'META-INF/maven/g/a/pom.properties': '' }), /names no version/],
   ]
   for (const [name, content, reason] of cases)
     it(`${name} is named as a gap in an image and in a package`, async () => {
       const [image, file] = [await inImage([{ name, content }]), await inFile('a.zip', zipOf({ [name]: content }))]
-      assert.ok(image.gaps[0]?.startsWith(`/${name} `), image.gaps[0])
-      assert.ok(file.gaps[0]?.startsWith(`a.zip!/${name} `), file.gaps[0])
+      assert.ok(/^[ !]/.test(image.gaps[0]?.replace(`/${name}`, '') ?? ''), image.gaps[0])
+      assert.ok(/^[ !]/.test(file.gaps[0]?.replace(`a.zip!/${name}`, '') ?? ''), file.gaps[0])
       for (const { gaps } of [image, file]) assert.match(gaps.join(), reason)
     })
 
@@ -276,6 +308,11 @@ describe('gaps', () => {
       'usr/share/dotnet/System.Formats.Tar.dll': assembly('8.0.0'),
       'usr/share/dotnet/apphost': dotnetHost(0),
       'usr/local/lib/libruby.so.3.4.2': rustProgram(),
+      'venv/Scripts/pip.exe': Buffer.concat([program(''), zipOf({ '__main__.py': text })]),
+      'usr/bin/long-script': `#!/bin/sh\n${text.repeat(600)}`,
+      'app/node_modules/.vite/package.json': '{"type":"module"}',
+      'app/node_modules/a/test/node_modules/b/package.json': '{',
+      'opt/a.tar.gz.sha256': text,
       'usr/lib/libc.a': `!<arch>\n${text}`,
       'usr/lib/go/src/archive/zip/testdata/cut.zip': LOGS.subarray(0, 60),
       'var/lib/apt/lists/Packages.lz4': Buffer.from('04224d18', 'hex'),

@@ -88,6 +88,9 @@ export const INSTALLED: FuzzTarget[] = [
       { name: 'package.json', type: '2', target: 'store/1' },
     ]),
   ),
+  file('vendor/modules.txt', '# example.test/leaf v1.0.0\n## explicit\n# example.test/a v1.0.0 => ./a\n'),
+  file('vendor/leaf/Cargo.toml', '[package]\nname = "leaf"\nversion = "1.0.0"\n'),
+  file('META-INF/maven/g/a/pom.properties', 'version=1.0\n'),
   file('pip/_vendor/vendor.txt', 'leaf==1.0\n    moss[fern]==2.0  # patched\n'),
   file('leaf.nuspec', '<package><metadata><id>Leaf</id><version>1.0.0</version></metadata></package>'),
   file(

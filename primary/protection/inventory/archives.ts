@@ -13,7 +13,15 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { InstalledArchive } from '../../../protocol/format/installed.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import { type BlobReading, EntryReader, type InnerArchive } from './entries.js'
-import { containerIn, isData, isProgram, isTestData, type KindOfFormat, sampleBytes } from './file-kinds.js'
+import {
+  type ContainerKind,
+  containerIn,
+  isData,
+  isProgram,
+  isTestData,
+  type KindOfFormat,
+  sampleBytes,
+} from './file-kinds.js'
 import { refuseSpent } from './image-budget.js'
 import { type LayerFile, placeOf } from './layer-files.js'
 import { BROKEN_LINK, isRenaming, type LayerLink, LinkedFiles } from './links.js'
@@ -86,14 +94,15 @@ export class ArchiveWalk {
   }
 
   async #walk(span: ByteSpan, packing: SpanPacking, packedName: string, visitor: EntryVisitor): Promise<void> {
-    const { budget, signal } = this.#reading
+    const { kinds, budget, signal } = this.#reading
     const name = posix.basename(packedName).replace(/\.(?:gz|xz|zst|bz2)$/, '')
-    let isKept: boolean | undefined
+    let content: ContainerKind | 'program' | 'other' | undefined
+    const isKept = (): boolean => content !== undefined && content !== 'other' && content !== 'foreign'
     const single = (chunk: Uint8Array): void => {
       const sample = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
-      isKept ??= isProgram(sample) || containerIn(sample) !== undefined
+      content ??= containerIn(sample) ?? kinds.containerOf(name, sample) ?? (isProgram(sample) ? 'program' : 'other')
       budget.spend('nested bytes', chunk.length)
-      if (isKept) this.#single.append(chunk)
+      if (isKept()) this.#single.append(chunk)
     }
     const flushing: EntryVisitor = {
       entry: (entry) => visitor.entry(entry),
@@ -104,7 +113,8 @@ export class ArchiveWalk {
       single,
     }
     await visitUnpacked(span, flushing, { packing, name, folder: '', signal, ratioFrom: RATIO_FROM })
-    if (isKept) await this.addFile(name, await this.#single.spanOf(0, this.#single.size))
+    if (isKept()) await this.addFile(name, await this.#single.spanOf(0, this.#single.size))
+    else if (content === 'foreign') this.entries.addArchive(name, content, span)
   }
 
   async #addZip(span: ByteSpan, path: string): Promise<void> {
@@ -167,8 +177,8 @@ export class ArchiveWalk {
   ): Promise<void> {
     const { files, signal } = this.#reading
     if (notes.size === 0 && !kind.archive.test(path)) return
-    const file = await files.read('', format, async function* () {
-      yield* kind.described(notes)
+    const file = await files.read('', format, async function* (report) {
+      yield* kind.described(notes, report)
     })
     if (file) this.entries.add(file, Number.POSITIVE_INFINITY)
     const guessed = kind.guess(path, notes, file?.packages ?? [])

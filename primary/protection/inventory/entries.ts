@@ -8,7 +8,7 @@ import { amount } from '../../../protocol/amount.js'
 import type { ArchiveEntry } from '../../../protocol/format/archives.js'
 import type { InstalledProgram, ProgramScanner } from '../../../protocol/format/installed.js'
 import { detached } from '../../../protocol/runtime/detached.js'
-import { type ContainerKind, type FileKinds, isProgram, type KindOfFormat, sampleBytes } from './file-kinds.js'
+import { type ContainerKind, type FileKinds, type KindOfFormat, sampleBytes } from './file-kinds.js'
 import { foreignFolderOf } from './foreign-managers.js'
 import { type ImageBudget, TEXT, textCostOf } from './image-budget.js'
 import type { LayerFile, LayerFileReader, ReadItems } from './layer-files.js'
@@ -191,13 +191,14 @@ export class EntryReader implements EntryVisitor {
   #begin(file: PassingFile, path: string, size: number, sample: Buffer): void {
     const { kinds } = this.#reading
     const container = kinds.containerOf(path, sample)
+    const readers = container ? [] : kinds.scannersOf(path, size, sample)
     // An uncompressed layer has no other limit on what is written to the disk.
     if (container && container !== 'foreign') this.#reading.budget.spend('nested bytes', size)
     // Nothing is kept of an archive that cannot be opened.
     if (container === 'foreign') this.#end({ ...file, spooled: { kind: container, start: this.#spool.size } }, path)
     else if (container) file.spooled = { kind: container, start: this.#spool.size }
-    else if (isProgram(sample))
-      for (const { format, kind } of kinds.programs) {
+    else if (readers.length > 0)
+      for (const { format, kind } of readers) {
         const scanner = kind.scan(sample.subarray(0, 4), size, path)
         if (scanner) file.scanners.push({ format, kind, scanner })
       }
