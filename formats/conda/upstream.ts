@@ -8,7 +8,7 @@ export const upstream: UpstreamProtocol = {
   probe: {
     entry: {
       paths: ['', '.zst', '.bz2'].map((ending) => `noarch/repodata.json${ending}`),
-      pattern: /^(?:\s*\{|\(\xb5\/\xfd|BZh)/,
+      pattern: /^(?:\s*\{\s*(?:\}|"(?:info|packages|removed|repodata_version|signatures))|\(\xb5\/\xfd|BZh)/,
       isRequired: () => true,
     },
   },

@@ -29,7 +29,11 @@ export function listedSubject(reference: string): string | undefined {
 export const upstream: UpstreamProtocol = {
   whereToFind: 'https:// and the host of the registry, such as https://registry.example',
   probe: {
-    entry: { paths: [''], pattern: /^\s*(?:\{|true|$)/, isRequired: ({ pathname }) => pathname.endsWith('/v2/') },
+    entry: {
+      paths: [''],
+      pattern: /^\s*(?:\{(?!\s*"errors?")|true|$)/,
+      isRequired: ({ pathname }) => pathname.endsWith('/v2/'),
+    },
   },
   isUndated: true,
   listing: {

@@ -73,7 +73,7 @@ const REDIRECTS_OF_POST = new Set([307, 308])
 /** Statuses that are worth another try at once. */
 const PASSING = new Set([500, 502, 504])
 const HOSTS_REMEMBERED = 1000
-/** A body that arrives more slowly on average is given up, once `idleMs` have passed. */
+/** A body that arrives more slowly during `idleMs` of waiting is given up, however fast it has begun. */
 const MIN_BYTES_PER_SECOND = 512
 
 export class UpstreamClient {
@@ -239,17 +239,21 @@ export class UpstreamClient {
     leave: () => void,
     cancel: () => void,
   ): AsyncGenerator<Uint8Array, void, undefined> {
-    const startMs = this.#nowMs()
+    let askedMs = this.#nowMs()
     const { counts } = this.#host(url).notes
-    let bytes = 0
+    let [bytes, waitedMs] = [0, 0]
     let isWhole = false
     try {
       for await (const chunk of body) {
         bytes += chunk.length
         counts.bytes += chunk.length
+        waitedMs += this.#nowMs() - askedMs
         yield chunk
-        const ms = this.#nowMs() - startMs
-        if (ms > this.#idleMs && (bytes * 1000) / ms < MIN_BYTES_PER_SECOND) throw tooSlow(url)
+        askedMs = this.#nowMs()
+        if (waitedMs <= this.#idleMs) continue
+        if ((bytes * 1000) / waitedMs < MIN_BYTES_PER_SECOND) throw tooSlow(url)
+        bytes = 0
+        waitedMs = 0
       }
       isWhole = true
     } catch (cause) {
@@ -338,6 +342,6 @@ function isPassing(error: unknown): boolean {
   return error instanceof RegistryError && error.code === 'upstream_passing'
 }
 
-function tooSlow(url: URL): RegistryError {
+export function tooSlow(url: URL): RegistryError {
   return new RegistryError('upstream', `The upstream ${url.host} sends too slowly`, { code: 'upstream_slow' })
 }

@@ -4,18 +4,35 @@ import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
-import type { UpstreamReply } from './client.js'
+import { tooSlow, type UpstreamReply } from './client.js'
 
 const inflate = promisify<Uint8Array, { maxOutputLength: number }, Buffer>(gunzip)
 
+const DOCUMENT_MS = 10 * 60_000
+/** Somebody is waiting for the answer to an audit, a search or a check, and such an answer is short. */
+export const ANSWER_MS = 60_000
+
 /** Throws `upstream`. */
-export async function readDocument(reply: UpstreamReply, limit: number): Promise<Buffer> {
+export async function readDocument(reply: UpstreamReply, limit: number, withinMs = DOCUMENT_MS): Promise<Buffer> {
   const coding = codingOf(reply)
   const tooLong = () => invalidReply(reply.url, `a document of more than ${limit} bytes`)
-  const bytes = await collect(reply.body, limit, tooLong)
+  const bytes = await collect(bodyWithin(reply, withinMs), limit, tooLong)
   const document = coding === 'gzip' ? await gunzipWithin(bytes, reply.url, limit) : bytes
   if (document) return document
   throw tooLong()
+}
+
+/** The client's lowest speed would let a document take hours. Its limit on pauses makes sure that the time is looked at. */
+export async function* bodyWithin(
+  { body, url }: Pick<UpstreamReply, 'body' | 'url'>,
+  ms: number,
+  nowMs = () => performance.now(),
+): AsyncIterable<Uint8Array> {
+  const endMs = nowMs() + ms
+  for await (const chunk of body) {
+    if (nowMs() > endMs) throw tooSlow(url)
+    yield chunk
+  }
 }
 
 /** Throws `upstream` for an encoding that was not asked for. */

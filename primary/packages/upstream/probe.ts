@@ -2,6 +2,7 @@
  * Finds out whether Cairn can use an upstream, by reading what the format would read first (`UpstreamProtocol.probe`). Nothing is stored.
  * An upstream counts as usable only if one of its documents has shown that.
  */
+import { constants, gunzipSync } from 'node:zlib'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { UpstreamProbe, UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
@@ -9,7 +10,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { recordedSets } from '../index-sets/packages.js'
 import type { UpstreamReply } from './client.js'
-import { invalidReply, readDocument } from './document.js'
+import { ANSWER_MS, bodyWithin, codingOf, invalidReply, readDocument } from './document.js'
 import { blamingUpstream, GONE, REFUSALS, requireFound } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 import type { SideDocuments } from './side-documents.js'
@@ -34,6 +35,8 @@ type ProbeVerdict = Omit<ProbeResult, 'status'>
 
 /** An index may have hundreds of megabytes, so only its beginning is read. */
 const HEAD_BYTES = 256 * 1024
+/** This much of gzip unpacks to at most 8 MiB. */
+const PACKED_HEAD_BYTES = 8 * 1024
 const SAMPLE_BYTES = 16 * 1024 * 1024
 
 /** Throws if the upstream does not answer. */
@@ -127,11 +130,13 @@ async function readEntry(
     ...(query && { body: Buffer.from(query.body) }),
   })
   if (isAbsent(reply)) return reply.status
-  const head = await headOf(reply)
+  // Some servers compress whatever they are asked for. Others call a file that ends in .gz encoded.
+  const isEncoded = codingOf(reply) === 'gzip'
+  const sent = await headOf(reply)
+  const head = isEncoded ? inflatedHead(sent, reply.url) : sent
   if (beginsAsPage(head)) throw new WebPageError(path || reply.url.pathname, reply.url)
-  // Some servers compress whatever they are asked for, and the beginning of such a reply says nothing.
-  const isEncoded = (reply.headers.get('content-encoding') ?? 'identity') !== 'identity'
-  if (isEncoded || pattern.test(head.toString('latin1'))) return reply.status
+  const forms = path.endsWith('.gz') ? [head, sent] : [head]
+  if (forms.some((form) => pattern.test(form.toString('latin1')))) return reply.status
   throw invalidReply(reply.url, `something else than ${path || reply.url.pathname} of a ${repository.format} registry`)
 }
 
@@ -149,7 +154,7 @@ async function readSample(
   const headers = { 'accept-encoding': 'gzip', ...question.headers }
   const reply = await requests.get(repository, { subject: name, url: new URL(question.path, base), headers })
   if (isAbsent(reply)) return false
-  const document = await readDocument(reply, SAMPLE_BYTES)
+  const document = await readDocument(reply, SAMPLE_BYTES, ANSWER_MS)
   const source = sideDocuments.contextOf(repository, name, reply, question.headers)
   const { versions, tags } = await blamingUpstream(reply.url, () => listing.parse(name, document, source))
   return versions.length > 0 || Object.keys(tags).length > 0
@@ -162,10 +167,21 @@ function isAbsent(reply: UpstreamReply): boolean {
   return reply.status !== 200
 }
 
+function inflatedHead(sent: Buffer, url: URL): Buffer {
+  try {
+    return gunzipSync(sent.subarray(0, PACKED_HEAD_BYTES), { finishFlush: constants.Z_SYNC_FLUSH }).subarray(
+      0,
+      HEAD_BYTES,
+    )
+  } catch (cause) {
+    throw invalidReply(url, 'a document that cannot be unpacked', cause)
+  }
+}
+
 async function headOf(reply: UpstreamReply): Promise<Buffer> {
   const chunks: Buffer[] = []
   let bytes = 0
-  for await (const chunk of reply.body) {
+  for await (const chunk of bodyWithin(reply, ANSWER_MS)) {
     chunks.push(Buffer.from(chunk))
     bytes += chunk.length
     if (bytes >= HEAD_BYTES) break

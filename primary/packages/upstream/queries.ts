@@ -13,7 +13,7 @@ import { folderOf } from './addresses.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient } from './client.js'
 import type { UpstreamCredentials } from './credentials.js'
-import { readDocument } from './document.js'
+import { ANSWER_MS, readDocument } from './document.js'
 
 export interface UpstreamQueriesParts {
   formats: readonly Format[]
@@ -71,7 +71,11 @@ export class UpstreamQueries implements UpstreamGateway {
       body,
       signal,
     })
-    return { status: reply.status, headers: reply.headers, body: await readDocument(reply, MAX_ANSWER_BYTES) }
+    return {
+      status: reply.status,
+      headers: reply.headers,
+      body: await readDocument(reply, MAX_ANSWER_BYTES, ANSWER_MS),
+    }
   }
 }
 

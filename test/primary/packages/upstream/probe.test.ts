@@ -1,7 +1,9 @@
 /** The check of an upstream approves only what Cairn has read, in every format. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { gzipSync } from 'node:zlib'
 import { formats } from '../../../../formats/index.js'
+import { bodyWithin } from '../../../../primary/packages/upstream/document.js'
 import { MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
 import { type Answer, bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
@@ -10,6 +12,9 @@ const text = (content: string): Answer => bytes(Buffer.from(content))
 const PAGE = text('<!DOCTYPE html>\n<html><body>Welcome</body></html>\n')
 /** The address of a NuGet feed of version 2 answers like this. */
 const FEED = text('<?xml version="1.0"?><service xmlns="http://www.w3.org/2007/app"><workspace/></service>')
+const encoded = (content: string | Buffer): Answer => bytes(gzipSync(content), { 'content-encoding': 'gzip' })
+const ENCODED_PAGE = encoded('<!DOCTYPE html>\n<html><body>Log in</body></html>\n')
+const ERROR = text('{"error":"not found"}')
 const RESOURCES = '{"resources":[{"@id":"http://registry.test/all/","@type":"RegistrationsBaseUrl"}]}'
 
 /** The path and the content of a document that a real upstream of each format has. */
@@ -68,12 +73,14 @@ describe('the check of an upstream', () => {
       }
       assert.equal(await isUsable(status(404)), REQUIRED.includes(name) ? false : undefined)
       assert.equal(await isUsable(status(401)), name === 'oci' ? undefined : false)
-      for (const other of [PAGE, FEED]) assert.notEqual(await isUsable(other), true)
+      for (const other of [PAGE, FEED, ENCODED_PAGE, ERROR]) assert.notEqual(await isUsable(other), true)
       if (name === 'generic') return
       assert.equal(await isUsable(PAGE), false)
       const [path, content] = REAL[name] ?? assert.fail(`Add a document of ${name}`)
-      upstream.answer(`/${name}/${path}`, bytes(Buffer.from(content)))
-      assert.equal(await isUsable(status(404)), true)
+      for (const real of [bytes(Buffer.from(content)), encoded(content)]) {
+        upstream.answer(`/${name}/${path}`, real)
+        assert.equal(await isUsable(status(404)), true)
+      }
       assert.equal(fleet.origin.unusable.of(recordOf(name)), undefined)
     })
 
@@ -94,4 +101,16 @@ describe('the check of an upstream', () => {
     assert.equal(await ask(), 200)
     assert.equal(problem(), undefined)
   })
+})
+
+it('a document that an upstream sends without end is given up at its deadline', async () => {
+  let nowMs = 0
+  async function* endless(): AsyncIterable<Uint8Array> {
+    for (; ; nowMs += 1000) yield Buffer.alloc(700)
+  }
+  const body = bodyWithin({ body: endless(), url: new URL('http://registry.test/') }, 60_000, () => nowMs)
+  await assert.rejects(async () => {
+    for await (const _ of body);
+  }, /sends too slowly/)
+  assert.equal(nowMs, 61_000)
 })
