@@ -98,7 +98,10 @@ async function requestReports(
       }),
     )
     if (report === undefined) return undefined
-    if (!isObject(report) || (path === BULK && !Object.values(report).every(Array.isArray)))
+    if (
+      !isObject(report) ||
+      !(path === BULK ? Object.values(report).every(Array.isArray) : isObject(report.advisories))
+    )
       throw new RegistryError('upstream', 'The upstream answered with something that is not an audit report')
     return report
   }

@@ -6,7 +6,7 @@ import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Advisor, AdvisoryFinding } from './advisor.js'
 import type { Advisory, AffectedPackage } from './advisory.js'
-import { canonicalName, subjectOf } from './affects.js'
+import { canonicalName, orderOf, subjectOf } from './affects.js'
 import type { KnownAdvisories } from './known.js'
 import type { Gap } from './outcome.js'
 
@@ -24,6 +24,8 @@ export interface AuditParts {
   /** Whether the client may read a package in one of them. */
   mayRead: (member: RepositoryRecord, name: string) => boolean
 }
+
+const UNDECIDED = 'May apply, since it cannot be evaluated for this version'
 
 export class RepositoryAudit {
   /** Why an empty report would mean nothing; undefined: a source covers the vulnerabilities of the ecosystem. */
@@ -61,16 +63,20 @@ export class RepositoryAudit {
     return times.sort().at(-1) ?? ''
   }
 
-  /** The advisories that affect a version. Exceptions from blocks do not hide them. */
+  /** The advisories that affect a version, and those that cannot be evaluated for it, whose summaries say so. Exceptions from blocks do not hide them. */
   async findings(name: string, version: string): Promise<AuditFinding[]> {
     const advisor = await this.#advisorOf(name)
     const subject = subjectOf(advisor.format, { package: name, version })
-    const certain = advisor.findingsOn(name, subject).filter(({ isCertain }) => isCertain)
-    return certain.map(({ advisory }) => ({
-      advisory,
-      entries: this.#entries(advisory, name),
-      fixes: advisor.fixes(advisory, subject),
-    }))
+    // Clients also ask about addresses and branches, for which no advisory can be evaluated.
+    const isVersion = orderOf(advisor.format)(version, version) === 0
+    return advisor.findingsOn(name, subject).flatMap(({ advisory, isCertain }) => {
+      const [entries, fixes] = [this.#entries(advisory, name), advisor.fixes(advisory, subject)]
+      if (isCertain) return { advisory, entries, fixes }
+      const summary = `${UNDECIDED}: ${advisory.summary || advisory.id}`
+      // npm compares the version with the entries once more, and drops what it cannot parse.
+      const exact = entries.slice(0, 1).map((entry) => ({ ...entry, spans: [], versions: [version] }))
+      return isVersion ? { advisory: { ...advisory, summary }, entries: exact, fixes } : []
+    })
   }
 
   /** The advisories about any version of a package. */

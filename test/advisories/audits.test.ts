@@ -150,6 +150,12 @@ describe('audits', () => {
       await fleet.api('DELETE', '/api/v1/advisory-sources/notes')
     })
 
+  it("an upstream's error with the status 200 is no empty report in the older form of an audit", async () => {
+    upstream.answer('/-/npm/v1/security/audits/quick', bytes(Buffer.from('{"error":"not found"}')))
+    const tree = { dependencies: { harmless: { version: '1.0.0' } } }
+    assert.equal(await ask('npm-far/-/npm/v1/security/audits/quick', tree), 502)
+  })
+
   it('single documents do not stand in for an upstream that fails', async () => {
     await imported(fleet, 'notes', osv('TEST-note', affected('npm', 'noted', 'introduced:0')))
     upstream.answer(BULK, bytes(Buffer.from('no report')))
@@ -168,6 +174,15 @@ describe('audits', () => {
     assert.equal((await fetch(malware[0].url)).status, 200)
     assert.equal(await ask(`npm-own${BULK}`, { sieve: '1.0.0' }), 400)
     upstream.answer(BULK, status(404))
+  })
+
+  it('reports an advisory that cannot be evaluated for a version, and says so', async () => {
+    const entries = ['npm', 'PyPI'].map((ecosystem) => affected(ecosystem, 'odd', 'introduced:0 fixed:next_week'))
+    await imported(fleet, 'odd', osv('TEST-odd', entries))
+    const { odd } = await ask(`npm-own${BULK}`, { odd: ['1.0.0'] })
+    assert.match(`${odd[0].title} ${odd[0].vulnerable_versions}`, /May apply, since it cannot be evaluated.* 1\.0\.0$/)
+    const { vulns } = await ask('pypi-own/v1/query', { package: { name: 'odd', ecosystem: 'PyPI' }, version: '1.0' })
+    assert.match(vulns[0].summary, /^May apply/)
   })
 
   it('names the way to a hoisted package in the older form of an audit', async () => {

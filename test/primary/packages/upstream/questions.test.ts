@@ -173,7 +173,7 @@ describe('queries that only an upstream can answer', () => {
     assert.equal((await get('/left', { key: 'first' })).status, 200)
     const versions = { left: ['1.0.0'], right: ['1.0.0'] }
     for (const [path, body] of Object.entries({ [BULK]: versions, [AUDITS]: { dependencies: { left: {} } } })) {
-      upstream.answer(path, replying({}))
+      upstream.answer(path, replying(path === BULK ? {} : { advisories: {} }))
       assert.match(await (await post(path, body, { key: 'first' })).text(), /about left: nothing was audited/)
     }
     upstream.answer(BULK, replying({ right: [advisory] }))
