@@ -10,6 +10,11 @@ import { parseReference } from './reference.js'
 const STRING = /"([^"\\\n]*)"|'([^'\\\n]*)'/g
 const REQUIRES =
   /\b(tool_requires|build_requires|test_requires|requires)\s*(?:\(|=\s*[([]?)((?:"[^"\n]*"|'[^'\n]*'|[\s,])*)/g
+/** These match a call and an attribute whose reference is no plain text. */
+const COMPUTED = [
+  /\bself\.requires\((?!\s{0,99}(?:ref=)?(?:"[^"\n]{0,400}"|'[^'\n]{0,400}')\s{0,99}[,)])/,
+  /^(?: {2}| {4}|\t)requires ?=(?:"[^"\n]{0,400}"|'[^'\n]{0,400}'|[ ,([]|(?<=[,([])\r?\n){0,2000}(?!None)[\w%+.*]/m,
+]
 
 export function facts({ meta }: Manifest): VersionFacts {
   return decodeFacts(fieldsIn(meta))
@@ -30,6 +35,11 @@ export function factsOfRecipe(source: string): VersionFacts {
     links: linksOf({ homepage: attribute('homepage')[0], source: attribute('url')[0] }),
     dependencies: [...source.matchAll(REQUIRES)].flatMap(([, kind, value = '']) => dependenciesIn(kind, value)),
   })
+}
+
+/** Whether the recipe requires something that only running it would tell. */
+export function computesRequirements(source: string): boolean {
+  return COMPUTED.some((pattern) => pattern.test(source))
 }
 
 function dependenciesIn(kind: string | undefined, value: string): VersionDependency[] {

@@ -1,15 +1,26 @@
-/** The requirements of a cached recipe, from its conanfile.py. Binaries have none of their own. */
-import type { DependencyReader } from '../../protocol/format/dependencies.js'
+/** The requirements of a recipe, from its conanfile.py. Binaries have none of their own. */
+import type { DependencyGap, DependencyReader } from '../../protocol/format/dependencies.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { CONANFILE, CONANFILE_LIMIT } from './complete.js'
-import { factsOfRecipe } from './facts.js'
+import { computesRequirements, facts, factsOfRecipe } from './facts.js'
 
-export const readDependencies: DependencyReader = async ({ repository, files }) => {
-  if (repository.record.type !== 'remote') return undefined
+const MOST_REVISIONS = 100
+const COMPUTED: DependencyGap = { reason: `its ${CONANFILE} computes some of them` }
+
+/** The entry of a published version has the requirements of its newest revision. The gaps are those of all revisions. */
+export const readDependencies: DependencyReader = async ({ repository, record, files }) => {
   const stored = await files()
-  const file = stored.find(({ path }) => path.endsWith(`/files/${CONANFILE}`))
+  const recipes = stored.filter(({ path }) => path.endsWith(`/files/${CONANFILE}`))
+  const distinct = [...new Map(recipes.map((file) => [file.digest, file])).values()]
+  const isLocal = repository.record.type !== 'remote'
+  let dependencies = isLocal && record ? (facts(record).dependencies ?? []) : undefined
+  let isComputed = false
+  for (const file of distinct.slice(0, MOST_REVISIONS)) {
+    const source = String(await collect((await repository.open(file)).read(), CONANFILE_LIMIT))
+    dependencies ??= factsOfRecipe(source).dependencies ?? []
+    isComputed ||= computesRequirements(source)
+  }
+  if (dependencies) return { dependencies, gaps: isComputed ? [COMPUTED] : [] }
   const hasCode = stored.some(({ path }) => path.endsWith('.tgz'))
-  if (!file) return { dependencies: [], gaps: hasCode ? [{ reason: `its ${CONANFILE} is not stored here` }] : [] }
-  const source = await collect((await repository.open(file)).read(), CONANFILE_LIMIT)
-  return { dependencies: factsOfRecipe(source.toString('utf8')).dependencies ?? [] }
+  return { dependencies: [], gaps: hasCode ? [{ reason: `its ${CONANFILE} is not stored here` }] : [] }
 }

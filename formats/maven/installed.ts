@@ -11,7 +11,13 @@ const RUNTIME_JAR = /(?:^|\/)(?:lib\/jrt-fs|jre\/lib\/(?:ext\/|security\/(?:poli
 const MANIFEST = 'META-INF/MANIFEST.MF'
 
 export const installed: readonly (InstalledArchive | InstalledFile)[] = [
-  { archive: ARCHIVE, notes: new RegExp(`${PROPERTIES.source}|^META-INF/MANIFEST\\.MF$`), described, guess },
+  {
+    archive: ARCHIVE,
+    notes: new RegExp(`${PROPERTIES.source}|^META-INF/MANIFEST\\.MF$`),
+    described,
+    guess,
+    lacksCode: async (stored) => (await import('./code.js')).lacksCode(stored),
+  },
   // Tomcat unpacks wars, and many images hold an application in that form.
   {
     path: PROPERTIES,

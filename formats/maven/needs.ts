@@ -14,8 +14,10 @@ import type { VersionDependency } from '../../protocol/format/facts.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
+import { collect } from '../../protocol/runtime/chunks.js'
 import { kindOf, withValues } from './facts.js'
 import { folderOf, isSnapshot } from './layout.js'
+import { dependenciesOfModule, MODULE_LIMIT } from './module-needs.js'
 import { readPomModel } from './pom.reader.js'
 import type { PomDependency, PomModel } from './pom-model.js'
 
@@ -39,7 +41,21 @@ export const readDependencies: DependencyReader = async (source) => {
   const stored = await source.files()
   // A snapshot has a POM for each build, and clients get the newest.
   const file = stored.findLast(({ path }) => path.endsWith('.pom'))
-  if (file) return new PomResolver(source).dependenciesOf({ file, open: () => repository.open(file) })
+  if (file) {
+    const { dependencies, gaps } = await new PomResolver(source).dependenciesOf({
+      file,
+      open: () => repository.open(file),
+    })
+    const module = stored.findLast(({ path }) => path.endsWith('.module'))
+    const ofGradle = module
+      ? dependenciesOfModule(await collect((await repository.open(module)).read(), MODULE_LIMIT))
+      : []
+    const known = new Set(dependencies.map(({ name, range }) => `${name} ${range}`))
+    return {
+      dependencies: [...dependencies, ...ofGradle.filter(({ name, range }) => !known.has(`${name} ${range}`))],
+      gaps,
+    }
+  }
   const lacksPom = repository.record.type === 'remote' && stored.some(({ path }) => !path.endsWith('.xml'))
   return { dependencies: [], gaps: lacksPom ? [{ reason: 'its POM is not stored here' }] : [] }
 }

@@ -15,6 +15,7 @@ export interface PomDependency {
 
 export interface PomModel {
   own: PomDependency
+  packaging: string
   parent: PomDependency | undefined
   properties: [name: string, value: string][]
   dependencies: PomDependency[]
@@ -47,6 +48,7 @@ export function modelOf(project: XmlNode): PomModel {
   const parent = child(project, 'parent')
   return {
     own: dependencyIn(project),
+    packaging: childText(project, 'packaging')?.slice(0, LONGEST_VALUE) ?? 'jar',
     parent: parent && dependencyIn(parent),
     properties: properties.map(({ name, text }) => [name, text.trim().slice(0, LONGEST_VALUE)]),
     dependencies,

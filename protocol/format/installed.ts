@@ -1,4 +1,7 @@
 /** How packages of a format are recognised where they are installed, as in the layers of an image, or inside other packages. */
+import type { Bytes } from '../blobs/store.js'
+import type { ReadingClient } from '../reading/reader.js'
+import type { RecordedFile } from '../records/files.js'
 import type { VersionKey } from '../records/packages.js'
 
 /** `version` is as the format records it; '' if the file does not tell. Texts are the publisher's, and may contain anything. */
@@ -65,6 +68,14 @@ export interface InstalledArchive {
     notes: ReadonlyMap<string, string>,
     found: readonly InstalledPackage[],
   ): InstalledPackage | undefined
+  /** Whether a mirrored version has an artifact that is not stored. Default: it has, if all its stored files have a role (`Grammar.roleOf`). */
+  lacksCode?(stored: StoredVersionFiles): Promise<boolean>
+}
+
+export interface StoredVersionFiles {
+  files: readonly RecordedFile[]
+  open(file: RecordedFile): Promise<Bytes>
+  reading: ReadingClient
 }
 
 /** A kind of compiled program that names the packages which it was built from. Programs can have any path and size. */

@@ -33,7 +33,13 @@ export function admits(requirement: string, version: string, grammar: Grammar = 
 export function pinnedVersion(requirement: string, grammar: Grammar = {}): string | undefined {
   const text = requirement.trim()
   if (grammar.pinned) return grammar.pinned(text)
-  const version = text.replace(/^=+\s*/, '').replace(/^\[([^,]*)\]$/, '$1')
+  // One exact term pins the version, whatever the other terms say.
+  const exact =
+    text
+      .split(',')
+      .find((term) => /^\s*=/.test(term))
+      ?.trim() ?? text
+  const version = exact.replace(/^=+\s*/, '').replace(/^\[([^,]*)(?:,\1)?\]$/, '$1')
   if (!/^v?\d[\w.+:~!-]*$/.test(version)) return undefined
   // Where a format has a notation of its own, a version alone may stand for a range, as in Cargo.
   const later = version.replace(/^v?(\d+\.\d+\.)\d.*$/, '$1999999')

@@ -239,6 +239,57 @@ describe('malware inside a version', () => {
     assert.ok((await holders()).includes('model-mirror acme/moss'))
   })
 
+  it('a mirrored version is not clean while only its description is stored, unless that is all of it', async () => {
+    const pomOf = (artifact: string, more = '') => `<project><modelVersion>4.0.0</modelVersion><groupId>g</groupId>
+      <artifactId>${artifact}</artifactId><version>1</version>${more}</project>`
+    await upload(
+      'maven-own',
+      ['PUT', '/g/lib/1/lib-1.jar', zip([{ name: 'META-INF/maven/g/lib/pom.properties', content: 'version=1' }])],
+      ['PUT', '/g/lib/1/lib-1.pom', pomOf('lib')],
+      ['PUT', '/g/parent/1/parent-1.pom', pomOf('parent', '<packaging>pom</packaging>')],
+    )
+    for (const format of ['go', 'maven']) await mirror(`${format}-mirror`, format)
+    const lacksCode = async (key: string, name: string, version: string, path: string) => {
+      assert.equal((await staged.get(`${key}/${path}`)).status, 200)
+      await uses()
+      const sbom = await api('GET', `repositories/${key}/version/sbom?package=${name}&version=${version}`)
+      return [await assessed(key, name, version), sbom].map((one) => /downloaded its code/.test(JSON.stringify(one)))
+    }
+    const module = 'example.com/moss'
+    assert.deepEqual(await lacksCode('go-mirror', module, 'v1.0.0', `${module}/@v/v1.0.0.mod`), [true, true])
+    assert.deepEqual(await lacksCode('maven-mirror', 'g:parent', '1', 'g/parent/1/parent-1.pom'), [false, false])
+    assert.deepEqual(await lacksCode('maven-mirror', 'g:lib', '1', 'g/lib/1/lib-1.pom'), [true, true])
+    assert.deepEqual(await lacksCode('maven-mirror', 'g:lib', '1', 'g/lib/1/lib-1.jar'), [false, false])
+  })
+
+  it('dependencies that an entry has no room for, or that a recipe computes, are gaps', async () => {
+    const [module, version] = ['example.com/wide', 'v1.0.0']
+    const required = Array.from({ length: 1001 }, (_, i) => `require example.com/d${i} v1.0.0\n`)
+    const goMod = `module ${module}\n${required.join('')}`
+    await upload('go-own', ['PUT', moduleUrl(module, 'v1.0.0.zip'), moduleZip({ module, version, goMod })])
+    const recipe = conanRecipe('sum/1.0/_/_', '    def requirements(self):\n        self.requires(f"zlib/{self.z}")\n')
+    await upload('conan-s1', ...conanUploads(recipe))
+    await uses()
+    assert.match(JSON.stringify((await assessed('go-own', module, version)).gaps), /it has 1000 or more/)
+    await staged.admin.run('release create computed conan-s1/sum@1.0')
+    assert.match(await staged.admin.refused('release promote computed'), /conanfile\.py computes some of them/)
+  })
+
+  it("who-uses knows a dependency that only Gradle's module file names", async () => {
+    const pom =
+      '<project><modelVersion>4.0.0</modelVersion><groupId>g</groupId><artifactId>kmp</artifactId><version>1</version></project>'
+    const variants = [{ dependencies: [{ group: 'g', module: 'native', version: { requires: '2' } }] }]
+    await upload(
+      'maven-own',
+      ['PUT', '/g/kmp/1/kmp-1.pom', pom],
+      ['PUT', '/g/kmp/1/kmp-1.module', JSON.stringify({ variants })],
+    )
+    assert.deepEqual(
+      (await uses('g:native@2')).dependents.map((one) => one.package),
+      ['g:kmp'],
+    )
+  })
+
   it('who-uses knows the dependencies of every architecture of a version', async () => {
     for (const [architecture, needs] of Object.entries({ amd64: 'soil', arm64: 'water' }))
       await upload('debian-own', [

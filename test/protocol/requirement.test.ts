@@ -1,8 +1,9 @@
 /** Requirements of dependencies. The examples follow each ecosystem's own documentation of its notation. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { computesRequirements } from '../../formats/conan/facts.js'
 import { formats } from '../../formats/index.js'
-import { admits } from '../../protocol/rules/requirement.js'
+import { admits, pinnedVersion } from '../../protocol/rules/requirement.js'
 
 /** Format, requirement, versions that it lets in, and versions that it does not. */
 const EXAMPLES = [
@@ -43,4 +44,32 @@ it('a requirement that is not understood has no answer', () => {
     ['conan', '[>=1 <2]'],
   ] as const)
     assert.equal(admits(requirement, '1.1.0', grammarOf(format)), undefined, requirement)
+})
+
+it('a range that leaves room for only one version pins that version', () => {
+  const pins = [
+    ['pypi', '>=0.5, ==1.0.0'],
+    ['rubygems', '>= 0.5, = 1.0.0'],
+    ['maven', '[1.0.0,1.0.0]'],
+    ['maven', '[1.0.0,1.0.1]'],
+    ['pypi', '>=0.5, ==1.*'],
+  ].map(([format = '', requirement = '']) => pinnedVersion(requirement, grammarOf(format)))
+  assert.deepEqual(pins, ['1.0.0', '1.0.0', '1.0.0', undefined, undefined])
+})
+
+it('the requirements of a Conan recipe count as computed unless they are plain texts', () => {
+  const plain = [
+    '    requires = "a/1", "b/[>=2]"\n    settings = "os"',
+    '    requires = (\n        "a/1",\n        "b/2",\n    )',
+    '        self.requires("a/1", transitive_headers=True)',
+    '        self.cpp_info.requires = names',
+    '    requires = None',
+  ]
+  const computed = [
+    '    requires = NEEDS',
+    '    requires = "a/1", f"b/{V}"',
+    'self.requires(one)',
+    'self.requires("a/" + v)',
+  ]
+  assert.deepEqual([...plain, ...computed].filter(computesRequirements), computed)
 })

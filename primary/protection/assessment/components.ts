@@ -10,6 +10,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { withholds } from '../../../protocol/rules/review.js'
+import { ONLY_DESCRIBED } from '../inventory/described-only.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { namesEndingLike } from '../inventory/naming.js'
 import type { InventoryPackage } from '../inventory/version-inventory.js'
@@ -22,7 +23,7 @@ import { type RecordedPart, type RecordedRowsParts, type RecordedVersion, record
 export interface ComponentParts extends RecordedRowsParts {
   metadata: Pick<Metadata, 'version' | 'scope' | 'package'>
   gate: Pick<Gate, 'maySeeMetadata' | 'maySeeMetadataBelow'>
-  inventory: Pick<Inventory, 'of' | 'isOn'>
+  inventory: Pick<Inventory, 'of' | 'isOn' | 'isOnlyDescribed'>
   lists: Pick<AdvisoryLists, 'names'>
 }
 
@@ -62,7 +63,12 @@ export async function componentsOf(
       ? { components: read.packages.flatMap((found) => componentIn(parts, found)), gaps: read.gaps }
       : await recordedContents(parts, one, access)
     const needed = declaredComponents(one, access)
-    const gaps = [...(await quarantinedFiles(parts, one.version)), ...inside.gaps, ...needed.gaps]
+    const gaps = [
+      ...(await quarantinedFiles(parts, one.version)),
+      ...(await missingCode(parts, one)),
+      ...inside.gaps,
+      ...needed.gaps,
+    ]
     const label = labelOf(one.version.shown)
     all.push({
       recorded: one,
@@ -94,6 +100,13 @@ async function quarantinedFiles({ metadata }: ComponentParts, { repository, reco
   const stored = await metadata.version(repository.scope, record.package, record.version)
   const reason = 'Files from an upstream are not examined while they are quarantined'
   return withholds(stored?.review) ? [{ kind: 'unread', reason }] : []
+}
+
+/** A version without rows has no stored file, which is a gap already. */
+async function missingCode({ inventory }: ComponentParts, { parts: [own] }: RecordedVersion): Promise<Gap[]> {
+  const { scope, package: name, version, rows } = own
+  const isMissing = rows.length > 0 && (await inventory.isOnlyDescribed({ scope, package: name, version }))
+  return isMissing ? [{ kind: 'unread', reason: ONLY_DESCRIBED }] : []
 }
 
 function itself({ format, version: { shown, record } }: RecordedVersion): AdvisedComponent[] {

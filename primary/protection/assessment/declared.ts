@@ -20,9 +20,9 @@ export function declaredComponents(
   access: RowAccess,
 ): ComponentList {
   if (!format || format.images) return { components: [], gaps: [] }
-  // The table follows the newest revision. One that was published here has its own dependencies in its entry.
+  // The table follows the newest revision. One that was published here has its own dependencies in its entry, and shares the gaps.
   const isOwnRevision = version.repository.type === 'local' && format.grammar?.release?.(record.package) !== undefined
-  const rows = isOwnRevision ? [] : recorded
+  const rows = isOwnRevision ? recorded.filter(({ kind }) => kind === 'ends') : recorded
   const declared = rows
     .filter(({ kind }) => kind === 'needs' || kind === 'ends')
     .map((row) => ({ ...row, details: JSON.parse(row.details) as StoredDetails }))

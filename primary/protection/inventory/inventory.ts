@@ -10,7 +10,9 @@ import type { Principal } from '../../../protocol/ports.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { versionFiles } from '../../packages/repositories/version-files.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
+import { isOnlyDescribed } from './described-only.js'
 import { type ChosenFiles, chooseFiles } from './file-choice.js'
 import type { PackageInImage } from './image-inventory.js'
 import type { LayerStore } from './layer-store.js'
@@ -92,6 +94,16 @@ export class Inventory {
   /** The files that `of` reads for a version that is no image. */
   filesOf(repository: RepositoryRecord, format: Format, version: VersionRecord): Promise<ChosenFiles> {
     return chooseFiles(this.#parts, repository, format, version)
+  }
+
+  /** Whether a version of a remote repository has stored files, but none with its code. */
+  async isOnlyDescribed(key: SubjectKey): Promise<boolean> {
+    const { metadata, formats, recorded } = this.#parts
+    const repository = metadata.scope(key.scope)
+    const format = formats.find(({ name }) => name === repository?.format)
+    if (repository?.type !== 'remote' || !format?.grammar?.roleOf) return false
+    const [found] = await versionFiles(this.#parts, { repository, format }, [key])
+    return isOnlyDescribed(format, recorded(repository).held(), found?.stored.map(({ file }) => file) ?? [])
   }
 
   /** Names the packages of blobs that the caller has combined itself, as `of` does. */

@@ -14,7 +14,7 @@ import type { SbomComponent } from './sbom.js'
 export interface SbomSource {
   view: CatalogueView
   format: Format
-  inventory: Pick<Inventory, 'layers' | 'named' | 'filesOf'>
+  inventory: Pick<Inventory, 'layers' | 'named' | 'filesOf' | 'isOnlyDescribed'>
   ecosystems: readonly Format[]
   turn: LargeSbomTurn
   signal: AbortSignal

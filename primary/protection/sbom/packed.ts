@@ -6,6 +6,7 @@ import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { PackageFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { VersionFile } from '../../packages/repositories/version-files.js'
+import { ONLY_DESCRIBED } from '../inventory/described-only.js'
 import { hasFilesElsewhere, inFolder, NO_FILE } from '../inventory/file-choice.js'
 import { imageBudget } from '../inventory/image-budget.js'
 import { inventoryOf, type PackageInImage } from '../inventory/image-inventory.js'
@@ -32,6 +33,7 @@ export async function packedContents(
   const held = view.repository.held()
   const chosen = await (hasFilesElsewhere(format) ? filesElsewhere(source, record) : storedAmong(source, files))
   gaps.push(...chosen.gaps)
+  if (await lacksCode(source, record)) gaps.push(ONLY_DESCRIBED)
   const budget = imageBudget()
   let packages: PackageInImage[] = []
   for (const { file, name, folder } of chosen.files) {
@@ -49,6 +51,13 @@ export async function packedContents(
   }
   if (packages.length > LARGE) await turn.wait()
   return componentsOf(source, packages, { root: '' })
+}
+
+async function lacksCode({ view, format, inventory }: SbomSource, record: VersionRecord): Promise<boolean> {
+  if (!format.grammar?.roleOf || view.repository.record.type === 'local') return false
+  const { scope, snapshot } = await holderOf(view, record)
+  const key = { scope: snapshot?.source.scope ?? scope, package: record.package, version: record.version }
+  return inventory.isOnlyDescribed(key)
 }
 
 async function storedAmong({ view }: SbomSource, named: readonly PackageFile[]): Promise<PackedFiles> {

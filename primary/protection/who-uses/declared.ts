@@ -4,6 +4,7 @@
  */
 
 import type pg from 'pg'
+import { KEPT_DEPENDENCIES } from '../../../formats/text/facts.js'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -79,7 +80,9 @@ function rowsOf(
   { dependencies, gaps = [] }: DeclaredDependencies,
 ): DependencyRow[] {
   const needs = dependencies.filter(({ kind }) => repository.type === 'local' || kind !== 'development')
-  const cut: DependencyGap[] = needs.length >= MOST_NEEDS ? [{ reason: `it has ${MOST_NEEDS} or more` }] : []
+  // The entry of a version keeps only the first dependencies, and does not say whether there were more.
+  const isCut = needs.length >= MOST_NEEDS || dependencies.length === KEPT_DEPENDENCIES
+  const cut: DependencyGap[] = isCut ? [{ reason: `it has ${Math.min(dependencies.length, MOST_NEEDS)} or more` }] : []
   if (needs.some(({ name, range }) => !isStorable(packageKey(format.name, name)) || !isStorable(range)))
     cut.push({ reason: 'the name or the requirement of one is too long' })
   return [

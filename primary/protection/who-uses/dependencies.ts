@@ -71,7 +71,7 @@ export class DependencyIndex {
     this.#parts = parts
     this.follower = parts.logReader.project<ReadScopes>({
       name: 'dependencies',
-      version: 2,
+      version: 3,
       gatherMs: GATHER_MS,
       reset: async (transaction) => {
         await transaction.query(`delete from ingredient where kind <> 'contains'`)
