@@ -1,6 +1,6 @@
 /**
  * Folders and files that take more than 10 s of processor time. `npm test` leaves them to `npm test -- --all`, where they start first, and to
- * the share of CI (share.ts). Only the quickstart is missing here.
+ * the share of CI (share.ts). The quickstart, the test with a real client for each format, and a feature's only quick test are not listed.
  */
 const LONG = [
   'access/',
@@ -9,6 +9,7 @@ const LONG = [
   'bad-inputs/',
   'clients/',
   'deploy/connect/command.',
+  'deploy/embedded.',
   'deploy/ephemeral.',
   'deploy/npm-start.',
   'deploy/package.',
@@ -24,12 +25,19 @@ const LONG = [
   'import/',
   'matrix.',
   'node/catch-up.',
+  'node/killed.',
+  'node/mesh/parts.',
   'node/mesh/simulation.',
   'node/mesh/swarm.',
   'node/patches/fleet.',
   'operating/',
   'plugins.',
+  'primary/backups/packs.',
   'primary/console.',
+  'primary/ldap.',
+  'primary/packages/admission/formats.',
+  'primary/packages/index-sets/members.',
+  'primary/packages/upstream/files.',
   'primary/packages/upstream/npm.',
   'primary/integrations/configuration/sections.',
   'primary/integrations/plugins/isolation.',
@@ -38,6 +46,7 @@ const LONG = [
   'protocol/foreign/interfaces.',
   'protocol/http/flow.',
   'protocol/runtime/bzip2.',
+  'protocol/runtime/unpacking.',
   'returns.',
   'simulation/',
   'simultaneous.',
