@@ -18,6 +18,7 @@ import { READ_TAR } from './archive.js'
 import { ATTRIBUTES, exportRuleIn, isAside, isUnread } from './clone.js'
 import type { GitHash } from './git-pack.js'
 import { type CommittedFile, committedFiles, hashOfId } from './git-tree.js'
+import type { ModuleArchive } from './module-archive.js'
 import { isConfiguration, lastSegment } from './name.js'
 import type { ForgeProject } from './source.js'
 
@@ -34,6 +35,7 @@ const MOST_RAW_FOLDERS = 200
 export async function hiddenDifference(
   bytes: Bytes,
   forge: AskedForge,
+  isReached: ModuleArchive['isReached'],
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const commit = await commitOf(bytes, signal)
@@ -41,7 +43,7 @@ export async function hiddenDifference(
   let failure: RegistryError | undefined
   try {
     const committed = commit === '' ? undefined : await committedFiles(forge.get, forge.project, commit)
-    if (committed) return await differenceFrom(committed, ids)
+    if (committed) return await differenceFrom(committed, ids, isReached)
   } catch (error) {
     if (!(error instanceof RegistryError && (error.kind === 'upstream' || isRefusedInput(error)))) throw error
     failure = error
@@ -58,7 +60,11 @@ export async function hiddenDifference(
   return `Cairn can check it neither by Git nor by raw files. ${failure.message}`
 }
 
-async function differenceFrom(committed: Map<string, CommittedFile>, ids: ArchivedIds): Promise<string | undefined> {
+async function differenceFrom(
+  committed: Map<string, CommittedFile>,
+  ids: ArchivedIds,
+  isReached: ModuleArchive['isReached'],
+): Promise<string | undefined> {
   const configured = new Set([...ids.keys()].filter((path) => isConfiguration(lastSegment(path))).map(folderOf))
   const hasHiddenRules = [...committed.keys()].some((path) => lastSegment(path) === ATTRIBUTES && !ids.has(path))
   for (const [path, { id, isSubmodule }] of committed) {
@@ -67,7 +73,7 @@ async function differenceFrom(committed: Map<string, CommittedFile>, ids: Archiv
     const isRead = isConfiguration(lastSegment(path))
       ? !isAside(path) || configured.has(folderOf(path))
       : !isUnread(path)
-    if (!isRead) continue
+    if (!isRead && (ids.has(path) || !isReached(path))) continue
     if (!ids.has(path)) return `it lacks ${isSubmodule ? 'the Git submodule ' : ''}${quoted(path)}`
     // Rules that can be read tell `export-subst` from line ends, which a clone converts, too.
     if (hasHiddenRules && (ids.get(path) ?? id) !== id) return `it has other text in ${quoted(path)} than the commit`

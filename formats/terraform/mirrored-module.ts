@@ -17,7 +17,8 @@ export function converterFor(
     const signal = deadline(UNPACKING_MS)
     try {
       const archive = await readModuleArchive(bytes, ending, signal)
-      if (forge) requireLikeClone(archive.whyUnlikeClone ?? (await hiddenDifference(bytes, forge, signal)))
+      if (forge)
+        requireLikeClone(archive.whyUnlikeClone ?? (await hiddenDifference(bytes, forge, archive.isReached, signal)))
       const unwraps = forge && (!held || (await topFolder(held, ending, signal)) === '')
       return unwraps || archive.hasLinks ? await archive.repack(unwraps ? archive.onlyFolder : '') : undefined
     } catch (error) {

@@ -24,6 +24,8 @@ export interface ModuleArchive {
   onlyFolder: string
   /** If a forge has made the archive: why a clone may have other files. */
   whyUnlikeClone: string | undefined
+  /** Whether the module may read a file among its tests, examples, documentation or hidden files. */
+  isReached(path: string): boolean
   /** Checks the links, and returns the new archive. `wrapper`: '' or `onlyFolder`, which is left out. */
   repack(wrapper: string): Promise<AsyncIterable<Uint8Array>>
 }
@@ -40,7 +42,11 @@ export function readModuleArchive(
 async function readTar(bytes: Bytes, isUpload: boolean, signal: AbortSignal): Promise<ModuleArchive> {
   await requireGzip(bytes, signal)
   const [tree, differences] = [new LinkTree(), new CloneDifferences()]
-  const [addLink, addFolder] = [tree.addLink.bind(tree), tree.addFolder.bind(tree)]
+  const addFolder = tree.addFolder.bind(tree)
+  const addLink = (path: string, target: string, isHard: boolean): void => {
+    tree.addLink(path, target, isHard)
+    differences.readLink(path, target)
+  }
   let position = 0
   for await (const file of readTarFiles(bytes, isUpload ? TAR : READ_TAR, signal, addLink, addFolder)) {
     if (pace.isDue) await pace.rest()
@@ -52,7 +58,8 @@ async function readTar(bytes: Bytes, isUpload: boolean, signal: AbortSignal): Pr
   return {
     hasLinks: tree.hasLinks,
     onlyFolder: tree.onlyFolder,
-    whyUnlikeClone: differences.reason,
+    whyUnlikeClone: differences.reason(),
+    isReached: (path) => differences.isReached(`/${path}`),
     repack: async (wrapper) =>
       packTgz(tarEntries(bytes, await tree.resolve(wrapper), wrapper !== '' && !isUpload, signal)),
   }
@@ -110,6 +117,7 @@ async function readZip(bytes: Bytes, isUpload: boolean, signal: AbortSignal): Pr
     hasLinks: tree.hasLinks,
     onlyFolder: tree.onlyFolder,
     whyUnlikeClone: undefined,
+    isReached: () => false,
     repack: async (wrapper) => copyEntries(bytes, zipCopies(entries, await tree.resolve(wrapper)), signal),
   }
 }
