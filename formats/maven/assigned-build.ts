@@ -3,7 +3,7 @@
  * ends. A file joins the newest build, unless that has other bytes under its name. It then begins the next build, which takes over the files
  * that were sent before it in the same publish, the POM and the main file. Readers therefore get what was sent last, all from one build.
  *
- * The entry notes when each file was last sent, and the longest pause tells where the publish began. Without a clear pause, all files are
+ * The entry notes when each file was last sent, and the first long pause tells where the publish began. Without a clear pause, all files are
  * taken over. That costs further builds if they turn out to have changed too, but never hides a file.
  */
 import { isAttachment } from '../../protocol/format/attachment.js'
@@ -25,6 +25,8 @@ export interface AssignedBuild {
 }
 
 const LEAST_PAUSE_MS = 1000
+/** On a slow line, an upload may take longer than the pause before its publish. A pause is therefore long from this share of the longest. */
+const LONG_SHARE = 0.1
 
 export function needsBuild({ base, version }: ArtifactPath): boolean {
   return isSnapshot(base) && version === base
@@ -40,7 +42,9 @@ export async function assignBuild(
   const builds = await buildsOf(repository, sent.package, sent.base)
   const inBuild = (version: string): ArtifactPath => ({ ...sent, version, path: pathInBuild(sent, version) })
   const number = 1 + builds.reduce((most, { build }) => Math.max(most, build.number), 0)
-  const timestamp = `${now.slice(0, 10).replaceAll('-', '')}.${now.slice(11, 19).replaceAll(':', '')}`
+  const present = `${now.slice(0, 10).replaceAll('-', '')}.${now.slice(11, 19).replaceAll(':', '')}`
+  // Maven dates a build by the client's clock. The next build must come after it even if that clock was ahead.
+  const timestamp = [present, ...builds.map(({ build }) => build.timestamp)].sort().at(-1) ?? present
   const next = inBuild(buildVersion(sent.base, { timestamp, number }))
   const nowMs = Date.parse(now)
   const newest = builds[0]?.version
@@ -84,13 +88,11 @@ function filesOf({ files }: VersionRecord): { at: ArtifactPath; file: RecordedFi
 
 /** A publish sends each file once, so it began after the file with this suffix was last sent. */
 function beginningOfPublish(before: SendTimes, rest: string, nowMs: number): number {
-  let previousMs = before[rest] ?? 0
-  let [beganMs, pauseMs] = [Number.NEGATIVE_INFINITY, LEAST_PAUSE_MS]
-  for (const ms of [...Object.values(before).filter((ms) => ms > previousMs), nowMs].sort((a, b) => a - b)) {
-    if (ms - previousMs > pauseMs) [beganMs, pauseMs] = [ms, ms - previousMs]
-    previousMs = ms
-  }
-  return beganMs
+  const lastMs = before[rest] ?? 0
+  const times = [...Object.values(before).filter((ms) => ms > lastMs), nowMs].sort((a, b) => a - b)
+  const pauses = times.map((ms, at) => ms - (times[at - 1] ?? lastMs))
+  const longMs = pauses.reduce((most, ms) => Math.max(most, ms * LONG_SHARE), LEAST_PAUSE_MS)
+  return times[pauses.findIndex((ms) => ms > longMs)] ?? Number.NEGATIVE_INFINITY
 }
 
 /** A script may send a single file, and its build must be usable all the same. Only a new POM waits for its main file (announced.ts). */

@@ -27,7 +27,7 @@ export async function allBuilds(repository: Repository, name: string): Promise<M
     if (builds) builds.push({ version, build, entry })
     else all.set(entry.base, [{ version, build, entry }])
   }
-  for (const builds of all.values()) builds.sort((a, b) => -compareBuilds(a.build, b.build))
+  for (const builds of all.values()) sortNewestFirst(builds)
   return all
 }
 
@@ -57,6 +57,28 @@ export function fileSuffixes(version: Manifest): string[] {
 export function places(version: Manifest): string[] {
   if (!isSnapshot(readEntry(version.meta)?.base ?? version.version)) return ['release']
   return fileSuffixes({ ...version, files: version.files.filter((file) => !isAttachment(file)) })
+}
+
+/**
+ * Maven dates a build by the client's clock, and gives it the number after that of the newest build. A build that was deployed after the
+ * newest one and continues its numbers therefore succeeds it, even with an earlier date.
+ */
+function sortNewestFirst(builds: SnapshotBuild[]): void {
+  builds.sort((a, b) => -compareBuilds(a.build, b.build))
+  const lastWithNumber = new Map<number, SnapshotBuild>()
+  for (const one of builds)
+    if (one.version.first > (lastWithNumber.get(one.build.number)?.version.first ?? -1))
+      lastWithNumber.set(one.build.number, one)
+  const successors = new Set<SnapshotBuild>()
+  for (let newest = builds[0]; newest; ) {
+    const next = lastWithNumber.get(newest.build.number + 1)
+    if (!next || next.version.publishedAt <= newest.version.publishedAt) break
+    successors.add(next)
+    newest = next
+  }
+  if (successors.size === 0) return
+  const ordered = [...[...successors].reverse(), ...builds.filter((one) => !successors.has(one))]
+  for (const [at, one] of ordered.entries()) builds[at] = one
 }
 
 function compareBuilds(a: Build, b: Build): number {

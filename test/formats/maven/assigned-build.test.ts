@@ -44,6 +44,14 @@ describe('a Maven snapshot that is published without builds', () => {
     return {
       sent,
       newest,
+      /** Deploys a build as Maven does, which dates it by the client's clock. */
+      async deploy(build: string) {
+        nowMs += pauseMs
+        for (const rest of [JAR, POM]) {
+          sent.set(rest, pom('g', id, '1-SNAPSHOT', `<name>${rest} ${build}</name>`))
+          assert.ok((await ann(`${folder}/${id}-1-${build}${rest}`, { method: 'PUT', body: sent.get(rest) ?? '' })).ok)
+        }
+      },
       async publish(order: readonly string[], changed: readonly string[], isParallel = false) {
         nowMs += pauseMs
         for (const rest of changed) sent.set(rest, pom('g', id, '1-SNAPSHOT', `<name>${rest} ${nowMs}</name>`))
@@ -86,11 +94,32 @@ describe('a Maven snapshot that is published without builds', () => {
     assert.deepEqual(numbers, [1, 2, 2, 3, 4])
   })
 
+  it('readers get the last publish although its last upload takes longer than the pause before it', async () => {
+    const { publish, assertCurrent } = newArtifact(2000)
+    await publish([JAR, SOURCES, POM], [JAR, SOURCES, POM])
+    await publish([JAR, SOURCES], [])
+    nowMs += 5000
+    await publish([POM], [POM])
+    await assertCurrent([JAR, SOURCES, POM])
+  })
+
+  it('readers get the last publish although the clock of a client is behind or ahead', async () => {
+    const { publish, deploy, assertCurrent } = newArtifact(5000)
+    await publish([POM, JAR], [POM, JAR])
+    for (const build of ['20200101.000000-2', '20200101.000100-3', '20300101.000000-4']) {
+      await deploy(build)
+      await assertCurrent([POM, JAR], build)
+    }
+    await publish([POM, JAR], [POM, JAR])
+    await assertCurrent([POM, JAR])
+  })
+
   it('a jar that is sent alone is offered at once, while a POM waits for its jar', async () => {
     const { publish, newest, assertCurrent } = newArtifact(5000)
     await publish([POM, JAR], [POM, JAR])
     await publish([JAR], [JAR])
     await assertCurrent([POM, JAR])
+    await publish([POM, JAR], [])
     await publish([POM], [POM])
     assert.equal((await newest()).number, 2)
   })
