@@ -13,7 +13,8 @@ import { baseAddress } from './addresses.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient, UpstreamReply } from './client.js'
 import type { UpstreamCredentials } from './credentials.js'
-import { requireCredentialsAccepted } from './reply.js'
+import { UpstreamLockouts } from './lockout.js'
+import { REFUSALS, requireCredentialsAccepted } from './reply.js'
 import { UpstreamTokens } from './tokens.js'
 
 export interface UpstreamRequestsParts {
@@ -46,6 +47,7 @@ export interface RepositoryRequest {
 export class UpstreamRequests {
   readonly #parts: UpstreamRequestsParts
   readonly #tokens: UpstreamTokens
+  readonly #lockouts = new UpstreamLockouts()
   /** The requests whose replies have not begun. `sinceMs` is by `performance.now()`. */
   readonly #unanswered = new Set<{ scope: string; subject: string; sinceMs: number }>()
 
@@ -78,10 +80,37 @@ export class UpstreamRequests {
     const waiting = { scope: repository.scope, subject: request.subject, sinceMs: performance.now() }
     this.#unanswered.add(waiting)
     try {
-      return await this.#getAnywhere(repository, request)
+      return await this.#unlessLockedOut(repository, request, await this.#getAnywhere(repository, request))
     } finally {
       this.#unanswered.delete(waiting)
     }
+  }
+
+  /** Only plain requests at the upstream's own address tell whether it still admits this repository. */
+  async #unlessLockedOut(
+    repository: RepositoryRecord,
+    request: RepositoryRequest,
+    reply: UpstreamReply,
+  ): Promise<UpstreamReply> {
+    const { subject, url, body, issued } = request
+    const base = this.baseOf(repository)
+    const isPlain = url.origin === base.origin && url.search === '' && !body && !issued && subject !== ''
+    if (!isPlain) return reply
+    const upstream = `${repository.scope} ${base.href}`
+    const repeat = async (): Promise<number> => {
+      const again = await this.#getAnywhere(repository, { ...request, spare: false })
+      again.cancel()
+      return again.status
+    }
+    if (reply.status === 200 || reply.status === 304) this.#lockouts.noteServed(upstream, { subject, repeat })
+    if (!REFUSALS.has(reply.status)) return reply
+    try {
+      await this.#lockouts.requireAdmitted(upstream, subject, base.host, Date.parse(this.#parts.now()))
+    } catch (error) {
+      reply.cancel()
+      throw error
+    }
+    return reply
   }
 
   /** URLs below the upstream's address are tried at its mirrors, in order, while the upstream is unavailable. */

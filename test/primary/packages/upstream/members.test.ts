@@ -86,6 +86,19 @@ describe('a virtual repository whose first remote member is down', () => {
       )
     })
 
+  for (const refusal of [401, 403])
+    it(`passes over a member that answers ${refusal} for one name, but not over one that refuses everything`, async () => {
+      await members('npm')
+      for (const name of ['public', 'secret']) PUBLISHERS.npm?.(open, name, '99.0.0')
+      PUBLISHERS.npm?.(vendor, 'paid', '1.0.0')
+      vendorAnswer = status(refusal)
+      for (const name of ['paid', 'public']) assert.equal((await get('primary', `all/${name}`)).status, 200)
+      vendor.answer('/paid', status(refusal))
+      fleet.now = () => '2027-01-01T00:00:00.000Z'
+      assert.equal((await get('node', 'all/secret')).status, 502)
+      assert.equal(open.count('/secret'), 0)
+    })
+
   it('does not wait for a member that hangs', async () => {
     await members('generic', {}, 1)
     offer(open, 'rope', 'rope')
