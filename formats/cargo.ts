@@ -79,6 +79,9 @@ export const cargo: Format = {
     name: idOf,
     compare: compareSemver,
     licence: (meta) => textOr(fieldsIn(meta).license),
+    // Earlier releases recorded only the licence of a crate's newest version.
+    entriesMayLackLicence: true,
+    listsNoSiblingDigests: true,
     // A version alone stands for all that are compatible with it.
     admits: (range, version) => admitsSemver(range.replace(/(^|,\s*)(\d[^*,]*)(?=,|$)/g, '$1^$2'), version),
   },

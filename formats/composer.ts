@@ -67,6 +67,7 @@ export const composer: Format = {
   grammar: {
     name: (text) => text.toLowerCase(),
     compare: compareVersions,
+    listsNoSiblingDigests: true,
     admits,
     pinned,
     licence: (meta) => licenceOf(fieldsIn(meta)),

@@ -92,7 +92,9 @@ export const conan: Format = {
   upkeep,
   grammar: {
     licence: storedLicence,
-    upstreamHasNoLicences: true,
+    // A binary has the licence of its recipe.
+    entriesMayLackLicence: true,
+    listsNoSiblingDigests: true,
     hasSoftPins: true,
     path: pathOfPackage,
     compare: compareVersions,

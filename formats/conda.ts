@@ -10,6 +10,7 @@ import { clients, environment } from './conda/clients.js'
 import { facts, licenceOf, places } from './conda/facts.js'
 import { lock } from './conda/lock.js'
 import { channelPath, ownPath, parseFileName, SUBDIR } from './conda/name.js'
+import { repackaging } from './conda/python.js'
 import { upstream } from './conda/upstream.js'
 import { admitsVersion, compareVersions } from './conda/version.js'
 import { redirectIfLate } from './conda/waiting.js'
@@ -58,6 +59,7 @@ export const conda: Format = {
     admits: admitsVersion,
     pinned: (requirement) => pinnedVersion(requirement),
     licence: licenceOf,
+    repackaging,
   },
   facts,
   places,

@@ -44,6 +44,7 @@ export const go: Format = {
   grammar: {
     path: escapeCase,
     compare: compareTexts,
+    listsNoSiblingDigests: true,
     enclosing: enclosingPaths,
     mentioned: moduleLookedUp,
     roleOf,

@@ -48,6 +48,9 @@ export const maven: Format = {
   upkeep,
   grammar: {
     licence: storedLicence,
+    // A parent with the licence may be deployed after its module.
+    entriesMayLackLicence: true,
+    listsNoSiblingDigests: true,
     whyNoName: (glob) =>
       /[:*]/.test(glob)
         ? undefined

@@ -103,6 +103,7 @@ export const nuget: Format = {
   grammar: {
     name: idOf,
     compare: compareVersions,
+    listsNoSiblingDigests: true,
     hasSoftPins: true,
     // NuGet installs the lowest version that a range includes.
     pinned: (range) => /^\[?(\d[\w.+-]*)(?:$|[,\]])/.exec(range)?.[1],

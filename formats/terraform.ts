@@ -62,6 +62,7 @@ export const terraform: Format = {
   upstream,
   grammar: {
     name: (text) => text.toLowerCase(),
+    listsNoSiblingDigests: true,
     whyNoName: (glob) =>
       /[.:]/.test(glob) ? "Write NAMESPACE/TYPE or NAMESPACE/NAME/SYSTEM, without the registry's host" : undefined,
     compare: compareSemver,

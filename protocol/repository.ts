@@ -82,12 +82,14 @@ export interface Repository {
    */
   readonly identify?: ((file: FileRecord | Arrival, path?: string) => Promise<PackageIdentity | undefined>) | undefined
   /**
-   * The licence that a recorded file names; '': none. Other files that describe it are fetched, unless their names are reserved. Remote
-   * repositories only, and only where listings name no licences.
+   * The licence that a recorded file names; '': none. Other files that describe it are fetched, unless their names are reserved. Only
+   * where listings or entries may name no licence.
    */
   readonly licenceOf?: ((file: RecordedFile, isReserved: (name: string) => boolean) => Promise<string>) | undefined
   /** The version as licence blocks judge one of its recorded files. Only repositories that have rules. */
   withLicence?(version: JudgedVersion, file: RecordedFile): Promise<JudgedVersion>
+  /** The version as notices of malware in another ecosystem judge one of its recorded files. Only repositories that have rules. */
+  withPackages?(version: JudgedVersion, file: RecordedFile): Promise<JudgedVersion>
   /** In byte order of the path. */
   files(page: PageRequest): Promise<FileRecord[]>
   open(file: RecordedFile): Promise<Bytes>

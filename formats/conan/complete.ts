@@ -10,16 +10,13 @@ import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { encodeFacts } from '../text/facts.js'
 import { kindOf } from './archive.js'
 import { EMPTY_ENTRY, writeBinary } from './entry.js'
-import { factsOfRecipe } from './facts.js'
+import { CONANFILE, CONANFILE_LIMIT, factsOfRecipe } from './facts.js'
 import { haveSameFiles, MANIFEST, MANIFEST_LIMIT, parseManifest, type Sums } from './manifest.js'
 import { filePath, labelOf, type Revision, recipeOf, textOf, uploadsOf, versionOf } from './reference.js'
 import { isSameKind, type StagedFile, stagedFiles } from './staged.js'
 
-export const CONANFILE = 'conanfile.py'
 const CONANINFO = 'conaninfo.txt'
 const CONANINFO_LIMIT = 1024 * 1024
-/** Facts are read from recipes up to this size in bytes. Recipes are written by hand, and much smaller. */
-export const CONANFILE_LIMIT = 256 * 1024
 
 type Writer = Pick<RouteCall<unknown>, 'repository' | 'principal' | 'target'>
 

@@ -2,10 +2,16 @@
  * What a recipe says about its package. Recipes are Python programs, and only the attributes that they set to plain texts are read. The
  * record of a version keeps the attributes of the revision that arrived last.
  */
+import type { ArrivedUpstreamFile } from '../../protocol/format/arrived-file.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
-import { parseReference } from './reference.js'
+import { parsePath } from './path.js'
+import { filePath, parseReference } from './reference.js'
+
+export const CONANFILE = 'conanfile.py'
+/** Facts are read from recipes up to this size in bytes. Recipes are written by hand, and much smaller. */
+export const CONANFILE_LIMIT = 256 * 1024
 
 const STRING = /"([^"\\\n]*)"|'([^'\\\n]*)'/g
 const REQUIRES =
@@ -18,6 +24,14 @@ const COMPUTED = [
 
 export function facts({ meta }: Manifest): VersionFacts {
   return decodeFacts(fieldsIn(meta))
+}
+
+/** Every file of a revision, and of its binaries, has the facts of the recipe. */
+export async function factsIn({ path, read }: ArrivedUpstreamFile): Promise<VersionFacts | undefined> {
+  const known = parsePath(path)
+  if (!known || known.isDocument) return undefined
+  const source = await read(filePath(known, CONANFILE))
+  return source ? factsOfRecipe(source.toString('utf8', 0, CONANFILE_LIMIT)) : {}
 }
 
 export function factsOfRecipe(source: string): VersionFacts {

@@ -1,8 +1,7 @@
 /** The requirements of a recipe, from its conanfile.py. Binaries have none of their own. */
 import type { DependencyGap, DependencyReader } from '../../protocol/format/dependencies.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { CONANFILE, CONANFILE_LIMIT } from './complete.js'
-import { computesRequirements, facts, factsOfRecipe } from './facts.js'
+import { CONANFILE, CONANFILE_LIMIT, computesRequirements, facts, factsOfRecipe } from './facts.js'
 
 const MOST_REVISIONS = 100
 const COMPUTED: DependencyGap = { reason: `its ${CONANFILE} computes some of them` }

@@ -8,6 +8,7 @@ import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { EMPTY_ENTRY, writeTime } from './entry.js'
+import { factsIn } from './facts.js'
 import { parsePath } from './path.js'
 import { folderOf, parseRecipe, parseReference, type Reference, textOf } from './reference.js'
 import { compareVersions } from './version-order.js'
@@ -46,6 +47,7 @@ export const upstream: UpstreamProtocol = {
     },
     unlisted: (path) => parsePath(path)?.recipe,
   },
+  factsIn,
   mutable: (path) => parsePath(path)?.changes === true,
   // A binary can join the revision of a recipe at any time. The list of the binary's own revisions says when.
   dateBeside: (path) => {

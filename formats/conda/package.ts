@@ -82,6 +82,28 @@ export async function readPackage(file: string, bytes: Bytes, signal?: AbortSign
   }
 }
 
+/** Calls `visit` with the path of each file that the package installs. Throws `invalid` and `too_large`. */
+export async function visitInstalled(
+  file: string,
+  bytes: Bytes,
+  signal: AbortSignal,
+  visit: (path: string) => void,
+): Promise<void> {
+  const entries = file.endsWith('.conda') ? await readDirectory(bytes, ZIP_LIMITS, signal) : undefined
+  const [part, another] = entries?.filter(({ name }) => name.startsWith('pkg-') && name.endsWith('.tar.zst')) ?? []
+  if (entries && (!part || another)) throw brokenArchive('must have one pkg-*.tar.zst')
+  const packed = part ? unpackOne(bytes, part, signal) : bytes.read(undefined, signal)
+  const reader = new TarReader({ file: ({ path }) => void visit(path), content: () => undefined }, TAR_LIMITS)
+  let size = 0
+  for await (const chunk of unpackStream(part?.name ?? file, packed)) {
+    signal.throwIfAborted()
+    reader.write(chunk)
+    size += chunk.length
+    if (size > MOST_UNPACKED_BYTES) throw pastLimit('The archive', MOST_UNPACKED_BYTES, 'unpacked bytes')
+  }
+  reader.end()
+}
+
 async function* infoOf(bytes: Bytes, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array, void, undefined> {
   const entries = await readDirectory(bytes, ZIP_LIMITS, signal)
   const named = (prefix: string) => entries.filter(({ name }) => name.startsWith(prefix) && name.endsWith('.tar.zst'))

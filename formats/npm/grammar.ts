@@ -13,6 +13,7 @@ import { text } from './notes.js'
 export const grammar: Grammar = {
   compare: compareSemver,
   admits: admitsSemver,
+  listsNoSiblingDigests: true,
   // A range or a tag has no colon and no slash, and `owner/name` is a repository at GitHub.
   isElsewhere: (requirement) => /[:/\\]|^\s*\.|\.(?:tgz|tar|tar\.gz)\s*$/i.test(requirement),
   whyNoName: (glob) =>

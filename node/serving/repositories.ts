@@ -5,6 +5,7 @@ import type { Absences } from '../../protocol/kinds/absences.js'
 import { FileLicences } from '../../protocol/kinds/file-facts.js'
 import { type HostedParts, HostedRepository } from '../../protocol/kinds/hosted.js'
 import type { ListingCache } from '../../protocol/kinds/listings.js'
+import { RecordedRepository } from '../../protocol/kinds/recorded.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
 import type { RegistryOptions } from '../../protocol/serving/registry.js'
 import type { NodeBlobs } from '../cache/blobs.js'
@@ -55,9 +56,12 @@ export function openRepositories({
     thinRate,
   })
   const open: RegistryOptions['open'] = (record) => {
-    const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
+    const format = formats.find(({ name }) => name === record.format)
+    const { upstream, grammar } = format ?? {}
+    const readLicence = licences.ofPublished(format)
     if (record.type === 'local' && !record.snapshot)
-      return new HostedRepository(record, state, { ...hosted, isCache: true, nameOf: grammar?.name })
+      return new HostedRepository(record, state, { ...hosted, isCache: true, nameOf: grammar?.name, readLicence })
+    if (record.type === 'local') return new RecordedRepository(record, state, blobs, grammar?.name, readLicence)
     if (record.type !== 'remote' || !upstream)
       return new RemoteRepository(record, state, blobs, undefined, grammar?.name)
     const times = { nowMs: Date.now, absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }

@@ -117,6 +117,11 @@ export class Advisor implements ReasonSource {
     })
   }
 
+  /** undefined: the version is no known malware, or has an exception. */
+  malwareRefusal(version: AdvisedVersion): VersionRefusal | undefined {
+    return this.#refusalFrom('malware', version)
+  }
+
   /** The exception that is in force for an advisory in this package, whatever its severity. */
   exceptionFor(advisory: Advisory, name: string): AdvisoryExceptionRecord | undefined {
     return this.#state.exceptions.find((one) => this.#excepts(one, advisory, name))
@@ -142,10 +147,12 @@ export class Advisor implements ReasonSource {
     return [...exact, ...others].sort(bySeverity)
   }
 
-  readonly #judge = (version: JudgedVersion): VersionRefusal | undefined => {
+  // Resolvers read the descriptions of versions that they then discard, and a vulnerability is in the code.
+  readonly #judge = (version: JudgedVersion): VersionRefusal | undefined =>
+    this.#refusalFrom(version.isDescription ? 'malware' : this.#state.policy.blockFrom, version)
+
+  #refusalFrom(least: Advisory['severity'], version: AdvisedVersion): VersionRefusal | undefined {
     const subject = subjectOf(this.format, version)
-    // Resolvers read the descriptions of versions that they then discard, and a vulnerability is in the code.
-    const least = version.isDescription ? 'malware' : this.#state.policy.blockFrom
     const found = this.findingsOn(version.package, subject, least).find(({ blocks }) => blocks)
     return found && this.#refusal(version, found.advisory, subject)
   }

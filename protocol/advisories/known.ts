@@ -1,15 +1,18 @@
 /** The advisories that a machine knows, for its repositories. A format that no source names has no advisor, and pays nothing for them. */
 import type { RepositoryRecord } from '../records/repositories.js'
+import type { ReasonSource } from '../rules/reason.js'
 import { Advisor, type AdvisorParts } from './advisor.js'
 import type { AdvisedFormat } from './affects.js'
 import { type AdvisoryCoverage, type CoverageQuestion, coverageOf } from './coverage.js'
 import type { AdvisoryLists } from './lists.js'
+import { RepackagedMalware } from './repackaged.js'
 
 export class KnownAdvisories {
   readonly lists: AdvisoryLists
   readonly #parts: AdvisorParts
   readonly #formats: readonly AdvisedFormat[]
   readonly #advisors = new WeakMap<RepositoryRecord, Advisor>()
+  readonly #repackaged = new WeakMap<RepositoryRecord, ReasonSource>()
   /** The formats that the recorded lists name, at one revision of the configuration. */
   #named = { configured: -1, formats: new Set<string>() }
 
@@ -26,6 +29,17 @@ export class KnownAdvisories {
     const format = known ? undefined : this.#formats.find(({ name }) => name === record.format)
     if (format) this.#advisors.set(record, new Advisor(record, format, this.#parts))
     return known ?? this.#advisors.get(record)
+  }
+
+  /** undefined: the repository's format packs nothing anew that an advisory names. */
+  repackagedMalware(record: RepositoryRecord): ReasonSource | undefined {
+    const { repackaging } = this.#formats.find(({ name }) => name === record.format)?.grammar ?? {}
+    if (!repackaging || !this.#namedFormats.has(repackaging.format)) return undefined
+    const known = this.#repackaged.get(record)
+    const format = known ? undefined : this.#formats.find(({ name }) => name === repackaging.format)
+    if (format)
+      this.#repackaged.set(record, new RepackagedMalware(new Advisor(record, format, this.#parts), repackaging))
+    return known ?? this.#repackaged.get(record)
   }
 
   /** Says which data the packages of a format are compared with, or why none of them may be called clean. */

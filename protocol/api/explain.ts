@@ -21,7 +21,7 @@ import type { VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
 import { unknownLicence } from '../rules/block.js'
-import type { JudgedVersion } from '../rules/reason.js'
+import type { JudgedVersion, VersionRefusal } from '../rules/reason.js'
 import { enforcedBlocks } from '../rules/review.js'
 import { explainOffers } from './explain-offers.js'
 import { refusalJson } from './refusal.js'
@@ -237,7 +237,7 @@ async function judgement(
   const blocks = [record, asked.through].flatMap(({ rules }) => enforcedBlocks(rules))
   const lacksLicence = !judge(version) && unknownLicence(blocks, version, grammar ?? {}) !== undefined
   const read = lacksLicence ? await withLicenceOfFiles(over, member, version) : version
-  const refusal = judge(read ?? version)
+  const refusal = judge(read ?? version) ?? (await refusalOfContents(over, member, version, grammar))
   if (refusal) return { ...files, ...refusalJson(refusal) }
   const sentences = [
     `${label(asked)} is given out by ${record.key}`,
@@ -247,18 +247,37 @@ async function judgement(
   return { ...files, allowed: true, reason: sentences.filter(Boolean).join('. ') }
 }
 
+/** Looks for malware of another ecosystem in the files that are recorded. */
+async function refusalOfContents(
+  { metadata }: ExplainContext,
+  { repository, record }: RepositoryMember,
+  version: VersionRecord,
+  grammar: Grammar | undefined,
+): Promise<VersionRefusal | undefined> {
+  for (const { path } of grammar?.repackaging ? version.files : []) {
+    const file = await metadata.file(record.scope, path)
+    const judged = file && (await repository.withPackages?.(version, file))
+    const refusal = judged && repository.judge?.(judged)
+    if (refusal) return refusal
+  }
+  return undefined
+}
+
 /** undefined: only its files tell the licence, and none of them has been fetched. */
 async function withLicenceOfFiles(
   { metadata, formats }: ExplainContext,
   { repository, record }: RepositoryMember,
   version: VersionRecord,
 ): Promise<JudgedVersion | undefined> {
-  const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
-  if (record.type !== 'remote' || !upstream?.factsIn || grammar?.licence?.(version.meta)) return version
+  const { upstream, grammar, versionFolder } = formats.find(({ name }) => name === record.format) ?? {}
+  const readsFiles = upstream?.factsIn && (record.type === 'remote' || grammar?.entriesMayLackLicence)
+  if (!readsFiles || grammar?.licence?.(version.meta)) return version
   const listed = await Promise.all(version.files.map(({ path }) => metadata.file(record.scope, path)))
   // Some listings name no files, and each version has a folder.
-  const prefix = `${grammar?.path?.(version.package)}/${version.version}/`
-  const file = listed.find(Boolean) ?? (await metadata.files(record.scope, { prefix, limit: 1 }))[0]
+  const folder = versionFolder?.(version)
+  const prefix = folder?.prefix ?? `${grammar?.path?.(version.package)}/${version.version}/`
+  const isOwn = ({ path }: { path: string }) => folder?.includes(path) ?? true
+  const file = listed.find(Boolean) ?? (await metadata.files(record.scope, { prefix, limit: 20 })).find(isOwn)
   return file && repository.withLicence?.(version, file)
 }
 

@@ -1,4 +1,5 @@
 import type { VersionKey } from '../records/packages.js'
+import type { Repackaging } from './repackaging.js'
 
 /** How an ecosystem writes and compares names and versions. */
 export interface Grammar {
@@ -35,8 +36,8 @@ export interface Grammar {
   }
   /**
    * For ecosystems whose versions have revisions, so that each version is recorded as a package: what such a package is a version of. Rules
-   * name that, and a local member that has the name keeps remote members from answering for any of its versions. Default: a package is no
-   * version of another one.
+   * name that, and a member of a virtual repository that has the name keeps later upstreams from answering for any of its versions.
+   * Default: a package is no version of another one.
    */
   release?(name: string): VersionKey | undefined
   /**
@@ -69,6 +70,15 @@ export interface Grammar {
   licence?(meta: string): string | undefined
   /** Only versions that were published here have a known licence: neither the listings of upstreams nor `factsIn` tell one. */
   readonly upstreamHasNoLicences?: true
+  /** The entry of a published version may lack a licence that its files name. Blocks then read it with `UpstreamProtocol.factsIn`. */
+  readonly entriesMayLackLicence?: true
+  /**
+   * An upstream's listing never tells the SHA-256 of one file among several of a version, so a block by digest can judge a file without
+   * the listing. Default: it may, and a node that lacks the listing does not serve what such a block may concern.
+   */
+  readonly listsNoSiblingDigests?: true
+  /** Notices of malware in another ecosystem also block the packages that install it. Default: none do. */
+  readonly repackaging?: Repackaging
   /** A sentence that says why no package can match a glob over names; undefined: one can. */
   whyNoName?(glob: string): string | undefined
   /** A sentence that says why a term of a range (rules/range.ts) can match no version; undefined: each can. */

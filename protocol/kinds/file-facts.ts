@@ -1,20 +1,23 @@
 /**
  * Reads from a file of an upstream what its listing does not tell, such as the licence of a wheel. The format says where to look
- * (`UpstreamProtocol.factsIn`), and may need other files for that, as Maven needs POMs. Each machine reads for itself, and records nothing.
+ * (`UpstreamProtocol.factsIn`), and may need other files for that, as Maven needs POMs. Some formats have published files read in the
+ * same way (`Grammar.entriesMayLackLicence`). Each machine reads for itself, and records nothing.
  */
 import type { Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { ArchiveReader } from '../format/archives.js'
 import type { VersionFacts } from '../format/facts.js'
 import type { UpstreamProtocol } from '../format/upstream.js'
+import type { Format } from '../format.js'
 import type { RecordedFile } from '../records/files.js'
 import type { RepositoryRecord } from '../records/repositories.js'
+import type { SingleRepository } from '../repository.js'
 import { abortable } from '../runtime/abortable.js'
 import { collect } from '../runtime/chunks.js'
 import { deadline } from '../runtime/deadline.js'
 import { lru } from '../runtime/lru.js'
 
-/** The files of one remote repository. */
+/** The files of one repository. */
 export interface UpstreamFileSource {
   record: RepositoryRecord
   upstream: UpstreamProtocol
@@ -22,6 +25,9 @@ export interface UpstreamFileSource {
   /** Finds another file of the repository, and may fetch it. undefined: there is none. */
   find: (path: string) => Promise<RecordedFile | undefined>
 }
+
+/** Reads the licence that a published file names; '': none. */
+export type PublishedLicenceReader = (repository: SingleRepository, file: RecordedFile) => Promise<string>
 
 /** Also ends the wait of two POMs that name each other as their parents. */
 const READ_MS = 30_000
@@ -78,7 +84,18 @@ export class FileLicences {
     const known = this.#known.get(key)
     if (known !== undefined) return known
     const licence = (await readFileFacts(this.#contents, source, file))?.licence?.slice(0, 1000) ?? ''
+    // The publisher of a file may send what describes it a moment later.
+    if (licence === '' && source.record.type !== 'remote') return licence
     this.#known.set(key, licence, { ttl: licence === '' ? UNKNOWN_MS : 0 })
     return licence
+  }
+
+  /** undefined: the entries of the format have every licence that the files name. */
+  ofPublished({ upstream, grammar }: Pick<Format, 'upstream' | 'grammar'> = {}): PublishedLicenceReader | undefined {
+    if (!upstream?.factsIn || !grammar?.entriesMayLackLicence) return undefined
+    return (repository, file) => {
+      const open = (one: RecordedFile) => repository.open(one)
+      return this.of({ record: repository.record, upstream, open, find: (path) => repository.file(path) }, file)
+    }
   }
 }

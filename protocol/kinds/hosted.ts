@@ -18,6 +18,7 @@ import type { RemovedFile, VersionKey } from '../records/packages.js'
 import type { TokenRecord } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget } from '../repository.js'
+import type { PublishedLicenceReader } from './file-facts.js'
 import { RecordedRepository } from './recorded.js'
 
 export interface HostedParts {
@@ -31,6 +32,7 @@ export interface HostedParts {
   /** How long after its removal a file can be restored. */
   restoreMs: number
   nameOf?: Grammar['name'] | undefined
+  readLicence?: PublishedLicenceReader | undefined
   /** Only the primary has the keys of repositories. */
   signingKey?: (type: SigningKeyType) => Promise<SigningKey | undefined>
 }
@@ -39,7 +41,7 @@ export class HostedRepository extends RecordedRepository {
   readonly #target: PublishTarget
 
   constructor(record: RepositoryRecord, metadata: Metadata, parts: HostedParts) {
-    super(record, metadata, parts.blobs, parts.nameOf)
+    super(record, metadata, parts.blobs, parts.nameOf, parts.readLicence)
     this.#target = new HostedTarget(record, metadata, parts)
   }
 

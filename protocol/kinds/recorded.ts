@@ -9,6 +9,7 @@ import type { RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget, SingleRepository } from '../repository.js'
+import type { PublishedLicenceReader } from './file-facts.js'
 import { RecordedOutline } from './outlines/recorded.js'
 
 /** The stamp of a name without any records. */
@@ -20,6 +21,7 @@ export type ReadableBlobs = Pick<Blobs, 'open' | 'has' | 'ready'>
 export class RecordedRepository implements SingleRepository {
   readonly key: string
   readonly record: RepositoryRecord
+  readonly licenceOf: SingleRepository['licenceOf']
   protected readonly metadata: Metadata
   protected readonly blobs: ReadableBlobs
   readonly #nameOf: (name: string) => string
@@ -31,7 +33,9 @@ export class RecordedRepository implements SingleRepository {
     metadata: Metadata,
     blobs: ReadableBlobs,
     nameOf: Grammar['name'] = (name) => name,
+    readLicence?: PublishedLicenceReader,
   ) {
+    this.licenceOf = readLicence && ((file) => readLicence(this, file))
     this.key = record.key
     this.record = record
     this.metadata = metadata

@@ -46,7 +46,7 @@ export class RemoteRepository extends RecordedRepository {
   readonly identify: SingleRepository['identify']
   readonly askDates: SingleRepository['askDates']
   readonly readAllSections: SingleRepository['readAllSections']
-  readonly licenceOf: SingleRepository['licenceOf']
+  override readonly licenceOf: SingleRepository['licenceOf']
   readonly #parts: RemoteParts | undefined
   readonly #nameOf: Grammar['name']
   readonly #index: RemoteIndex

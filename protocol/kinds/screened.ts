@@ -32,6 +32,7 @@ import { withheldFiles } from './joined-files.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
 import { ScreenedOutlines } from './outlines/screened.js'
 import { listsFile } from './outlines/unlisted.js'
+import { packagesInFile } from './packages-in-file.js'
 import { UNKNOWN } from './recorded.js'
 
 /** Counts the versions of a package that may be used. */
@@ -189,6 +190,7 @@ export class ScreenedRepository implements SingleRepository {
       this.#refuse(arriving)
       if (
         this.#answer(arriving) !== UNDECIDED &&
+        !this.#needsPackages(arriving) &&
         !this.#needsLicence(isUnlisted ? { ...arriving, meta: '' } : arriving)
       )
         return found
@@ -207,6 +209,7 @@ export class ScreenedRepository implements SingleRepository {
       const unlisted = { ...whole, meta: '' }
       if (this.#needsLicence(unlisted)) this.#refuse(await this.withLicence(unlisted, file))
     }
+    if (this.#needsPackages(whole)) this.#refuse(await this.withPackages(whole, file))
     return file
   }
 
@@ -309,6 +312,24 @@ export class ScreenedRepository implements SingleRepository {
   async withLicence(judged: JudgedVersion, file: RecordedFile): Promise<JudgedVersion> {
     const licence = await this.#inner.licenceOf?.(file, (name) => this.reserves(name))
     return licence === undefined ? judged : { ...judged, licenceInFile: () => licence }
+  }
+
+  /** The version with the packages of another ecosystem that one of its files installs. It reads the file only if a verdict needs that. */
+  async withPackages(judged: JudgedVersion, file: RecordedFile): Promise<JudgedVersion> {
+    const { repackaging } = this.#grammar
+    if (!repackaging || !this.#needsPackages(judged)) return judged
+    const found = await packagesInFile(repackaging, this.#inner, file)
+    return { ...judged, packagesInFile: () => found }
+  }
+
+  #needsPackages(judged: JudgedVersion): boolean {
+    if (!this.#grammar.repackaging) return false
+    let isAsked = false
+    const packagesInFile = () => {
+      isAsked = true
+      return []
+    }
+    return !this.judge({ ...judged, packagesInFile }) && isAsked
   }
 
   /** Whether a block asks for a licence that only the files of the version tell, and nothing else refuses it. */
@@ -431,15 +452,21 @@ export class ScreenedRepository implements SingleRepository {
   }
 
   /**
-   * A node that is cut off may lack the newest listing. A stored file is then judged by its own record, unless a block needs a licence that
-   * only the listing tells.
+   * A node that is cut off may lack the newest listing. A stored file is then judged by its own record, unless a block needs what only
+   * the listing tells: the licence, or the digests of the version's other files.
    */
   #ownerOf(path: string, { package: name, version }: VersionKey): Promise<JudgedVersion> {
     return this.#judged(name, version).catch(async (error: unknown) => {
       const judged = isOutage(error) ? await this.#inner.withoutListing?.(path) : undefined
       if (!judged || (!this.#inner.licenceOf && this.#lacksLicence(judged))) throw error
+      if (!this.#grammar.listsNoSiblingDigests && this.#lacksDigests(judged)) throw error
       return judged
     })
+  }
+
+  /** Whether the verdict stays open at any age, as it does under a block by digest while the version's files are not known. */
+  #lacksDigests(judged: JudgedVersion): boolean {
+    return this.#answer({ ...judged, publishedAt: AGELESS }) === UNDECIDED
   }
 
   async #judgedOf(file: FileRecord): Promise<JudgedVersion> {

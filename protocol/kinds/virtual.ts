@@ -126,6 +126,7 @@ export class VirtualRepository implements Repository {
     for (const member of this.#remote) {
       const stamp = atOnce(member.stamp(name, reference))
       if (stamp === undefined) return undefined
+      if (stamp === UNKNOWN && this.#releasedIfPassedOver(member, name) !== undefined) return undefined
       if (stamp === UNKNOWN) continue
       joined += join([member], [stamp])
       if (!this.record.mergesUpstreams) break
@@ -143,7 +144,7 @@ export class VirtualRepository implements Repository {
     const own = join(local, await Promise.all(local.map((member) => member.stamp(name, reference))))
     const isOwn = own !== '' || (this.#parts.grammar?.release && (await this.#isOurs(name)))
     if (isOwn || (await this.#isHidden(name))) return own
-    const remote = await this.#providing(async (member) => {
+    const remote = await this.#providing(name, async (member) => {
       const stamp = await member.stamp(name, reference)
       return stamp === UNKNOWN ? undefined : join([member], [stamp])
     })
@@ -154,7 +155,7 @@ export class VirtualRepository implements Repository {
    * The results of the remote members that provide a package: the first one that has it, or all of them if they are merged. A member that
    * fails after another has answered is left out, as it would be without merging.
    */
-  async #providing<T>(find: Find<T>): Promise<T[]> {
+  async #providing<T>(name: string, find: Find<T>): Promise<T[]> {
     const results: T[] = []
     for (const member of this.#remote) {
       if (this.#leftOut.includes(member)) break
@@ -163,8 +164,21 @@ export class VirtualRepository implements Repository {
       })
       if (found !== undefined) results.push(found)
       if (results.length > 0 && !this.record.mergesUpstreams) break
+      if (await this.#hasOtherVersion(member, name)) break
     }
     return results
+  }
+
+  /** Where each version is a package of its own, an upstream that has any version of a name hides that name from later ones. */
+  async #hasOtherVersion(member: Repository, name: string): Promise<boolean> {
+    const released = this.#releasedIfPassedOver(member, name)
+    return released !== undefined && (await member.package(released)) !== undefined
+  }
+
+  /** What the package is a version of. undefined also if it does not matter, because the member hides nothing from another one. */
+  #releasedIfPassedOver(member: Repository, name: string): string | undefined {
+    if (this.record.mergesUpstreams || member === this.#remote.at(-1)) return undefined
+    return this.#parts.grammar?.release?.(name)?.package
   }
 
   /** Before a later upstream may answer for a name, this one must lack it in all its sections, also in those that nobody has asked for. */
@@ -394,6 +408,7 @@ export class VirtualRepository implements Repository {
       // The first remote member that has the package provides all of it.
       const isMerged = this.record.mergesUpstreams || this.#parts.merges(name)
       if (!isMerged && (await this.#inAnySection(member, (one) => one.package(name)))) return undefined
+      if (!isMerged && (await this.#hasOtherVersion(member, name))) return undefined
     }
     return undefined
   }
@@ -421,6 +436,7 @@ export class VirtualRepository implements Repository {
       if (await this.#isOurs(name)) return this.#lookUp(name, find)
       if (found !== undefined) return found
       if (!this.record.mergesUpstreams && (await member.package(name))) return undefined
+      if (await this.#hasOtherVersion(member, name)) return undefined
     }
     return undefined
   }
@@ -431,7 +447,7 @@ export class VirtualRepository implements Repository {
     if (this.#parts.merges(name)) return this.#known(await this.#asked(name), name, isListed)
     const local = await this.#owning(this.#local, name)
     if (local.length > 0 || (await this.#isHidden(name))) return local
-    const remote = await this.#providing(async (member) =>
+    const remote = await this.#providing(name, async (member) =>
       (await hasPackage(member, name, isListed)) ? member : undefined,
     )
     // The package was published here while the upstream was asked.

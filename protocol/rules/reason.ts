@@ -30,6 +30,8 @@ export interface VersionRefusal {
   isFrozen?: true
 }
 
+export type PackagesInFile = readonly VersionKey[] | 'unreadable'
+
 /** The facts about a version that rules can examine. */
 export interface JudgedVersion extends VersionKey, UpstreamDates {
   /** The request is for a description of the version and not for its code (`Grammar.roleOf`). */
@@ -40,6 +42,8 @@ export interface JudgedVersion extends VersionKey, UpstreamDates {
   undated?: UndatedChoice
   /** The licence that the requested file names. Blocks ask for it only if they need it and `meta` has none. */
   licenceInFile?: () => string
+  /** The packages of another ecosystem that the requested file installs. A judge asks for them only if it needs them. */
+  packagesInFile?: () => PackagesInFile
   files: readonly PackageFile[]
   meta: string
   review?: VersionReview

@@ -381,7 +381,8 @@ export class RepositoryViews {
     const { metadata, grammar, parts, nowMs, reasons } = this.#options
     const { repository, screened } = this.#open(record)
     const sources = [...above, ...this.#ownReasons(record), ...(reasons?.(record) ?? []), ...this.#safeguardsOf(record)]
-    const advisor = this.#options.advisories?.advisor(record)
+    const { advisories } = this.#options
+    const advisor = advisories?.advisor(record) ?? advisories?.repackagedMalware(record)
     // Malware is the first thing to say about a version.
     if (advisor) sources.unshift(advisor)
     if (sources.length === 0) return repository

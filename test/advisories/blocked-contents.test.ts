@@ -2,11 +2,14 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { assessmentShape } from '../../protocol/api/shapes/assessment.js'
+import { DAY_MS } from '../../protocol/rules/minimum-age.js'
 import { imageOf, indexOf } from '../formats/oci/images.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
+import { condaOf, repodataOf } from '../support/conda-package.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until, untilDespiteErrors } from '../support/fleet.js'
 import { tar } from '../support/tar-writer.js'
+import { bytes, scriptedUpstream } from '../support/upstream.js'
 import { zip } from '../support/zip-writer.js'
 import { affected, archiveOf, imported, osv, wholeEcosystems } from './osv.js'
 
@@ -17,11 +20,13 @@ describe('blocks and dependencies in the assessment of a version', () => {
   let staged: StagedFleet
   let admin: Commands
   before(async () => {
-    staged = await StagedFleet.open({ nodes: 1, primary: { readImages: true } })
+    staged = await StagedFleet.open({ nodes: 1, primary: { readImages: true, upstreamAllow: ['127.0.0.1'] } })
     admin = staged.admin
     const malware = [
       osv('MAL-0000-1', affected('npm', 'hijacked', '', { versions: ['1.0.0'] })),
       osv('MAL-0000-2', affected('npm', 'squatter', 'introduced:0')),
+      osv('MAL-0000-3', affected('PyPI', 'py-worm', '', { versions: ['1.0.0'] })),
+      osv('MAL-0000-4', affected('PyPI', 'zlib', 'introduced:0')),
     ]
     await imported(staged.fleet, 'all', archiveOf([...wholeEcosystems('npm', 'Maven'), ...malware]))
     await staged.stages('s', ['npm', 'oci', 'maven'], '--advisories-from malware')
@@ -102,6 +107,45 @@ describe('blocks and dependencies in the assessment of a version', () => {
     )
     const ofAll = await admin.refused('advisory list --severity malware --exit-code')
     assert.match(ofAll, /hijacked@1\.0\.0 inside g:site@2\.0 in wars.*inside images/s, 'other gaps do not hide it')
+  })
+
+  it('a conda package that is Python malware is refused, unlike a namesake, and one that bundles malware is in the inbox', async (t) => {
+    const upstream = await scriptedUpstream()
+    t.after(() => upstream.close())
+    const python = (version: string, isOld = false) =>
+      condaOf({ name: 'py-worm', version, isOld, installs: `site-packages/Py_Worm-${version}.dist-info/METADATA` })
+    const bundling = condaOf({
+      name: 'sdk',
+      installs: 'site-packages/sdk/_vendor/vendor.txt',
+      content: 'py-worm==1.0.0\n',
+    })
+    const packages = [python('1.0.0'), python('1.0.0', true), python('1.0.1'), condaOf({ name: 'zlib' }), bundling]
+    await create('channel', 'conda', { is_public: true })
+    await create('mirror', 'conda', { is_public: true, repo_type: 'remote', upstream_url: upstream.url })
+    upstream.answer('/noarch/repodata.json', bytes(repodataOf(packages)))
+    for (const one of packages) {
+      upstream.answer(`/${one.path}`, bytes(one.bytes))
+      await staged.send('PUT', `channel/${one.path}`, one.bytes)
+    }
+    await staged.fleet.settled()
+    for (const url of [...staged.fleet.nodeUrls, staged.fleet.primaryUrl])
+      for (const key of ['channel', 'mirror']) {
+        const statuses: number[] = []
+        for (const { path } of packages) {
+          const reply = await fetch(`${url}/repository/${key}/${path}`)
+          await reply.arrayBuffer()
+          statuses.push(reply.status)
+        }
+        assert.deepEqual(statuses, [403, 403, 200, 200, 200], `${key} at ${url}`)
+      }
+    assert.match(await admin.run('explain mirror py-worm@1.0.0'), /^No: .*blocked as malware \(MAL-0000-3\)/)
+    await staged.fleet.api('DELETE', '/api/v1/repositories/channel?force=true')
+    await until(async () => /MAL-0000-3 is inside sdk@1\.0\.0\./.test(await admin.run('protection inbox')))
+
+    await admin.run(
+      `advisory allow MAL-0000-3 --reason examined --until ${new Date(Date.now() + 9 * DAY_MS).toISOString()}`,
+    )
+    assert.equal((await fetch(`${staged.fleet.primaryUrl}/repository/mirror/${packages[0]?.path}`)).status, 200)
   })
 
   it('the list of advisories is not clean for a virtual repository that serves a snapshot', async () => {

@@ -19,6 +19,10 @@ export interface CondaDraft {
   /** Further fields of info/index.json. */
   index?: Record<string, unknown>
   about?: Record<string, unknown>
+  /** The path of the file that it installs. Default: `share/NAME.txt`. */
+  installs?: string
+  /** Default: the version and the build. */
+  content?: string
 }
 
 export interface BuiltConda {
@@ -32,7 +36,7 @@ export interface BuiltConda {
 
 export type CondaTables = Record<'packages' | 'packages.conda', Record<string, Record<string, unknown>>>
 
-/** The package installs `share/NAME.txt`, which contains its version and build. */
+/** The package installs one file. */
 export function condaOf({
   name,
   version = '1.0.0',
@@ -41,10 +45,12 @@ export function condaOf({
   isOld,
   index: more,
   about = {},
+  installs = `share/${name}.txt`,
+  content = `${version} ${build}`,
 }: CondaDraft): BuiltConda {
   const noarch = subdir === 'noarch' ? { noarch: 'generic' } : {}
   const index = { name, version, build, build_number: 0, subdir, depends: [], ...noarch, ...more }
-  const installed = { name: `share/${name}.txt`, content: `${version} ${build}` }
+  const installed = { name: installs, content }
   const paths = [
     {
       _path: installed.name,

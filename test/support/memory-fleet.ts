@@ -33,6 +33,7 @@ import { FileLicences } from '../../protocol/kinds/file-facts.js'
 import { HostedRepository } from '../../protocol/kinds/hosted.js'
 import { ListingCache } from '../../protocol/kinds/listings.js'
 import type { RepositoryOrigin } from '../../protocol/kinds/origin.js'
+import { RecordedRepository } from '../../protocol/kinds/recorded.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
 import { rawPublicKey } from '../../protocol/log/checkpoint.js'
 import { SigningKey } from '../../protocol/openpgp/signing-key.js'
@@ -69,6 +70,9 @@ export const PASSWORD = 'correct horse battery staple'
 const KEYS = { primary: generateKeyPairSync('ed25519'), node: generateKeyPairSync('ed25519') }
 
 const absencesInMemory = () => new Absences({ open: async () => new MemoryCatalogueStore(), onFault: () => undefined })
+
+const licenceReader = ({ format }: RepositoryRecord) =>
+  new FileLicences(archiveReader()).ofPublished(formats.find(({ name }) => name === format))
 
 /** For tests of upstreams that hang or fail. The timeouts also hold for good replies, so they must outlast the pauses of a busy machine. */
 export const IMPATIENT = { firstByteMs: 5000, idleMs: 5000, budget: { backoffMs: 60_000, patienceMs: 0 } }
@@ -198,7 +202,11 @@ export class MemoryFleet {
       open: (record) =>
         record.type === 'remote'
           ? this.#remote(record, origin, this.#absences.primary)
-          : new HostedRepository(record, ledger.state, { ...parts, nameOf: nameOf(record) }),
+          : new HostedRepository(record, ledger.state, {
+              ...parts,
+              nameOf: nameOf(record),
+              readLicence: licenceReader(record),
+            }),
     })
     const signingKeys = new Map<string, Keyring>()
     this.indexer = openIndexer({
@@ -236,7 +244,7 @@ export class MemoryFleet {
       open: (record) =>
         record.type === 'remote'
           ? this.#remote(record, this.#asOrigin(), this.#absences.node)
-          : new RemoteRepository(record, ledger.state, this.blobs, undefined, nameOf(record)),
+          : new RecordedRepository(record, ledger.state, this.blobs, nameOf(record), licenceReader(record)),
       primary: this.#upward(),
       holds: ({ key }) => !this.notHeld.has(key),
       buildIndexes: async (record, set) => {

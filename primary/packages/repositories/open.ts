@@ -200,12 +200,14 @@ function opener(
   const licences = new FileLicences(archiveReader())
   const restoreMs = restorableMs(restoreDays)
   return (record) => {
-    const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
+    const format = formats.find(({ name }) => name === record.format)
+    const { upstream, grammar } = format ?? {}
     if (record.type === 'remote') {
       const source = upstream && { origin, upstream, listings, absences, licences, nowMs: clock.nowMs, onFault }
       return new RemoteRepository(record, state, upstreams.blobs, source)
     }
-    if (record.snapshot) return new RecordedRepository(record, state, blobs, grammar?.name)
+    const readLicence = licences.ofPublished(format)
+    if (record.snapshot) return new RecordedRepository(record, state, blobs, grammar?.name, readLicence)
     return new HostedRepository(record, state, {
       blobs,
       ledger,
@@ -213,6 +215,7 @@ function opener(
       maxUploadBytes,
       restoreMs,
       nameOf: grammar?.name,
+      readLicence,
       signingKey: async (type) => (await keys.of(record, record.createdAt, type)).newest,
     })
   }

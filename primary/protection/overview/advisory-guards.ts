@@ -33,7 +33,7 @@ function malwareRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord
     page: SOURCES_PAGE,
     state: isOn ? 'on' : 'off',
     summary: isOn
-      ? `Nobody gets known malware. Cairn has ${counted(known, 'notice')} of it.`
+      ? `Nobody gets known malware. Cairn has ${counted(known, 'notice')} of it. A package that only bundles it is marked, and still served.`
       : 'Cairn knows of no malware, so it blocks none.',
     repositories: coverage.covered,
     stopped: [],

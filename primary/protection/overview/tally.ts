@@ -195,7 +195,10 @@ async function tallyOf(
       record.type === 'remote' && !file.upstreamAt && format.grammar?.roleOf?.(file.path) !== 'pointer'
     if (!mayLackDate && !withLicences) continue
     const version = await held.recorded(file.package, file.version).catch(ignoreRefusal)
-    if (withLicences && !format.grammar?.licence?.(version?.meta ?? '')) unlicensed.add(key.version)
+    // Where versions have revisions, the record of the version has the licence, and those of binaries have none.
+    const described =
+      withLicences && key !== file ? await held.recorded(key.package, key.version).catch(ignoreRefusal) : version
+    if (withLicences && !format.grammar?.licence?.(described?.meta ?? '')) unlicensed.add(key.version)
     const judged = version ?? { package: file.package, version: file.version, publishedAt: '', files: [], meta: '' }
     const dates = mayLackDate ? await held.datesOf?.(judged, file.path, file).catch(ignoreRefusal) : undefined
     if (dates?.seenAt !== undefined) undated.add(key.version)

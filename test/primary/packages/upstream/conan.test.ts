@@ -126,6 +126,42 @@ describe('recipes from an upstream', () => {
     }
   })
 
+  it('no version of a name that an earlier upstream has comes from a later one, unless upstreams are merged', async (t) => {
+    const own = await scriptedUpstream()
+    t.after(() => own.close())
+    await fleet.repository('private', 'conan', { type: 'remote', upstream: own.url })
+    await remote()
+    const together = { type: 'virtual' as const, members: ['private', 'remote'] }
+    await fleet.repository('all', 'conan', together)
+    await fleet.repository('merged', 'conan', { ...together, mergesUpstreams: true })
+    const paths = ['latest', 'revisions', 'revisions/older/search', 'revisions/older/files/conanfile.py']
+    const statuses = (side: 'primary' | 'node', key: string) =>
+      Promise.all(paths.map(async (path) => (await get(`/v2/conans/zlib/1.2/_/_/${path}`, side, key)).status))
+    for (const side of SIDES) assert.deepEqual(await statuses(side, 'all'), [200, 200, 200, 200])
+
+    own.answer('/v2/conans/search?q=zlib%2F*', bytes(Buffer.from('{"results":["zlib/9.0"]}')))
+    fleet.nowMs += 61_000
+    for (const side of SIDES) {
+      assert.deepEqual(await found(side, 'all'), ['zlib/9.0'])
+      assert.deepEqual(await statuses(side, 'all'), [404, 404, 404, 404])
+      assert.deepEqual(await statuses(side, 'merged'), [200, 200, 200, 200])
+    }
+  })
+
+  it("a block by licence refuses an upstream's recipe with its binaries, and no other revision", async () => {
+    const file = (revision: string, path: string) => `/v2/conans/zlib/1.3/_/_/revisions/${revision}/${path}`
+    const paths = ['packages/id/revisions/one/files/conan_package.tgz', 'files/conanfile.py']
+    for (const [revision, licence] of Object.entries({ stable: 'Zlib', fresh: 'GPL-3.0-only' }))
+      for (const path of paths)
+        upstream.answer(file(revision, path), bytes(Buffer.from(`class Zlib:\n    license = "${licence}"\n`)))
+    await remote({ blocked: [{ licence: 'GPL*', reason: 'not for us' }] })
+    for (const side of SIDES)
+      for (const path of paths) {
+        assert.match((await get(file('fresh', path), side)).text, /^zlib@1\.3 is blocked in remote: not for us/)
+        assert.equal((await get(file('stable', path), side)).status, 200)
+      }
+  })
+
   describe('beside a local repository', () => {
     const recipe = conanRecipe('zlib/1.3/_/_')
     const binary = conanBinary(recipe, { os: 'Macos' })
@@ -158,6 +194,20 @@ describe('recipes from an upstream', () => {
           assert.equal((await get(path, side, 'all')).status, 404)
       }
       assert.deepEqual(upstream.asked, [])
+    })
+
+    it('a block by licence refuses the binaries of a published recipe', async () => {
+      const copyleft = conanRecipe('moss/1.0/_/_', '    license = "GPL-3.0-only"\n')
+      const built = conanBinary(copyleft, { os: 'Linux' })
+      await publish(copyleft, built, recipe, binary)
+      await together({ blocked: [{ licence: 'GPL*', reason: 'not for us' }] })
+      for (const side of SIDES) {
+        const replies = [built, binary].map(({ path }) => get(`${path}/files/conan_package.tgz`, side, 'all'))
+        assert.deepEqual(
+          (await Promise.all(replies)).map(({ status }) => status),
+          [403, 200],
+        )
+      }
     })
 
     it('a reference with a user does not hide the upstream’s name', async () => {
