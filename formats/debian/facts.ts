@@ -9,10 +9,15 @@ import { canonicalName } from './name.js'
 const KINDS: readonly (readonly [string, VersionDependencyKind])[] = [
   ['pre-depends', 'runtime'],
   ['depends', 'runtime'],
+  // These name source packages whose code is compiled into the package.
+  ['built-using', 'runtime'],
+  ['static-built-using', 'runtime'],
   ['recommends', 'optional'],
   ['suggests', 'optional'],
   ['build-depends', 'build'],
 ]
+
+const MOST_ALTERNATIVES = 20
 
 export function facts({ meta }: Manifest): VersionFacts {
   const { artifacts } = fieldsIn(meta)
@@ -56,10 +61,15 @@ function fieldsOf(text: string): Map<string, string> {
   return new Map(fields)
 }
 
-/** Only the first of several alternatives counts: `a (>= 1) | b, c:any [amd64]`. */
+/** Of several alternatives, apt prefers the first, so the others are optional: `a (>= 1) | b, c:any [amd64]`. */
 function relationsIn(value: string | undefined, kind: VersionDependencyKind): VersionDependency[] {
-  return (value ?? '').split(',', KEPT_DEPENDENCIES).flatMap((relation) => {
-    const [, name, range = ''] = /^\s*([A-Za-z0-9][A-Za-z0-9.+-]*)(?::[\w-]+)?\s*(?:\(([^)]*)\))?/.exec(relation) ?? []
-    return name === undefined ? [] : [{ name: canonicalName(name), range: range.trim(), kind }]
-  })
+  return (value ?? '').split(',', KEPT_DEPENDENCIES).flatMap((choice) =>
+    choice.split('|', MOST_ALTERNATIVES).flatMap((relation, at) => {
+      const [, name, range = ''] =
+        /^\s*([A-Za-z0-9][A-Za-z0-9.+-]*)(?::[\w-]+)?\s*(?:\(([^)]*)\))?/.exec(relation) ?? []
+      return name === undefined
+        ? []
+        : [{ name: canonicalName(name), range: range.trim(), kind: at === 0 ? kind : 'optional' }]
+    }),
+  )
 }

@@ -20,6 +20,7 @@ import type { Downloads } from '../packages/repositories/downloads.js'
 import type { TokenLastUses } from '../people/accounts/token-last-uses.js'
 import type { FleetTraffic } from '../storage/usage/traffic.js'
 import { CloneDetector } from './clone-detector.js'
+import { repositoriesEverAt } from './former-repositories.js'
 import type { FleetMembers, Heartbeat, PeerAddress, SyncOrders, SyncPolicy } from './heartbeat.js'
 import { ephemeralNode } from './node-authenticator.js'
 import { type NodeView, readNodeViews } from './node-views.js'
@@ -159,14 +160,16 @@ export class Nodes implements FleetMembers {
     this.#options.lastUses?.merge(tokenUses, this.#nowMs())
     this.#watch(node, alarmOf(status, this.#options.metadata.head) ?? this.#doubled(node, status, remote))
     if (!node.ephemeral) await this.#keep(node.id, kept, remote)
-    for (const { scope, path, count, by } of [
-      ...downloads,
-      ...confirmed.map((one) => ({ ...one, count: 0, by: undefined })),
-    ]) {
-      const repository = this.#options.metadata.scope(scope)
+    const counts = [...downloads, ...confirmed.map((one) => ({ ...one, count: 0, by: undefined }))]
+    const repositories = await repositoriesEverAt(
+      this.#options,
+      counts.map(({ scope }) => scope),
+    )
+    for (const { scope, path, count, by } of counts) {
+      const repository = repositories.get(scope)
       // Counts for repositories that the node may not hold are ignored.
       if (repository && isWithinLimits(node.repositories, repository))
-        this.#options.downloads.count(scope, path, count, by)
+        this.#options.downloads.count(repository.scope, path, count, by)
     }
     for (const { rule, ...refusal } of refused) {
       const repository = this.#options.metadata.scope(refusal.scope)

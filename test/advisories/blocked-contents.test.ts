@@ -190,6 +190,7 @@ describe('blocks and dependencies in the assessment of a version', () => {
     await push('oci-s1', 'leaky')
     await create('later', 'oci')
     await push('later', 'copy')
+    await until(async () => /^copy\b.* later /m.test(await admin.run('who-uses leaky:1 --format oci')))
     await admin.run('who-uses leaky:1 --format oci --block leaks')
     assert.match(await admin.run('explain oci-s1 leaky:1'), /^No: .*leaks/)
     assert.match(await admin.run('rule list'), /Nobody gets leaky \S+, or a copy under another name/)

@@ -351,6 +351,7 @@ const CASES: Record<string, Case> = {
       dependencies: [
         { name: 'libc6', range: '>= 2.36', kind: 'runtime' },
         { name: 'python3', range: '', kind: 'runtime' },
+        { name: 'python', range: '', kind: 'optional' },
         { name: 'adduser', range: '', kind: 'runtime' },
       ],
       platforms: ['amd64'],

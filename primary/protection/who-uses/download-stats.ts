@@ -3,6 +3,7 @@
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { ONLY_NAMED } from '../../fleet/copies.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import { type DownloadWay, STILL_OPEN } from '../../packages/repositories/download-ways.js'
@@ -29,7 +30,10 @@ export interface VersionDownloader {
 }
 
 /** The scopes under which a repository's downloads are counted: its own, and those of virtual repositories and snapshots. */
-export type CountedScopes = (use: FoundUse) => DownloadWay[]
+export type CountedScopes = (use: Pick<FoundUse, 'repository' | 'scope'>) => CountedWay[]
+
+/** `members`: for a way that has ended, the scopes of the repositories that can still be reached through it. */
+export type CountedWay = DownloadWay & { members: readonly string[] }
 
 /** Stands for every version of a package that holds revisions. No format has such a version. */
 const ALL_REVISIONS = '/'
@@ -42,11 +46,17 @@ const FILES = `unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(s
       select name as path, digest, case when is_whole then '${ALL_REVISIONS}' else value::json ->> 'version' end as v from record
       where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p offset 0) as file offset 0
   ) as file using (s, p, v)`
-const FILES_WITH_WAYS = `${FILES} join (
-    select s, array_agg(way) as ways, array_agg(last_day) as last_days
-    from unnest($4::text[], $5::text[], $6::date[]) as t(s, way, last_day) group by s) as counted using (s)`
-/** A virtual repository counts up to the day on which the member left it. */
-const COUNTED = 'scope = any(ways) and path = file.path and day <= last_days[array_position(ways, scope)]'
+const WAYS = `join (
+    select s, array_agg(way) as ways, array_agg(last_day) as last_days, array_agg(members) as members
+    from unnest($4::text[], $5::text[], $6::date[], $7::text[]) as t(s, way, last_day, members) group by s) as counted using (s)`
+const FILES_WITH_WAYS = `${FILES} ${WAYS}`
+/**
+ * A virtual repository counts up to the day on which the member left it. A node that was cut off may have served the member for longer, or
+ * reported later, so later downloads count too unless a present member has the path. The table of downloads is named `d`.
+ */
+const COUNTED = `d.scope = any(ways) and d.path = file.path and (day <= last_days[array_position(ways, d.scope)] or not exists (
+    select from record as other where kind = 'file' and other.scope = any(string_to_array(members[array_position(ways, d.scope)], ' '))
+      and name = d.path and sub = '' and until is null offset 0))`
 /** The maximum number of blobs in one query to the nodes. */
 const MOST_DIGESTS = 100
 const NODES_MS = 2_000
@@ -61,7 +71,7 @@ export async function downloadStatsOf(
      from ${FILES_WITH_WAYS} cross join lateral (
        select sum(count) as count, to_char(min(day) filter (where count > 0), 'YYYY-MM-DD') as since,
          max(last_at) filter (where count > 0) as last_at
-       from download where ${COUNTED}) as used
+       from download as d where ${COUNTED}) as used
      group by i`,
     parametersOf(stored, scopesOf),
   )
@@ -70,20 +80,57 @@ export async function downloadStatsOf(
 }
 
 /** The newest first. */
-export async function downloadersOf(
+export function downloadersOf(
   pool: Pick<pg.Pool, 'query'>,
   stored: readonly FoundUse[],
   scopesOf: CountedScopes,
   limit: number,
 ): Promise<VersionDownloader[]> {
+  return downloadersIn(pool, FILES, [...parametersOf(stored, scopesOf), limit])
+}
+
+/** Like `downloadersOf`, for versions whose files have no rows in the database. */
+export async function downloadersOfPaths(
+  pool: Pick<pg.Pool, 'query'>,
+  kept: readonly (FoundUse & { paths: readonly string[] })[],
+  scopesOf: CountedScopes,
+  limit: number,
+): Promise<VersionDownloader[]> {
+  if (kept.length === 0) return []
+  const files = kept.flatMap(({ scope, paths }, at) => paths.map((path) => ({ scope, path, place: at + 1 })))
+  const columns = (['scope', 'path', 'place'] as const).map((column) => files.map((file) => file[column]))
+  const listed = 'unnest($1::text[], $2::text[], $3::int[]) as file(s, path, i)'
+  return downloadersIn(pool, listed, [...columns, ...waysOf(kept, scopesOf), limit])
+}
+
+async function downloadersIn(
+  pool: Pick<pg.Pool, 'query'>,
+  files: string,
+  values: unknown[],
+): Promise<VersionDownloader[]> {
   const { rows } = await pool.query<VersionDownloader>(
     `select user_name as user, address, (i - 1)::int as version, max(count)::float as count, max(last_at) as "lastAt"
-     from ${FILES_WITH_WAYS} cross join lateral (
-       select user_name, address, sum(count) as count, max(last_at) as last_at from downloader where ${COUNTED} group by 1, 2) as used
-     group by 1, 2, 3 order by 5 desc, 1, 2 limit $7`,
-    [...parametersOf(stored, scopesOf), limit],
+     from ${files} ${WAYS} cross join lateral (
+       select user_name, address, sum(count) as count, max(last_at) as last_at from downloader as d where ${COUNTED} group by 1, 2) as used
+     group by 1, 2, 3 order by 5 desc, 1, 2 limit $8`,
+    values,
   )
   return rows
+}
+
+/** Whether the downloader of any package of a repository is on record. */
+export async function hasDownloaders(
+  pool: Pick<pg.Pool, 'query'>,
+  repository: RepositoryRecord,
+  scopesOf: CountedScopes,
+): Promise<boolean> {
+  const ways = scopesOf({ repository, scope: repository.scope }).map(({ scope }) => scope)
+  const { rows } = await pool.query(
+    `select from record where kind = 'file' and until is null and scope = $1 and value::json ->> 'package' not like '%/'
+       and exists (select from downloader where scope = any($2) and path = record.name offset 0) limit 1`,
+    [repository.scope, ways],
+  )
+  return rows.length > 0
 }
 
 /** The latest download of each user, whatever the number of addresses and versions. */
@@ -95,7 +142,7 @@ export async function latestDownloadsOf(
   const { rows } = await pool.query<Omit<VersionDownloader, 'address' | 'count'>>(
     `select distinct on (user_name) user_name as user, (i - 1)::int as version, last_at as "lastAt"
      from ${FILES_WITH_WAYS} cross join lateral (
-       select user_name, max(last_at) as last_at from downloader where ${COUNTED} group by 1) as used
+       select user_name, max(last_at) as last_at from downloader as d where ${COUNTED} group by 1) as used
      order by user_name, last_at desc, i`,
     parametersOf(stored, scopesOf),
   )
@@ -143,12 +190,16 @@ function fileOwnersOf(stored: readonly FoundUse[]): string[][] {
 }
 
 function parametersOf(stored: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
+  return [...fileOwnersOf(stored), ...waysOf(stored, scopesOf)]
+}
+
+function waysOf(stored: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
   const ofRepositories = new Map(stored.map((use) => [use.scope, use]))
   const ways = [...ofRepositories].flatMap(([holder, use]) => scopesOf(use).map((way) => ({ ...way, holder })))
   return [
-    ...fileOwnersOf(stored),
     ways.map(({ holder }) => holder),
     ways.map(({ scope }) => scope),
     ways.map(({ untilMs }) => (untilMs === STILL_OPEN ? 'infinity' : new Date(untilMs).toISOString().slice(0, 10))),
+    ways.map(({ members }) => members.join(' ')),
   ]
 }

@@ -1,19 +1,15 @@
 /**
  * Finds affected versions that the table of dependencies does not list: those that were removed, alone or with their repository, whose
- * downloaders still matter, and those that a snapshot keeps. All are looked up in the records, by the name under which they were
- * stored. A removed package of a distribution is also found by the name of its source package.
+ * downloaders still matter. They are looked up in the records, by the name under which they were stored. A published package of a
+ * distribution is also found by the name of its source package.
  */
 import type pg from 'pg'
-import type { Gate } from '../../../protocol/access/gate.js'
 import { canonicalName, subjectOf } from '../../../protocol/advisories/affects.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
-import type { Registry } from '../../../protocol/serving/registry.js'
 import { shownAs } from '../../packages/admission/versions.js'
 import { keyText, type SubjectKey } from '../advisories/subject-table.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
@@ -22,13 +18,10 @@ import type { UseVisibility } from './visibility.js'
 
 interface FormerVersionParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'repositories' | 'scope' | 'file' | 'version' | 'removedVersion'>
-  registry: Pick<Registry, 'recorded'>
-  gate: Gate
+  metadata: Pick<Metadata, 'repositories' | 'scope' | 'version' | 'removedVersion'>
 }
 
 const MOST_REMOVED = 1000
-const MOST_SNAPSHOT_LOOKUPS = 2000
 
 /** Looks at the versions that were removed last. `gaps` tells if there are more. */
 export async function removedVersions(
@@ -69,33 +62,48 @@ export async function removedVersions(
   return { found: uses.flat(), gaps: rows.length > MOST_REMOVED ? [{ kind: 'unread', reason }] : [] }
 }
 
-/** The affected versions of repositories that were deleted in the last `days`. Only auditors may be told about them. */
+/** The affected versions of deleted repositories. Only auditors may be told about them. */
 export async function versionsOfDeleted(
   { pool, metadata }: FormerVersionParts,
   { packages }: UseQuestion,
-  days: number,
+  deleted: readonly RepositoryRecord[],
 ): Promise<{ found: FoundUse[]; gaps: Gap[] }> {
-  const asked = (await deletedRepositories({ pool, metadata }, days)).flatMap((repository) =>
+  const asked = deleted.flatMap((repository) =>
     packages
-      .filter(({ format }) => format.name === repository.format)
-      .flatMap((affected) => storedNamesOf(affected).map((name) => ({ repository, affected, name }))),
+      .filter(({ format }) => format.name === repository.format && !format.isPlain)
+      .map((affected) => ({ repository, affected })),
   )
   if (asked.length === 0) return { found: [], gaps: [] }
-  // A remote repository has no records of versions, so they are told from the files.
-  const { rows } = await pool.query<{ i: number; version: string; path: string }>(
-    `select (i - 1)::int as i, version, path from unnest($1::text[], $2::text[]) with ordinality as asked(s, n, i) cross join lateral (
-       select value::json ->> 'version' as version, min(name) as path from record
-       where kind = 'file' and until is null and scope = s and value::json ->> 'package' = n group by 1) as stored
+  // A remote repository has no records of versions, so they are told from the files. Revisions are packages of their own in one folder.
+  const { rows } = await pool.query<{ i: number; name: string; version: string; path: string }>(
+    `select (i - 1)::int as i, name, version, path
+     from unnest($1::text[], $2::text[], $3::text[], $4::boolean[]) with ordinality as asked(s, n, folder, is_source, i) cross join lateral (
+       select value::json ->> 'package' as name, value::json ->> 'version' as version, min(path) as path from (
+         select name as path, value from record where kind = 'file' and until is null and scope = s and value::json ->> 'package' = n
+         union all select name, value from record
+         where folder <> '' and kind = 'file' and until is null and scope = s and name >= folder and name < folder || '~'
+       ) as file group by 1, 2
+       union all select name, sub, '' from record
+       where is_source and kind = 'version' and until is null and scope = s and name <> n and strpos(value, n) > 0) as stored
      limit ${MOST_REMOVED + 1}`,
-    [asked.map(({ repository }) => repository.scope), asked.map(({ name }) => name)],
+    [
+      asked.map(({ repository }) => repository.scope),
+      asked.map(({ affected }) => affected.name),
+      asked.map(({ affected: { format, name } }) => (format.grammar?.release && format.grammar.path?.(name)) || ''),
+      asked.map(({ affected }) => affected.format.advisories?.distribution !== undefined),
+    ],
   )
   const found = new Map<string, FoundUse>()
-  for (const { i, version, path } of rows.slice(0, MOST_REMOVED)) {
+  for (const { i, name, version, path } of rows.slice(0, MOST_REMOVED)) {
     const one = asked[i]
     if (!one || version === '') continue
-    const { repository, affected, name } = one
+    const { repository, affected } = one
     const key = affected.format.grammar?.release?.(name) ?? { package: name, version }
-    const { meta = '' } = (await metadata.version(repository.scope, key.package, key.version)) ?? {}
+    if (key.package !== affected.name && !affected.format.advisories?.distribution) continue
+    const { meta = '' } =
+      (await metadata.version(repository.scope, key.package, key.version)) ??
+      (await metadata.removedVersion(repository.scope, key.package, key.version)) ??
+      {}
     const use = useOf(repository, affected, {
       ...key,
       meta,
@@ -109,8 +117,8 @@ export async function versionsOfDeleted(
   return { found: [...found.values()], gaps: rows.length > MOST_REMOVED ? [{ kind: 'unread', reason }] : [] }
 }
 
-/** Leaves out those that were restored, since they have taken over their downloads. */
-async function deletedRepositories(
+/** The repositories that were deleted in the last `days`, except restored ones, which have taken over their downloads. */
+export async function deletedRepositories(
   { pool, metadata }: Pick<FormerVersionParts, 'pool' | 'metadata'>,
   days: number,
 ): Promise<RepositoryRecord[]> {
@@ -125,47 +133,7 @@ async function deletedRepositories(
   const kept = new Set(metadata.repositories().flatMap(({ scope, formerScopes = [] }) => [scope, ...formerScopes]))
   return rows
     .map(({ value }) => JSON.parse(value) as RepositoryRecord)
-    .filter(({ scope, type, snapshot }) => type !== 'virtual' && !snapshot && !kept.has(scope))
-}
-
-/** Ends with the first snapshot that has an affected version or cannot be read, since one is enough to prevent an all-clear. */
-export async function snapshotGaps(
-  { metadata, gate, registry }: FormerVersionParts,
-  principal: Principal,
-  { packages }: UseQuestion,
-): Promise<Gap[]> {
-  const lookups = metadata
-    .repositories()
-    .filter((record) => record.snapshot && record.type !== 'virtual' && gate.sees(principal, record))
-    .flatMap((snapshot) =>
-      packages
-        .filter(({ format }) => format.name === snapshot.format)
-        .flatMap((affected) => storedNamesOf(affected).map((name) => ({ snapshot, affected, name }))),
-    )
-  for (const { snapshot, affected, name } of lookups.slice(0, MOST_SNAPSHOT_LOOKUPS))
-    try {
-      for await (const record of registry.recorded(snapshot).held().versions(name)) {
-        const { details } = useOf(snapshot, affected, record) ?? {}
-        if (!details || !gate.maySeeMetadata(principal, snapshot, details.path)) continue
-        if (await mayBeStored(metadata, snapshot, record))
-          return [{ kind: 'uncertain', reason: `The snapshot ${snapshot.key} still offers ${labelOf(details.shown)}` }]
-      }
-    } catch (error) {
-      if (!(error instanceof RegistryError)) throw error
-      if (error.kind === 'missing') continue
-      return [{ kind: 'unread', reason: `The snapshot ${snapshot.key} cannot be read` }]
-    }
-  return lookups.length > MOST_SNAPSHOT_LOOKUPS ? [{ kind: 'unread', reason: 'Not all snapshots were searched' }] : []
-}
-
-/** An upstream also lists versions that nobody has fetched. Some lists name no files, so that this cannot be told. */
-async function mayBeStored(
-  metadata: Pick<Metadata, 'file'>,
-  { scope }: RepositoryRecord,
-  { files }: VersionRecord,
-): Promise<boolean> {
-  for (const { path } of files) if (await metadata.file(scope, path)) return true
-  return files.length === 0
+    .filter(({ scope, type }) => type !== 'virtual' && !kept.has(scope))
 }
 
 /** Where versions have revisions, each version is stored as a package. */
@@ -174,7 +142,12 @@ function storedNamesOf({ format: { grammar, isPlain }, name, named }: AffectedPa
   return [...new Set([name, ...named.flatMap((version) => grammar?.revisions?.({ package: name, version }) ?? [])])]
 }
 
-function useOf(repository: RepositoryRecord, affected: AffectedPackage, record: VersionRecord): FoundUse | undefined {
+/** undefined: the version is not affected. */
+export function useOf(
+  repository: RepositoryRecord,
+  affected: AffectedPackage,
+  record: VersionRecord,
+): FoundUse | undefined {
   const { format, key } = affected
   const { package: name, version, meta, files } = record
   if (version === '' || format.isVersion?.(record) === false) return undefined

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
-import { distinctGaps, type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import { refusalJson } from '../../../protocol/api/refusal.js'
 import type { usingBuildShape } from '../../../protocol/api/shapes/builds.js'
 import type { containersShape, lockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
@@ -20,20 +20,22 @@ import { labelOf } from '../../../protocol/rules/reason.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import type { Nodes } from '../../fleet/nodes.js'
-import type { DownloadWays } from '../../packages/repositories/download-ways.js'
+import { type DownloadWays, STILL_OPEN } from '../../packages/repositories/download-ways.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'
 import type { Inventory } from '../inventory/inventory.js'
 import type { UseQuestion } from './affected-packages.js'
 import { blockStateIn, concernedBy } from './blocks.js'
 import type { DependencyIndex } from './dependencies.js'
-import { type CountedScopes, downloadersOf, downloadStatsOf, nodesWith } from './download-stats.js'
-import { removedVersions, snapshotGaps, versionsOfDeleted } from './former-versions.js'
+import { type CountedScopes, downloadStatsOf, nodesWith } from './download-stats.js'
+import { recordedDownloaders } from './downloaders.js'
 import { BEHIND, type UseGapParts, unreadContents, useGapsOf } from './gaps.js'
+import { withImageCopies } from './image-copies.js'
 import { type ImageNameParts, imageNamesOf, isImage } from './image-names.js'
 import { findIndirect } from './indirect.js'
 import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
 import { nearMisses } from './near-misses.js'
+import { versionsInSnapshots } from './snapshot-versions.js'
 import { type FoundUse, type FoundUses, findUses } from './uses.js'
 import type { UseVisibility } from './visibility.js'
 
@@ -64,7 +66,6 @@ export type UseReport = z.input<typeof whoUsesShape>
 
 /** How long a question waits for the newest changes to be read. */
 const CATCH_UP_TIMEOUT_MS = 2_000
-const MOST_NAMED = 5
 const EXAMINED =
   'Searched the stored versions that you may see, their contents and dependencies, build records and saved lock files'
 
@@ -86,23 +87,29 @@ export async function reportUses(
   const visibility = visibleTo(parts, principal)
   // Unread versions are listed first, so that one whose reading ends meanwhile is in one of the two answers.
   const contents = await unreadContents(parts, visibility)
-  const found = await findUses(parts, question, visibility, limit)
+  const { searched, gaps: amongCopies } = await withImageCopies(pool, question)
+  const found = await findUses(parts, searched, visibility, limit)
   const scopesOf = await countedScopes(parts, principal)
   const stats = await downloadStatsOf(pool, found.stored, scopesOf)
   const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
   const meant = meantFormats(question, found)
-  const [copies, nodes, recorded, names, containers, indirect, builds, lacking, inSnapshots] = await Promise.all([
+  const isInSnapshots = isRecorded || found.stored.length === 0
+  const frozen = isInSnapshots ? await versionsInSnapshots(parts, principal, searched, meant) : { found: [], gaps: [] }
+  const [copies, nodes, recorded, names, containers, indirect, builds, lacking] = await Promise.all([
     nodesWith(parts.holdings, stats),
     parts.nodes.list(),
     isRecorded
-      ? recordedDownloaders(parts, { question, visibility, stored: found.stored, scopesOf }, limit + 1)
+      ? recordedDownloaders(
+          parts,
+          { question: searched, meant, visibility, stored: found.stored, frozen: frozen.found, scopesOf },
+          limit + 1,
+        )
       : undefined,
     imageNamesOf(parts, found.stored),
     containersJson(parts, found.containing),
     findIndirect(pool, found.dependents, visibility, limit),
-    parts.findUsingBuilds(principal, question.packages, found.stored, limit + 1),
+    parts.findUsingBuilds(principal, searched.packages, found.stored, limit + 1),
     useGapsOf(parts, question, meant, visibility, contents),
-    found.stored.length === 0 ? snapshotGaps(parts, principal, question) : [],
   ])
   const consumers = [...found.containing, ...found.dependents, ...indirect.found]
   const projects = [
@@ -116,7 +123,16 @@ export async function reportUses(
   const isNamed = question.advisories.length > 0 || question.packages.length === 1
   const inspected = concernedBy(parts, question).filter((record) => gate.decide(principal, 'audit', record).allowed)
   const { unread, areDependenciesKnown } = lacking
-  const gaps = [...(recorded?.gaps ?? []), ...inSnapshots, ...lacking.gaps]
+  // One snapshot is enough to prevent an all-clear.
+  const offered = frozen.found
+    .slice(0, found.stored.length === 0 ? 1 : 0)
+    .map(
+      ({ repository, details }): Gap => ({
+        kind: 'uncertain',
+        reason: `The snapshot ${repository.key} still offers ${labelOf(details.shown)}`,
+      }),
+    )
+  const gaps = [...(recorded?.gaps ?? []), ...offered, ...frozen.gaps, ...amongCopies, ...lacking.gaps]
   const uses = [
     ...found.stored,
     ...consumers,
@@ -126,7 +142,7 @@ export async function reportUses(
   const hasMore = found.hasMore || indirect.hasMore || builds.length > limit
   const misses = uses.some(({ isCertain }) => isCertain) ? [] : await nearMisses(pool, question, visibility)
   return {
-    ...outcomeJson(uses, [...(isCurrent ? [] : [BEHIND]), ...misses, ...gaps], hasMore),
+    ...outcomeJson(uses, [...(isCurrent ? [] : [BEHIND]), ...misses, ...gaps], hasMore, examinedFor(parts, principal)),
     advisories: question.advisories.map(({ id, summary, severity }) => ({ id, summary, severity })),
     formats: [...new Set(isNamed ? question.packages.map(({ format }) => format.name) : formats)],
     held: await inTurn(found.stored, async (use, i) => ({
@@ -170,29 +186,10 @@ export async function reportUses(
   }
 }
 
-/** A removed version may still be installed where it was downloaded, so its downloaders are listed too, and leave the answer open. */
-async function recordedDownloaders(
-  parts: UseReportParts,
-  search: { question: UseQuestion; visibility: UseVisibility; stored: readonly FoundUse[]; scopesOf: CountedScopes },
-  limit: number,
-): Promise<{ downloaders: NonNullable<UseReport['downloaders']>; gaps: Gap[] }> {
-  const removed = await removedVersions(parts, search.question, search.visibility)
-  const days = parts.metadata.access('safeguards', 'registry')?.downloaderDays ?? 0
-  const deleted = await versionsOfDeleted(parts, search.question, days)
-  const former = [...removed.found, ...deleted.found]
-  const versions = [...search.stored, ...former]
-  const rows = await downloadersOf(parts.pool, versions, search.scopesOf, limit)
-  const downloaders = rows.flatMap(({ user, address, version, count, lastAt }) => {
-    const shown = versions[version]?.details.shown
-    return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
-  })
-  const gaps = rows
-    .flatMap(({ version }) => former[version - search.stored.length] ?? [])
-    .map(({ details, repository: { key, scope } }): Gap => {
-      const fate = parts.metadata.scope(scope) ? `was removed from ${key}` : `was deleted with the repository ${key}`
-      return { kind: 'uncertain', reason: `${labelOf(details.shown)} ${fate}, but its downloaders may still use it` }
-    })
-  return { downloaders, gaps: [...distinctGaps(gaps).slice(0, MOST_NAMED), ...removed.gaps, ...deleted.gaps] }
+function examinedFor({ metadata, gate }: UseReportParts, principal: Principal): string {
+  const hasSnapshots = metadata.repositories().some((record) => record.snapshot && gate.sees(principal, record))
+  const unsearched = 'The contents and dependencies of versions that only a snapshot keeps were not searched'
+  return hasSnapshots ? `${EXAMINED}. ${unsearched}` : EXAMINED
 }
 
 /** A name that was found in some formats most likely means those, so the chains of other formats do not matter. */
@@ -230,8 +227,16 @@ export async function countedScopes(
     const record = metadata.scope(scope)
     return record ? gate.maySeeMetadataBelow(principal, record, '') === true : gate.mayAudit(principal)
   }
+  const reachedThrough = (scope: string): string[] => {
+    const keys = new Set(metadata.scope(scope)?.members)
+    // The loop also visits the keys that are added on the way.
+    for (const key of keys) for (const member of metadata.repository(key)?.members ?? []) keys.add(member)
+    return [...keys].flatMap((key) => metadata.repository(key)?.scope ?? [])
+  }
   return (use) =>
-    waysTo(use.repository, { withSnapshots: true }).filter(({ scope }) => scope === use.scope || isSeen(scope))
+    waysTo(use.repository, { withSnapshots: true })
+      .filter(({ scope }) => scope === use.scope || isSeen(scope))
+      .map((way) => ({ ...way, members: way.untilMs === STILL_OPEN ? [] : reachedThrough(way.scope) }))
 }
 
 export function lockFileJson(
@@ -279,11 +284,16 @@ export async function containersJson(
 }
 
 /** Uses that are only possible, and lists that were cut, leave the answer open. */
-function outcomeJson(uses: readonly { isCertain: boolean }[], gaps: readonly Gap[], hasMore: boolean) {
+function outcomeJson(
+  uses: readonly { isCertain: boolean }[],
+  gaps: readonly Gap[],
+  hasMore: boolean,
+  examined: string,
+) {
   const certain = uses.filter(({ isCertain }) => isCertain)
   const reason = hasMore ? 'Not all possible uses were looked at' : 'Only possible uses were found'
   const doubts: Gap[] = certain.length === 0 && (uses.length > 0 || hasMore) ? [{ kind: 'uncertain', reason }] : []
-  const result = outcomeOf(certain, [...doubts, ...gaps], EXAMINED)
+  const result = outcomeOf(certain, [...doubts, ...gaps], examined)
   const isClean = result.outcome === 'clean'
   return { outcome: result.outcome, gaps: isClean ? [] : [...result.gaps], examined: isClean ? result.examined : null }
 }

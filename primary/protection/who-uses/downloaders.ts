@@ -1,0 +1,98 @@
+/**
+ * Lists who downloaded the affected versions. A version that was removed, or that only a snapshot keeps, may still be installed where it was
+ * downloaded, so its downloaders are listed too, and leave the answer open.
+ */
+import type pg from 'pg'
+import type { z } from 'zod'
+import { distinctGaps, type Gap } from '../../../protocol/advisories/outcome.js'
+import type { whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
+import type { UseQuestion } from './affected-packages.js'
+import {
+  type CountedScopes,
+  downloadersOf,
+  downloadersOfPaths,
+  hasDownloaders,
+  type VersionDownloader,
+} from './download-stats.js'
+import { deletedRepositories, removedVersions, versionsOfDeleted } from './former-versions.js'
+import type { SnapshotUse } from './snapshot-versions.js'
+import type { FoundUse } from './uses.js'
+import type { UseVisibility } from './visibility.js'
+
+interface DownloaderSearch {
+  question: UseQuestion
+  /** The formats that the question is most likely about. */
+  meant: readonly Format[]
+  visibility: UseVisibility
+  stored: readonly FoundUse[]
+  frozen: readonly SnapshotUse[]
+  scopesOf: CountedScopes
+}
+
+type ListedDownloaders = NonNullable<z.input<typeof whoUsesShape>['downloaders']>
+
+const MOST_NAMED = 5
+
+export async function recordedDownloaders(
+  parts: { pool: Pick<pg.Pool, 'query'>; metadata: Metadata },
+  search: DownloaderSearch,
+  limit: number,
+): Promise<{ downloaders: ListedDownloaders; gaps: Gap[] }> {
+  const { pool, metadata } = parts
+  const { question, stored, frozen, scopesOf } = search
+  const removed = await removedVersions(parts, question, search.visibility)
+  const repositories = await deletedRepositories(parts, metadata.access('safeguards', 'registry')?.downloaderDays ?? 0)
+  const deleted = await versionsOfDeleted(parts, question, repositories)
+  const former = [...removed.found, ...deleted.found]
+  const versions = [...stored, ...former]
+  const rows = await downloadersOf(pool, versions, scopesOf, limit)
+  const downloaders = listed(rows, versions)
+  // A download from a snapshot also counts for its source.
+  const keyOf = (one: ListedDownloaders[number]) => JSON.stringify([one.user, one.address, one.package, one.version])
+  const known = new Set(downloaders.map(keyOf))
+  const ofSnapshots = listed(await downloadersOfPaths(pool, frozen, scopesOf, limit), frozen)
+  const gaps = rows
+    .flatMap(({ version }) => former[version - stored.length] ?? [])
+    .map(({ details, repository: { key, scope } }): Gap => {
+      const fate = metadata.scope(scope) ? `was removed from ${key}` : `was deleted with the repository ${key}`
+      return { kind: 'uncertain', reason: `${labelOf(details.shown)} ${fate}, but its downloaders may still use it` }
+    })
+  return {
+    downloaders: [...downloaders, ...ofSnapshots.filter((one) => !known.has(keyOf(one)))].sort((a, b) =>
+      b.downloaded_at.localeCompare(a.downloaded_at),
+    ),
+    gaps: [
+      ...distinctGaps(gaps).slice(0, MOST_NAMED),
+      ...removed.gaps,
+      ...deleted.gaps,
+      ...(await unknownSources(pool, repositories, search)),
+    ],
+  }
+}
+
+function listed(rows: readonly VersionDownloader[], versions: readonly FoundUse[]): ListedDownloaders {
+  return rows.flatMap(({ user, address, version, count, lastAt }) => {
+    const shown = versions[version]?.details.shown
+    return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
+  })
+}
+
+/** Only the file of a mirrored package names its source package, and the files of a deleted repository are gone. */
+async function unknownSources(
+  pool: Pick<pg.Pool, 'query'>,
+  deleted: readonly RepositoryRecord[],
+  { meant, scopesOf }: DownloaderSearch,
+): Promise<Gap[]> {
+  const gaps: Gap[] = []
+  for (const record of deleted) {
+    const isMeant = meant.some(({ name, advisories }) => name === record.format && advisories?.distribution)
+    if (record.type !== 'remote' || !isMeant || !(await hasDownloaders(pool, record, scopesOf))) continue
+    const reason = `Downloads from the deleted repository ${record.key} were searched only by the names of binary packages, not by those of their sources`
+    if (gaps.push({ kind: 'unread', reason }) === MOST_NAMED) break
+  }
+  return gaps
+}
