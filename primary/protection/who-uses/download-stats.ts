@@ -33,7 +33,7 @@ export interface VersionDownloader {
 export type CountedScopes = (use: Pick<FoundUse, 'repository' | 'scope'>) => CountedWay[]
 
 /** `members`: for a way that has ended, the scopes of the repositories that can still be reached through it. */
-export type CountedWay = DownloadWay & { members: readonly string[] }
+export type CountedWay = DownloadWay & { members?: readonly string[] }
 
 /** Stands for every version of a package that holds revisions. No format has such a version. */
 const ALL_REVISIONS = '/'
@@ -200,6 +200,6 @@ function waysOf(stored: readonly FoundUse[], scopesOf: CountedScopes): string[][
     ways.map(({ holder }) => holder),
     ways.map(({ scope }) => scope),
     ways.map(({ untilMs }) => (untilMs === STILL_OPEN ? 'infinity' : new Date(untilMs).toISOString().slice(0, 10))),
-    ways.map(({ members }) => members.join(' ')),
+    ways.map(({ members = [] }) => members.join(' ')),
   ]
 }

@@ -124,14 +124,12 @@ export async function reportUses(
   const inspected = concernedBy(parts, question).filter((record) => gate.decide(principal, 'audit', record).allowed)
   const { unread, areDependenciesKnown } = lacking
   // One snapshot is enough to prevent an all-clear.
-  const offered = frozen.found
-    .slice(0, found.stored.length === 0 ? 1 : 0)
-    .map(
-      ({ repository, details }): Gap => ({
-        kind: 'uncertain',
-        reason: `The snapshot ${repository.key} still offers ${labelOf(details.shown)}`,
-      }),
-    )
+  const offered = frozen.found.slice(0, found.stored.length === 0 ? 1 : 0).map(
+    ({ repository, details }): Gap => ({
+      kind: 'uncertain',
+      reason: `The snapshot ${repository.key} still offers ${labelOf(details.shown)}`,
+    }),
+  )
   const gaps = [...(recorded?.gaps ?? []), ...offered, ...frozen.gaps, ...amongCopies, ...lacking.gaps]
   const uses = [
     ...found.stored,
