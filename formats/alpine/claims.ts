@@ -5,7 +5,7 @@
 import type { EntryShape } from '../../protocol/format/index-set.js'
 
 export const withoutClaims: NonNullable<EntryShape['withoutClaims']> = (stanza, isTaken) =>
-  stanza.replace(/(?<=^|\n)p:([^\n]*)\n/g, (line, provided: string) => {
+  stanza.replace(/(?<=^|\n)p:([^\n]*)\n?/g, (line, provided: string) => {
     const all = provided.split(' ')
     const kept = all.filter((one) => {
       const [name = ''] = one.split(/[<>=~@]/, 1)

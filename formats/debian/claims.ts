@@ -6,7 +6,7 @@ import type { EntryShape } from '../../protocol/format/index-set.js'
 import { canonicalName } from './name.js'
 
 export const withoutClaims: NonNullable<EntryShape['withoutClaims']> = (stanza, isTaken) =>
-  stanza.replace(/(?<=^|\n)Provides[ \t]*:([^\n]*\n(?:[ \t][^\n]*\n)*)/gi, (field, provided: string) => {
+  stanza.replace(/(?<=^|\n)Provides[ \t]*:([^\n]*(?:\n[ \t][^\n]*)*)\n?/gi, (field, provided: string) => {
     const all = provided.split(',').map((one) => one.trim())
     const kept = all.filter((one) => !isTaken(canonicalName(one.split(/[\s(:]/, 1)[0] ?? '')))
     if (kept.length === all.length) return field
