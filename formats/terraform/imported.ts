@@ -3,8 +3,10 @@
  * bytes, so lock files stay valid. Cairn makes checksums, signatures, indexes and repacked modules itself.
  */
 import { sendWhole } from '../../protocol/format/bare-file.js'
-import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
+import { type ImportedItem, type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
 import { encodePath } from '../../protocol/http/path.js'
+import { fieldsIn } from '../text/facts.js'
+import { stringsIn } from '../text/json.js'
 import { archivePath } from './discovery.js'
 import { fileAt, PROVIDER_FILE, pathOf, type TerraformFile, uploadedPath } from './name.js'
 
@@ -15,9 +17,19 @@ export const imports: ImportSupport = {
   },
   requests(file) {
     const archive = archiveIn(file.item.path)
-    return archive && onlyRequest(sendWhole('PUT', `/${encodePath(pathOf(archive))}`, file))
+    const protocols = protocolsOf(file.item)
+    const query = protocols.length > 0 && { query: `protocols=${protocols.join()}` }
+    return archive && onlyRequest({ ...sendWhole('PUT', `/${encodePath(pathOf(archive))}`, file), ...query })
   },
   remove: ({ path }) => sendText('DELETE', `/${encodePath(path)}`),
+}
+
+/** The entry of a provider is that of its version in the source's list of versions. */
+function protocolsOf({ entry = '' }: ImportedItem): string[] {
+  return stringsIn(fieldsIn(entry).protocols)
+    .map((one) => (one.includes('.') ? one : `${one}.0`))
+    .filter((one) => /^\d{1,2}\.\d{1,2}$/.test(one))
+    .slice(0, 8)
 }
 
 function archiveIn(path: string): TerraformFile | undefined {

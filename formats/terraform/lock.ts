@@ -86,7 +86,8 @@ function byPlatform(all: ProviderArchive[], { os, architecture }: Platform): Loc
 
 /**
  * Through a network mirror, Terraform locks only `h1:` hashes, which upstreams do not tell. Archives are then unpacked until each hash is
- * found: first those that somebody has downloaded, then those of the usual platforms.
+ * found: first those that somebody has downloaded, then those of the usual platforms. An `h1:` hash beside `zh:` hashes may be
+ * the only one of its platform, so it is looked for, too.
  */
 async function byHashes(
   repository: Repository,
@@ -95,21 +96,31 @@ async function byHashes(
   sums: string[],
 ): Promise<LockedArchives> {
   const archives = all.filter(({ sha256 }) => sums.length === 0 || sums.includes(`sha256:${sha256}`))
-  if (archives.length > 0) return { archives, unmatched: await foreignHashes(repository, version, all, sums) }
+  const isMatched = archives.length > 0
+  const foreign = isMatched ? await foreignHashes(repository, version, all, sums) : []
+  const unmatched = new Set(sums.filter((sum) => sum.startsWith('h1:')))
+  if (isMatched && unmatched.size === 0) return { archives, unmatched: foreign }
   const stored = await repository.files({ prefix: `${version.package}/${version.version}/`, limit: 2 * MOST_PLATFORMS })
   const candidates = new Set([
     ...all.filter(({ path }) => stored.some((file) => file.path === path)),
     ...USUAL_PLATFORMS.flatMap((usual) => all.filter(({ platform }) => platform === usual)),
+    ...archives,
   ])
-  const unmatched = new Set(sums.filter((sum) => sum.startsWith('h1:')))
   const { contents } = readEntry(version.meta)
+  let lacksLocked = false
   for (const archive of candidates) {
     if (unmatched.size === 0) break
     const hash = contents[archive.platform] ?? (await hashAt(repository, archive.path).catch(ignoreOutage))
-    if (hash && unmatched.delete(hash)) archives.push(archive)
+    const isLocked = archives.includes(archive)
+    lacksLocked ||= isLocked && !hash
+    if (hash && unmatched.delete(hash) && !isLocked) archives.push(archive)
   }
-  // If nothing matches, one archive is reported as different.
-  return { archives: archives.length > 0 ? archives : [...candidates, ...all].slice(0, 1), unmatched: [...unmatched] }
+  return {
+    // If nothing matches, one archive is reported as different.
+    archives: archives.length > 0 ? archives : [...candidates, ...all].slice(0, 1),
+    // A locked archive that is not here is reported by its name, and may have any of the remaining hashes.
+    unmatched: [...foreign, ...(lacksLocked ? [] : unmatched)],
+  }
 }
 
 /** The `zh:` hashes that the release lacks. Clients lock all lines of its checksums, which may also name a manifest. */

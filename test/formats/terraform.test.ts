@@ -1,6 +1,7 @@
 /** The traps of Terraform's protocols. A comment with a thread names the public report about another registry that the test acts out. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { providerHash } from '../../formats/terraform/archive.js'
 import { readEntry } from '../../formats/terraform/entry.js'
 import { readHcl } from '../../formats/terraform/hcl.js'
 import { imports } from '../../formats/terraform/imported.js'
@@ -12,6 +13,7 @@ import { parsePlatform } from '../../protocol/lock-files/lock-file.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { whyUnfitName } from '../../protocol/rules/unfit.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
+import { inMemory } from '../support/builds.js'
 import { grant, MemoryFleet, type Send } from '../support/memory-fleet.js'
 import { ORIGIN } from '../support/request.js'
 import { jsonAnswer, moduleTgz, providerPath, providerZip, TerraformUpstream } from '../support/terraform.js'
@@ -290,6 +292,15 @@ describe('Terraform repositories', () => {
       files?.filter(({ path }) => !path).map(({ name }) => name),
       [`zh:${foreign}`],
     )
+    const unpacked = await providerHash(
+      inMemory(providerZip('big/grown', LINUX)),
+      'big/grown',
+      AbortSignal.timeout(60_000),
+    )
+    const mixed = [`sha256:${later}`, unpacked, 'h1:surplus']
+    const needed = await lock.find(repository, { package: 'big/grown', version: '1.0.0', files: [{ sums: mixed }] })
+    assert.ok(needed?.some(({ path }) => path?.endsWith(`${LINUX}.zip`)))
+    assert.ok(needed?.some(({ name, path }) => name === 'h1:surplus' && !path))
   })
 
   it('a lock file is prefetched for a node that is then cut off, and wrong hashes are noticed', async (t) => {

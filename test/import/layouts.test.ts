@@ -142,9 +142,13 @@ describe("importing other products' layouts", () => {
         [`v1/providers/acme/moss/1.0.0/download/linux/amd64/${PROVIDER_FILE}`]: PROVIDER,
       },
     }
+    const versions = [{ version: '1.0.0', protocols: ['6.0'], platforms: [{ os: 'linux', arch: 'amd64' }] }]
     const indexes: Record<string, FilesByPath> = {
       composer: { 'p2/acme/moss.json': '' },
-      terraform: { 'v1/providers/acme/moss/versions': '', 'v1/providers/acme/moss/1.0.0/download/linux/amd64': '' },
+      terraform: {
+        'v1/providers/acme/moss/versions': JSON.stringify({ versions }),
+        'v1/providers/acme/moss/1.0.0/download/linux/amd64': '',
+      },
     }
     const formats = Object.keys(packages)
     const assets = Object.fromEntries(formats.map((one) => [`nx-${one}`, { ...packages[one], ...indexes[one] }]))
@@ -161,6 +165,7 @@ describe("importing other products' layouts", () => {
     await job.apply({ plan: plan?.replace('people: true', 'people: false') ?? '' })
     assert.equal(await reportOf(job), '')
     for (const [format, files] of Object.entries(packages)) await assertServed(`nx-${format}/`, files)
+    await assertServed('nx-terraform/', { 'v1/providers/acme/moss/versions': JSON.stringify({ versions }) })
   })
 
   it('a folder with packages, stores of Git LFS and a cache of models is sorted by format, and verifies', async () => {

@@ -28,6 +28,15 @@ const npmVersion = z.object({
   deprecated: loose,
   dist: maybe(z.object({ shasum: loose, integrity: loose, tarball: loose })).catch(undefined),
 })
+const providerVersions = z.object({
+  versions: z.array(
+    z.object({
+      version: z.string(),
+      protocols: z.array(z.string()).catch([]),
+      platforms: z.array(z.object({ os: z.string(), arch: z.string() })).catch([]),
+    }),
+  ),
+})
 const crateLine = z.object({ name: z.string(), vers: z.string(), yanked: z.boolean().catch(false) })
 
 const INDEXES: Record<
@@ -42,6 +51,11 @@ const INDEXES: Record<
   cargo: { nameIn: /(?<![\w-])([\w-]+?)-\d+\.\d+\.\d[^/]{0,255}\.crate$/, at: indexPath, read: cargoFacts },
   // This is the layout of Nexus. Artifactory marks yanked files with a property.
   pypi: { nameIn: /^packages\/([\w.-]+)\//, at: (name) => `simple/${normalName(name)}/`, read: pypiFacts },
+  terraform: {
+    nameIn: /^(?:v1\/providers\/)?([\w-]+\/[\w-]+)\/[^/]+\/(?:download\/\w+\/\w+\/)?terraform-provider-[^/]+$/,
+    at: (name) => `v1/providers/${name}/versions`,
+    read: providerFacts,
+  },
 }
 
 /** `root`: the address of the repository's index. The files of a package without an index are passed on unchanged. */
@@ -130,6 +144,18 @@ async function cargoFacts(body: Buffer): Promise<PackageFacts> {
     const line = crateLine.safeParse(jsonIn(entry)).data
     if (line)
       facts.set(`${line.name}-${line.vers}.crate`.toLowerCase(), { entry, yanked: line.yanked ? '' : undefined })
+  }
+  return facts
+}
+
+async function providerFacts(body: Buffer, name: string): Promise<PackageFacts> {
+  const facts: PackageFacts = new Map()
+  const start = `terraform-provider-${name.slice(name.indexOf('/') + 1)}`
+  for (const { version, protocols, platforms } of providerVersions.safeParse(await longJsonIn(body)).data?.versions ??
+    []) {
+    if (pace.isDue) await pace.rest()
+    const entry = JSON.stringify({ protocols })
+    for (const { os, arch } of platforms) facts.set(`${start}_${version}_${os}_${arch}.zip`.toLowerCase(), { entry })
   }
   return facts
 }
