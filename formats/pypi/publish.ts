@@ -4,6 +4,7 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
+import { waivableReading } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
@@ -13,6 +14,7 @@ import type { PublishTarget } from '../../protocol/repository.js'
 import { encodeFacts } from '../text/facts.js'
 import { type FileNote, readEntry, writeEntry } from './entry.js'
 import type { PythonDistribution } from './filename.js'
+import { refuseOtherSpelling } from './spellings.js'
 
 export interface Publication {
   distribution: PythonDistribution
@@ -31,7 +33,9 @@ export async function publish(
   const { name, version } = publication.distribution
   const position = await changePackage(call, name, async () => {
     if (await isPublished(call, target, publication)) return undefined
-    return { steps: stepsFor(publication, await call.repository.version(name, version), target.now()) }
+    const known = await call.repository.version(name, version)
+    if (!known) await waivableReading(call.request, refuseOtherSpelling(call, publication.distribution))
+    return { steps: stepsFor(publication, known, target.now()) }
   })
   return position !== undefined
 }

@@ -5,13 +5,13 @@ import type { PackageFile } from '../records/files.js'
 import type { BlockRule } from '../records/repositories.js'
 import { namesLicence } from './licence.js'
 import { namesPackage } from './minimum-age.js'
-import { parseRange } from './range.js'
+import { parseBlockedRange } from './range.js'
 import { type JudgedVersion, labelOf, UNDECIDED, type VersionJudge } from './reason.js'
 
 /** Refuses the versions of a package that match everything but the name. `key`: the repository that has the rule. */
 export function blockJudge(key: string, block: BlockRule, grammar: Grammar): VersionJudge {
   const { versions, digest, licence, reason } = block
-  const includes = versions === undefined ? undefined : parseRange(versions, grammar)
+  const includes = versions === undefined ? undefined : parseBlockedRange(versions, grammar)
   return (judged) => {
     if (includes?.(judged.version) === false) return undefined
     const digests = digest === undefined ? [] : judged.files.map(digestOf)

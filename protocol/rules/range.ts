@@ -10,6 +10,7 @@ import { matches } from '../runtime/glob.js'
 
 export type VersionRange = (version: string) => boolean
 
+const MOST_NUMBERS = 6
 const EPOCH = /^\d+:/
 const HOLDS: Readonly<Record<string, (order: number) => boolean>> = {
   '<': (order) => order < 0,
@@ -38,6 +39,25 @@ export function parseRange(text: string, { compare }: Pick<Grammar, 'compare'>):
   if (named.length + compared.length === 0) throw invalid('A range of versions is empty')
   return (version) =>
     named.some((is) => is(version)) || (compared.length > 0 && compared.every((holds) => holds(version)))
+}
+
+/** The range of a block. A pattern also names a version that it matches in another spelling, so `1.0.*` names Python's 1.0. */
+export function parseBlockedRange(text: string, grammar: Pick<Grammar, 'compare'>): VersionRange {
+  const includes = parseRange(text, grammar)
+  if (!text.includes('*')) return includes
+  return (version) => includes(version) || otherSpellings(version, grammar.compare).some(includes)
+}
+
+/** The version with more or fewer zeros at the end of its numbers, where the ecosystem takes that for the same version. */
+export function otherSpellings(version: string, compare: Grammar['compare']): string[] {
+  const [start = '', epoch = '', written] = /^(\d+!)?(\d+(?:\.\d+)*)/.exec(version) ?? []
+  if (written === undefined) return []
+  const numbers = written.split('.')
+  while (numbers.length > 1 && numbers.at(-1) === '0') numbers.pop()
+  const spellings: string[] = []
+  for (; numbers.length <= MOST_NUMBERS; numbers.push('0'))
+    spellings.push(epoch + numbers.join('.') + version.slice(start.length))
+  return spellings.filter((other) => other !== version && compare?.(other, version) === 0)
 }
 
 function holdsFor(order: number | undefined, holds: (order: number) => boolean): boolean {

@@ -10,7 +10,7 @@ import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repo
 import { blockJudge } from '../../../protocol/rules/block.js'
 import { fingerprintOf } from '../../../protocol/rules/inherited.js'
 import { namesPackage } from '../../../protocol/rules/minimum-age.js'
-import { parseRange } from '../../../protocol/rules/range.js'
+import { parseBlockedRange } from '../../../protocol/rules/range.js'
 import { type JudgedVersion, UNDECIDED } from '../../../protocol/rules/reason.js'
 import { enforcedBlocks, ownBlocks } from '../../../protocol/rules/review.js'
 import type { AdvisedComponent, AssessedVersion } from './assessment.js'
@@ -79,7 +79,7 @@ export class ComponentBlocks {
     const { ecosystem: format, package: name, version, relation, isUncertain = false } = component
     const includes = ({ versions = '*' }: BlockRule) =>
       versions === '*' ||
-      (relation !== 'needs' && (version === '' || parseRange(versions, format.grammar ?? {})(version)))
+      (relation !== 'needs' && (version === '' || parseBlockedRange(versions, format.grammar ?? {})(version)))
     const lastPart = `:${spellingOf(format, name).split(':').at(-1)}`
     const namesakes = isUncertain ? [...index.byName].flatMap(([one, all]) => (one.endsWith(lastPart) ? all : [])) : []
     const block = [...candidatesIn(index, format, name), ...namesakes].find(includes)

@@ -5,7 +5,7 @@ import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protoco
 import { RegistryError } from '../../../protocol/errors.js'
 import { hasTagsForVersions, splitTag } from '../../../protocol/format/tagged.js'
 import type { Format } from '../../../protocol/format.js'
-import { parseRange } from '../../../protocol/rules/range.js'
+import { parseBlockedRange } from '../../../protocol/rules/range.js'
 import { whyForeignName } from '../../../protocol/rules/unfit.js'
 
 /** A package, and which of its versions the question is about. */
@@ -102,7 +102,7 @@ function namedPackage(format: Format, name: string, versions: string | undefined
       `${versions} is no version. Write a range with comparisons, as in ">=1.0 <2.0"`,
       { code: 'rule_invalid' },
     )
-  const includes = versions === undefined ? () => true : parseRange(versions, format.grammar ?? {})
+  const includes = versions === undefined ? () => true : parseBlockedRange(versions, format.grammar ?? {})
   const isRange = /[<>*]/.test(versions ?? '')
   return {
     format,

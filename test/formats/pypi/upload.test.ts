@@ -47,6 +47,21 @@ async function refused(reply: Response, status: number, sentence: RegExp): Promi
   assert.equal(reply.status, status)
 }
 
+it('another spelling of a Python version is refused if the version is published, removed or denied', async () => {
+  const respelled = wheel({ name: 'a', version: '1.0.0' })
+  assert.equal((await upload(wheel(a1))).status, 201)
+  await refused(await upload(respelled), 400, /Spell it 1\.0$/)
+  assert.equal((await ann(`${BASE}/pypi/a/1.0`, { method: 'DELETE' })).status, 204)
+  await refused(await upload(respelled), 400, /Spell it 1\.0$/)
+  await fleet.configure([
+    grant('bob', 'hosted', { actions: ['read', 'write'] }),
+    grant('bob', 'hosted', { path: 'a/2.0.0/', effect: 'deny', actions: [], denied: ['write'] }),
+  ])
+  const bob = fleet.client('primary', `Bearer ${await fleet.token('bob')}`)
+  assert.equal((await upload(wheel({ name: 'a', version: '2.0' }), {}, bob)).status, 403)
+  assert.equal((await upload(wheel({ name: 'a', version: '2.0.1' }), {}, bob)).status, 201)
+})
+
 describe('uploading Python packages: invalid requests', () => {
   const wheelOf = (contents: { name: string; content: string }[]): Upload => ({ ...wheel(a1), bytes: zip(contents) })
   const sourceOf = (contents: { name: string; content: string }[]): Upload => ({ ...sdist(a1), bytes: tgz(contents) })

@@ -6,7 +6,7 @@ import type { Grammar } from '../../../protocol/format/grammar.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { RepositoryRules } from '../../../protocol/records/repositories.js'
 import { namesLicence } from '../../../protocol/rules/licence.js'
-import { parseRange } from '../../../protocol/rules/range.js'
+import { parseBlockedRange, parseRange } from '../../../protocol/rules/range.js'
 import { type JudgedVersion, UNDECIDED } from '../../../protocol/rules/reason.js'
 import { RuleSet } from '../../../protocol/rules/rule-set.js'
 
@@ -52,6 +52,13 @@ describe('a range of versions', () => {
     it(`the ${format} range ${JSON.stringify(range)} is refused`, () => {
       assert.throws(() => parseRange(range, grammarOf(format)), { kind: 'invalid' })
     })
+})
+
+it("a block's pattern names a version with fewer zeros only where the ecosystem takes it for the same", () => {
+  const blocked = (format: string) =>
+    ['1', '1.0', '1.0rc1', '1.0.3', '1.1'].filter(parseBlockedRange('1.0.*', grammarOf(format)))
+  assert.deepEqual(blocked('pypi'), ['1', '1.0', '1.0rc1', '1.0.3'])
+  assert.deepEqual(blocked('debian'), ['1.0.3'])
 })
 
 it('a licence rule matches unless the user can choose another licence', () => {
