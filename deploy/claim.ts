@@ -2,12 +2,14 @@
  * Claims a data directory for a primary or a node: only one process may use it at a time, and its data must be of this version.
  *
  *     <data>/lock/        the lock that the kernel holds for the process (folder-lock.ts)
+ *     <data>/store/lock/  the same for a store on another disk, which a copy of the data folder would share
  *     <data>.pid          id of the running process (a killed process leaves the file; the next start notices that it is stale)
  *     <data>/version      owner and layout of the data: 'cairn primary 1', or 'cairn restore 1' while a backup is restored
  */
 import { existsSync } from 'node:fs'
-import { access, constants, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { access, constants, lstat, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { ownerOf as ownerOfPostgres, readPostmaster } from '../primary/database/postgres/postmaster.js'
 import { commandLine, isAlive } from '../primary/database/postgres/process.js'
 import { RegistryError } from '../protocol/errors.js'
 import type { PrimarySettings } from '../protocol/settings.js'
@@ -27,6 +29,8 @@ const PROGRAM = /\bcairn(\.js)?\b|\bstart\.mjs\b/
 const LOCK_FOLDER = 'lock'
 /** Files that systems create in an empty volume, and those that come before the file `version`. */
 const IGNORED = ['lost+found', '.DS_Store', 'version.new', LOCK_FOLDER]
+/** Every running primary and node has this LevelDB open: also one of an earlier version, and one whose folder `lock` was removed. */
+const CATALOGUE = 'catalogue'
 const IN_USE = 'data_in_use'
 
 /** Throws `unavailable` if another process uses the data, `invalid` if this program cannot use it. */
@@ -44,12 +48,24 @@ export async function claimUnlessRunning({
   databaseUrl,
 }: Pick<PrimarySettings, 'data' | 'databaseUrl'>): Promise<Claim | undefined> {
   if ((await runningOn(data)) !== undefined) return undefined
-  return await claim(data, 'primary').catch((error: unknown) => {
+  return await claim(data, 'primary').catch(async (error: unknown) => {
     if (!(error instanceof RegistryError && error.code === IN_USE)) throw error
-    if (databaseUrl !== undefined) return undefined
+    if (databaseUrl !== undefined || (await seesPostgres(join(data, 'postgres', 'data')))) return undefined
     // An embedded Postgres that cannot be seen from here would be started a second time.
     throw inUse(`Cairn runs on ${data} in another container, with its embedded Postgres; run this command there`)
   })
+}
+
+async function seesPostgres(folder: string): Promise<boolean> {
+  const postmaster = await readPostmaster(folder)
+  return postmaster !== undefined && (await ownerOfPostgres(postmaster, folder)) === 'ours'
+}
+
+/** Whether the folder `store` is a link, or another disk is mounted there. */
+async function hasStoreElsewhere(data: string): Promise<boolean> {
+  const store = join(data, 'store')
+  const found = await stat(store).catch(() => undefined)
+  return found !== undefined && (found.dev !== (await stat(data)).dev || (await lstat(store)).isSymbolicLink())
 }
 
 /** `refuse` throws for data that cannot be used. Nothing is written into such a folder, nor before the lock is taken. */
@@ -64,14 +80,16 @@ async function claimData(
   }
   try {
     await mkdir(data, { recursive: true, mode: 0o700 })
-    // Earlier versions take no lock, and are known only by their process id.
     await refuseRunning(data)
     refuse(await ownerOf(data))
     // Commands that claim nothing do not load LevelDB.
-    const { lockFolder } = await import('./folder-lock.js')
-    const lock = await lockFolder(data, LOCK_FOLDER)
-    if (!lock) throw inUse(`Cairn runs on ${data} already, perhaps in another container; end that first`)
-    undo.push(lock.release)
+    const { isLevelOpen, lockFolder } = await import('./folder-lock.js')
+    for (const folder of (await hasStoreElsewhere(data)) ? [data, join(data, 'store')] : [data]) {
+      const lock = await lockFolder(folder, LOCK_FOLDER)
+      if (!lock) throw inUseElsewhere(folder)
+      undo.push(lock.release)
+    }
+    if (await isLevelOpen(join(data, CATALOGUE))) throw inUseElsewhere(data)
     await writePid(pidFileOf(data), data)
     undo.push(() => rm(pidFileOf(data), { force: true }))
     const owner = await ownerOf(data)
@@ -224,6 +242,10 @@ async function writeOwner(data: string, owner: string): Promise<void> {
 
 function unavailable(sentence: string, cause: unknown): RegistryError {
   return new RegistryError('unavailable', sentence, { cause })
+}
+
+function inUseElsewhere(folder: string): RegistryError {
+  return inUse(`Cairn runs on ${folder} already, perhaps in another container; end that first`)
 }
 
 function inUse(sentence: string): RegistryError {

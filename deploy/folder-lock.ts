@@ -2,6 +2,7 @@
  * An exclusive lock on a data folder. The kernel holds it, so it counts in every container that has the folder, and ends with its process,
  * also after `kill -9`. Node cannot lock files, so the lock is that of an empty LevelDB in `<data>/lock`.
  */
+import { existsSync } from 'node:fs'
 import { lchown, mkdir, readdir, realpath, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -39,6 +40,22 @@ export async function lockFolder(data: string, name: string): Promise<FolderLock
   } finally {
     if (!lock) held.delete(folder)
   }
+}
+
+/** Whether a running process has the LevelDB in a folder open. Its contents are not read. */
+export async function isLevelOpen(folder: string): Promise<boolean> {
+  if (!existsSync(join(folder, LOCKED_FILE))) return false
+  // With these options, opening fails right after it has taken the lock.
+  const level = new Level(folder, { createIfMissing: false, errorIfExists: true })
+  return await level.open().then(
+    () => level.close().then(() => false),
+    (error: Error) => isLockedByOther(error.cause ?? error),
+  )
+}
+
+function isLockedByOther(error: unknown): boolean {
+  const { code, message = '' } = error as Partial<NodeJS.ErrnoException>
+  return code === 'LEVEL_LOCKED' && /temporarily unavailable|already held|another process/.test(message)
 }
 
 async function openLevel(folder: string): Promise<FolderLock | undefined> {

@@ -1,6 +1,7 @@
 /** What every place for backups does. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
+import { hostname } from 'node:os'
 import { after, before, it } from 'node:test'
 import type { VaultFiles } from '../../primary/backups/place/files.js'
 import { withVaultLock } from '../../primary/backups/place/lock.js'
@@ -71,6 +72,17 @@ export function vaultFilesContract(open: () => Promise<VaultFiles>): void {
         { code: 'backups_in_use' },
       )
     })
+  })
+
+  it('keeps the lock of a process that cannot be seen from here, although its container has the same host name', async () => {
+    const lock = `locks/write-0123456789ab-2147483646-${hostname().replace(/[^\w.]/g, '_')}`
+    await files.write(lock, singleChunk(new Uint8Array(0)))
+    await files.settle()
+    await assert.rejects(
+      withVaultLock(files, 'prune', async () => undefined),
+      { code: 'backups_in_use' },
+    )
+    await files.delete(lock)
   })
 
   it('can be read where nothing can be written', async () => {

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, it } from 'node:test'
+import { Level } from 'level'
 import { claim, claimForRestore, claimUnlessRunning, pidFileOf, runningOn } from '../../deploy/claim.js'
 import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
 
@@ -77,6 +78,32 @@ it('data that a process in another container uses cannot be claimed until that p
   other.kill('SIGKILL')
   await once(other, 'exit')
   await (await claim(data, 'primary')).release()
+})
+
+it('data cannot be claimed while a part that has no lock, such as one of an earlier version, has its catalogue open', async () => {
+  const data = join(dir, 'primary')
+  await (await claim(data, 'primary')).release()
+  const catalogue = new Level(join(data, 'catalogue'))
+  await catalogue.put('kept', 'value')
+  await assert.rejects(claim(data, 'primary'), refused('unavailable', /already/))
+  await catalogue.close()
+  await (await claim(data, 'primary')).release()
+  await catalogue.open()
+  assert.equal(await catalogue.get('kept'), 'value')
+  await catalogue.close()
+})
+
+it('two data folders whose stores lead to the same folder cannot be claimed together', async () => {
+  const [original, copy] = [join(dir, 'original'), join(dir, 'copy')]
+  await mkdir(join(dir, 'disk'))
+  for (const data of [original, copy]) {
+    await (await claim(data, 'primary')).release()
+    await symlink(join(dir, 'disk'), join(data, 'store'))
+  }
+  const claimed = await claim(original, 'primary')
+  await assert.rejects(claim(copy, 'primary'), refused('unavailable', /store already/))
+  await claimed.release()
+  await (await claim(copy, 'primary')).release()
 })
 
 it('damaged files of the lock do not keep a part from starting', async () => {

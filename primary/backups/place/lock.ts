@@ -3,6 +3,7 @@
  * that is not renewed does not count any more. All times are those of the place, so clocks need not agree.
  */
 import { randomBytes } from 'node:crypto'
+import { readlink } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { RegistryError } from '../../../protocol/errors.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
@@ -25,7 +26,7 @@ export async function withVaultLock<T>(
   use: VaultUse,
   work: (check: () => void) => Promise<T>,
 ): Promise<T> {
-  const host = hostname().replace(/[^\w.]/g, '_')
+  const host = await hostOfProcess()
   const own = `${LOCKS}/${use}-${randomBytes(6).toString('hex')}-${process.pid}-${host}`
   const renew = async () => {
     await files.write(own, singleChunk(new Uint8Array(0)))
@@ -63,6 +64,12 @@ export async function withVaultLock<T>(
   } finally {
     await files.delete(own).catch(() => undefined)
   }
+}
+
+/** Containers may share a host name, yet cannot see each other's processes, so the name includes the namespace of process ids. */
+async function hostOfProcess(): Promise<string> {
+  const namespace = (await readlink('/proc/self/ns/pid').catch(() => '')).replace(/\D/g, '')
+  return `${hostname().replace(/[^\w.]/g, '_')}${namespace && `_ns${namespace}`}`
 }
 
 async function refuseOthers(files: VaultFiles, use: VaultUse, own: string, host: string): Promise<void> {
