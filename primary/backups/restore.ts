@@ -35,7 +35,7 @@ import { copyBlobs, missingIn } from './restored/blobs.js'
 import { beginEpoch, sharedLength } from './restored/epoch.js'
 import { logPoint, type RestoreTarget } from './restored/log-point.js'
 import { fillRestoredSchema, keepPlace, RESTORED, rewind, switchTables, withRestoredSchema } from './restored/schema.js'
-import { silenceTrialCopy } from './restored/trial.js'
+import { refuseSharedBucket, silenceTrialCopy } from './restored/trial.js'
 import { keyName, type Vault, type VaultBackup } from './vault.js'
 
 export interface VaultRestoreOptions {
@@ -163,6 +163,7 @@ async function replace(
     onProgress(`The tables of ${manifest.at} are there, with ${changes} changes`)
 
     if (manifest.without.includes('blobs')) await keepPlace(pool, declared)
+    if (options.isTrial) await refuseSharedBucket(settings, pool, fleet)
     const parts = { fleet, pool, log, repair: async () => undefined, sync: groupedSync(settings.data) }
     const { blobs, places } = await openContent(settings, parts)
     try {

@@ -1,18 +1,23 @@
 /** The place where a primary keeps its files, a disk or a bucket, the job that moves them to another, and the alarm for damage. */
 
+import { join } from 'node:path'
 import { errorFields } from '../../../protocol/observe/log.js'
 import { readiness } from '../../database/postgres/readiness.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../open.js'
+import { RENEW_USE_MS } from '../s3/sole-use.js'
 import { checkContent, checkUnopenedBucket, hasFoundLosses } from './checks.js'
+import { LossFile } from './loss-file.js'
 import { LostBlobs } from './lost-blobs.js'
 import { moveJob } from './move-job.js'
 import { DISK, readPlace } from './place.js'
 
 const DAMAGED = 'Stored files are damaged or missing; `cairn doctor` says more'
+const KEEP_LOSSES_MS = 5_000
 
-async function open({ storage, jobs, declared, log }: ProcessParts & { storage: PrimaryStorage; jobs: Jobs }) {
+async function open(parts: ProcessParts & { storage: PrimaryStorage; jobs: Jobs }) {
+  const { settings, storage, jobs, declared, log, life } = parts
   const { pool, state: metadata, pieceRequests } = storage
   const { blobs, places, alarm } = storage.content
   jobs.define(moveJob(storage, declared))
@@ -21,7 +26,13 @@ async function open({ storage, jobs, declared, log }: ProcessParts & { storage: 
     recover: (stored, scope) => lost.recover(stored, scope),
     onWritten: (digest) => alarm.forget(digest),
   })
-  if (((await readPlace(pool))?.url ?? DISK) === DISK)
+  const place = async (): Promise<string> => (await readPlace(pool))?.url ?? DISK
+  life.regularly(async () => places.renewUse(await place()), RENEW_USE_MS, 'the use of the bucket was not noted in it')
+  const file = new LossFile(join(settings.data, 'lost-blobs'))
+  await lost.recall(await file.read())
+  life.onClose(() => file.write(alarm.lost).catch(() => undefined))
+  life.regularly(() => file.write(alarm.lost), KEEP_LOSSES_MS, 'the list of lost files was not saved')
+  if ((await place()) === DISK)
     await lost.sample().catch((error: unknown) => log.warn(errorFields(error), 'the stored files were not sampled'))
   return { contentProblem: readiness(() => blobs.probe(), 'The bucket with the files does not answer') }
 }

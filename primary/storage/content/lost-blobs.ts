@@ -10,16 +10,23 @@ import { type PieceRequests, piecesFromNodes } from './piece-requests.js'
 import { REPAIR_MS } from './places.js'
 import { publishedAmong } from './published-files.js'
 import { recordedBlobs } from './recorded-blobs.js'
+import { isWhole } from './whole.js'
 
 export interface LostBlobsParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'scope' | 'repositories'>
-  blobs: Pick<ContentStore, 'has' | 'write'>
+  metadata: Pick<Metadata, 'scope' | 'repositories' | 'accessAll'>
+  blobs: Pick<ContentStore, 'has' | 'write' | 'unverified'>
   pieceRequests: Pick<PieceRequests, 'fetch'>
   onDamage: (damage: BlobDamage) => void
 }
 
 const SAMPLE = 200
+/** The newest files of local repositories, among a limited number of all files. */
+const NEWEST = `select digest from (
+                  select digest, scope, until from record where kind = 'file' order by since desc limit ${SAMPLE * 50}) as newest
+                where until is null and scope = any($1) limit ${SAMPLE}`
+/** A start reads at most this much to find out whether lost blobs are back. */
+const RECALLED_BYTES = 64 * 1024 * 1024
 
 export class LostBlobs {
   readonly #parts: LostBlobsParts
@@ -38,15 +45,33 @@ export class LostBlobs {
     return await running
   }
 
-  /** Looks for some of the recorded blobs. This finds a store that is gone as a whole, with its inventory, or is an old copy. */
+  /** Looks for some recorded blobs and for the newest. This finds a store that is gone with its inventory, or is an old copy. */
   async sample(): Promise<void> {
+    const { pool, metadata, blobs } = this.#parts
+    const sought = new Set<Digest>()
+    for await (const { stored } of recordedBlobs(pool, '')) if (sought.add(stored.digest).size === SAMPLE) break
+    const local = metadata.repositories().flatMap(({ type, scope }) => (type === 'local' ? scope : []))
+    for (const { digest } of (await pool.query<{ digest: Digest }>(NEWEST, [local])).rows) sought.add(digest)
     const absent: Digest[] = []
-    let left = SAMPLE
-    for await (const { stored } of recordedBlobs(this.#parts.pool, '')) {
-      if (!(await this.#parts.blobs.has(stored.digest))) absent.push(stored.digest)
-      if (--left === 0) break
-    }
+    for (const digest of sought) if (!(await blobs.has(digest))) absent.push(digest)
     await this.#reportPublished(absent)
+  }
+
+  /** Reports the blobs that were lost before a restart again, unless they prove to be whole, or are not published any more. */
+  async recall(digests: readonly Digest[]): Promise<void> {
+    const { pool, metadata, blobs, onDamage } = this.#parts
+    const sizes = new Map((await publishedAmong(pool, metadata, digests)).map(({ digest, size }) => [digest, size]))
+    let leftBytes = RECALLED_BYTES
+    const giveUp = (): false => {
+      leftBytes = -1
+      return false
+    }
+    for (const [digest, size] of sizes) {
+      const isRead = size <= leftBytes
+      if (isRead) leftBytes -= size
+      if (!(isRead && (await isWhole(blobs, digest).catch(giveUp))))
+        onDamage({ digest, leaf: undefined, healed: false })
+    }
   }
 
   async #fetch(stored: StoredBlob, scope: string): Promise<boolean> {

@@ -7,11 +7,11 @@
  * 3. The new place is compared with the records.
  * 4. The database names the new place, and this store uses it.
  */
-import { createHash } from 'node:crypto'
 import { isUnreadable } from '../../../protocol/blobs/descriptor.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
+import { isWhole } from './whole.js'
 
 export interface MoveOptions {
   /** Reads blobs that the new place has already, and replaces damaged ones. */
@@ -228,12 +228,6 @@ async function copy(
     if (isUnreadable(error)) return 'damaged'
     throw error
   }
-}
-
-async function isWhole(store: ContentStore, digest: Digest, signal: AbortSignal): Promise<boolean> {
-  const hash = createHash('sha256')
-  for await (const chunk of store.unverified(digest, signal)) hash.update(chunk)
-  return hash.digest('hex') === digest
 }
 
 async function* taken(digests: Set<Digest>): AsyncGenerator<{ digest: Digest }, void, undefined> {

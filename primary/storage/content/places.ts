@@ -11,6 +11,7 @@ import type { BlobDamage, Repair } from '../../../protocol/blobs/healing.js'
 import { damageSentence } from '../../../protocol/blobs/packs/damage.js'
 import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { Cache } from '../../../protocol/cache/cache.js'
+import { reasonOf } from '../../../protocol/doctor/examine.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Tracing } from '../../../protocol/observe/tracing.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
@@ -18,6 +19,7 @@ import { guard } from '../../network/guard.js'
 import { S3Bucket } from '../s3/bucket.js'
 import { bucketLocation } from '../s3/location.js'
 import { PartFiles } from '../s3/part-files.js'
+import { SoleUse } from '../s3/sole-use.js'
 import { BucketBlobs } from '../s3/store.js'
 import { CHECK_REMEDY, StoreAlarm } from './alarm.js'
 import { DISK } from './place.js'
@@ -42,6 +44,7 @@ export class ContentPlaces {
   readonly #settings: Pick<PrimarySettings, 'data' | 'storage' | 'reverifySeconds'>
   readonly #parts: ContentPlacesParts
   readonly #buckets = new Map<string, Promise<BucketBlobs>>()
+  readonly #uses = new Map<string, SoleUse>()
   #shared: Promise<{ cache: Cache; files: PartFiles }> | undefined
 
   constructor(settings: Pick<PrimarySettings, 'data' | 'storage' | 'reverifySeconds'>, parts: ContentPlacesParts) {
@@ -90,7 +93,14 @@ export class ContentPlaces {
   async claim(url: string): Promise<BucketBlobs> {
     const bucket = await this.#bucket(url)
     await bucket.claim(this.#parts.fleet)
+    await this.renewUse(url)
     return bucket
+  }
+
+  /** Tells other primaries of this registry that an open bucket is in use. */
+  async renewUse(url: string): Promise<void> {
+    const obstacle = await this.#uses.get(url)?.renew().catch(reasonOf)
+    if (obstacle !== undefined) this.#parts.log.warn({ obstacle }, 'garbage is not collected in the bucket')
   }
 
   #bucket(url: string): Promise<BucketBlobs> {
@@ -103,12 +113,14 @@ export class ContentPlaces {
   }
 
   async #openBucket(url: string): Promise<BucketBlobs> {
-    const { pool, repair, log, tracing } = this.#parts
+    const { fleet, pool, repair, log, tracing } = this.#parts
     const bucket = await S3Bucket.open({
       location: bucketLocation(url),
       guard: guard(this.#settings.storage.allow),
       tracing,
     })
+    const use = new SoleUse({ bucket, pool, fleet, nowMs: Date.now })
+    this.#uses.set(url, use)
     this.#shared ??= this.#openShared()
     return new BucketBlobs({
       ...(await this.#shared),
@@ -117,6 +129,7 @@ export class ContentPlaces {
       repair,
       repairTimeoutMs: REPAIR_MS,
       redirects: this.#settings.storage.redirects,
+      beforeDeleting: () => use.demand(),
       onDamage: (damage) => this.noteDamage(damage),
       onFault: (error) => log.warn(errorFields(error), 'the cache for files of the bucket failed'),
     })

@@ -6,6 +6,7 @@
  *     blobs/ab/ab12…-<object>.tree    leaf hashes of a blob whose bytes are in parts/
  *     parts/4f/4f56….0, .1, …         its bytes, written before the digest was known
  *     owner                           the registry that the bucket belongs to
+ *     user                            the database that may delete from it (sole-use.ts)
  */
 import { randomBytes } from 'node:crypto'
 import { isDigest } from '../../../protocol/blobs/layout.js'
@@ -15,6 +16,7 @@ export const BLOBS = 'blobs/'
 export const PARTS = 'parts/'
 /** Names the fleet whose files these are. */
 export const OWNER = 'owner'
+export const USER = 'user'
 
 /** A blob as it lies in the bucket. */
 export interface PlacedBlob {

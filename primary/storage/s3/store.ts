@@ -36,6 +36,8 @@ export interface BucketBlobsOptions {
   repairTimeoutMs?: number
   /** Clients get large files that are not in the cache from the bucket, by signed URLs. */
   redirects?: boolean
+  /** Awaited before blobs are deleted, and throws if they may not be. Default: they always may. */
+  beforeDeleting?: () => Promise<void>
   onDamage?: (damage: BlobDamage) => void
   /** Receives errors of background work. */
   onFault?: (error: unknown) => void
@@ -56,6 +58,7 @@ export class BucketBlobs implements ContentStore {
   readonly #uploads: BucketUploads
   readonly #running = new RunningWork()
   readonly #nowMs: () => number
+  readonly #beforeDeleting: (() => Promise<void>) | undefined
   #sweptAtMs = Number.NEGATIVE_INFINITY
 
   constructor(options: BucketBlobsOptions) {
@@ -64,6 +67,7 @@ export class BucketBlobs implements ContentStore {
     this.#bucket = bucket
     this.#cache = cache
     this.#nowMs = nowMs
+    this.#beforeDeleting = options.beforeDeleting
     this.#files = files
     this.#table = new BlobTable(pool, bucket.name)
     this.#places = new BlobPlaces({ bucket, table: this.#table, nowMs, onDamage })
@@ -105,6 +109,7 @@ export class BucketBlobs implements ContentStore {
 
   /** Must be called before bytes are moved here: somebody may have changed the bucket since it was last used. */
   async renew(): Promise<void> {
+    await this.#beforeDeleting?.()
     await this.#running.run(() => this.#places.renew())
   }
 
@@ -173,6 +178,7 @@ export class BucketBlobs implements ContentStore {
 
   async delete(digest: Digest, writtenBeforeMs?: number): Promise<boolean> {
     return this.#running.run(async () => {
+      await this.#beforeDeleting?.()
       // The row goes first, so that a writer of the same bytes either keeps it or writes objects of its own.
       const placed = await this.#table.delete({ digest }, writtenBeforeMs)
       if (!placed) return false
@@ -184,6 +190,7 @@ export class BucketBlobs implements ContentStore {
 
   /** Once a day, this also searches the bucket for what crashes left behind. */
   async expireUploads(beforeMs: number): Promise<number> {
+    await this.#beforeDeleting?.()
     const expired = await this.#uploads.expire(beforeMs)
     if (this.#nowMs() - this.#sweptAtMs < SWEEP_MS) return expired
     await this.#places.sweep(beforeMs)
