@@ -23,6 +23,7 @@ type VerifyFlags = Flags & Pick<RestoreFlags, 'backupId' | 'recoveryKeyFile'>
 
 const UNNAMED_GAPS =
   'An earlier version has left blobs out without recording which. The next backup looks at all of them again.'
+const REWRITING = '`cairn backup create --full` writes again what the primary still has.'
 const PLACE = 'folder with backups; default: CAIRN_BACKUP, or the place that was saved in the console'
 
 /** `ended`: called with an exit code if some blobs could not be backed up or restored. */
@@ -93,6 +94,8 @@ async function create(
 ): Promise<void> {
   const { addBackup, demandPrimary } = await import('../../primary/backups/create.js')
   const { withDatabase } = await import('../../primary/backups/database.js')
+  const { discardDamaged } = await import('../../primary/backups/discard.js')
+  const { verifyBackup } = await import('../../primary/backups/verify.js')
   const { ownKey } = await import('../../primary/backups/contents/folder-key.js')
   const { DECLARED } = await import('../../primary/features.js')
   const { pruneVault } = await import('../../primary/backups/prune.js')
@@ -104,6 +107,7 @@ async function create(
     await withBackups(settings, async (vault, { keep }) => {
       const own = isOwn ? await ownKey(vault) : undefined
       const { keys, blobs: hasBlobs } = flags
+      if (flags.full) await discardDamaged(vault, (one) => verifyBackup(vault, one, { onProgress: () => undefined }))
       const made = await withDatabase(settings, (database) =>
         addBackup(vault, {
           declared: DECLARED,
@@ -210,6 +214,7 @@ async function verify(
         report.damaged.length === 0
           ? `The backup ${report.backup} is ${state}: ${report.files} files, ${changes} changes, ${count ?? 'no'} blobs`
           : `Missing or damaged in the backup ${report.backup}:\n${report.damaged.join('\n')}`,
+        ...(report.damaged.length > 0 ? [REWRITING] : []),
         ...(isUnclear ? [UNNAMED_GAPS] : leftOut > lostCount ? [leftOutSentence(leftOut - lostCount)] : []),
         ...(lost.length > 0
           ? ['It lacks files that the primary had lost; `cairn backup create` names them. Their digests:']

@@ -10,6 +10,7 @@ import { jobKind, type RunningJob } from '../jobs/job.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import { lostIn } from './contents/manifest.js'
+import { discardDamaged } from './discard.js'
 import { inThread, type VaultTask } from './in-thread.js'
 import { openPlace } from './settings/open-place.js'
 import { timeOf, type Vault, type VaultBackup } from './vault.js'
@@ -185,6 +186,7 @@ export function defineVaultJobs(
       schedule: { everySeconds: DAY_S, atMinute: AT_MINUTE, firstSeconds: FIRST_S },
       run: ({ full }, job) =>
         watch.use(async (vault, { keep }) => {
+          if (full) await discardDamaged(vault, ({ id }) => run(vault, { kind: 'verify', backup: id }, job))
           const task: VaultTask = {
             kind: 'add',
             settings: { data: settings.data, storage: { allow: settings.storage.allow } },
@@ -244,7 +246,7 @@ export function defineVaultJobs(
           if (damaged.length === 0) return { ...report }
           throw new RegistryError(
             'corrupt',
-            `${damaged.length} files of the backup ${id} are missing or damaged; the log of the job names them`,
+            `${damaged.length} files of the backup ${id} are missing or damaged; the log of the job names them. A full backup writes them again`,
           )
         }),
     }),

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../../deploy/root.js'
 import { pruneVault } from '../../../primary/backups/prune.js'
-import { manifestPath, Vault } from '../../../primary/backups/vault.js'
+import { listPath, manifestPath, rowsPath, Vault } from '../../../primary/backups/vault.js'
 import { DECLARED } from '../../../primary/features.js'
 import { openStorage, type PrimaryStorage } from '../../../primary/storage/open.js'
 import { logger } from '../../../protocol/observe/log.js'
@@ -168,6 +168,18 @@ describe('a restore in place', () => {
       await copy.pool.query(`select name from webhook where is_enabled union all select id from subscription
       union all select name from plugin where record::json ->> 'isEnabled' = 'true'`)
     assert.deepEqual(rows, [{ name: 'judges' }])
+  })
+
+  it('a full backup replaces the damaged files that it would share with earlier ones', async () => {
+    const vault = await Vault.open(join(dir, 'place'), [])
+    assert.equal((await run('create', '--full')).code, 0)
+    const { key, keys, blobs } = (await vault.choose(undefined)).manifest
+    for (const path of [rowsPath(key, keys), listPath(blobs.lists[0] ?? assert.fail())]) {
+      await truncate(join(dir, 'place', path), 10)
+      assert.equal((await run('verify')).code, 7)
+      assert.equal((await run('create', '--full')).code, 0)
+      assert.equal((await run('verify')).code, 0)
+    }
   })
 
   it('a restore in place does not begin if the present state cannot be backed up, unless told to discard it', async () => {
