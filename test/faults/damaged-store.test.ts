@@ -1,7 +1,7 @@
 /** A primary whose packs are cut or gone says so, repairs them from nodes and backups, and calls no backup whole that lacks their files. */
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { readdir, rename, rm, stat, truncate } from 'node:fs/promises'
+import { cp, readdir, rename, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { PACKED_BYTES } from '../../protocol/blobs/layout.js'
@@ -9,7 +9,7 @@ import { isPackName } from '../../protocol/blobs/packs/pack.js'
 import { cairn } from '../deploy/scripted.js'
 import { sha256 } from '../support/book.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
-import { isStored, loseBlob } from '../support/stored-blobs.js'
+import { damageBlob, isStored, loseBlob } from '../support/stored-blobs.js'
 
 interface EndedJob {
   state: string
@@ -196,6 +196,34 @@ describe('a primary with a damaged store', () => {
     await assertMissed(bodyOf('approved'), 'held', 'tool')
   })
 
+  it('fails a backup and a check that lack an uploaded list of advisories', async () => {
+    const affected = [{ package: { ecosystem: 'npm', name: 'evil' }, versions: ['1.0.0'] }]
+    const advisory = { id: 'MAL-2026-1', modified: '2026-01-01T00:00:00Z', affected }
+    await writeFile(join(fleet.dir, 'malware.json'), JSON.stringify(advisory))
+    // The list is alone in a new pack.
+    await restart()
+    assert.equal((await run('advisory', 'import', 'malware.json')).code, 0)
+    const pack = join(store, 'packs', await newestPack())
+    await restart(() => rename(pack, `${store}.pack`))
+    assert.match(String((await runJob('backup')).error), /had lost: \(advisories\)\/files\./)
+    const { code, out } = await run('storage', 'check')
+    assert.match(out, /the advisories of the source files .* is missing; no node/)
+    assert.equal(code, 7)
+    await restart(() => rename(`${store}.pack`, pack))
+    assert.deepEqual([(await runJob('storage-check')).error, (await runJob('backup')).error], [null, null])
+  })
+
+  it('keeps the alarm that a reader has raised over a restart, until the file is whole again', async () => {
+    await send('PUT', 'flipped')
+    const flipBack = await damageBlob(store, sha256(bodyOf('flipped')))
+    await restart()
+    assert.deepEqual([await isAlarmed(), await isServed('flipped'), await isAlarmed()], [false, false, true])
+    await restart()
+    assert.equal(await isAlarmed(), true)
+    await restart(flipBack)
+    assert.deepEqual([await isAlarmed(), (await runJob('backup')).error], [false, null])
+  })
+
   it('notices a store that is gone as a whole, and backs up every file that it had to leave out', async () => {
     const paths = Array.from({ length: 1010 }, (_, number) => `many/${number}`)
     for (let at = 0; at < paths.length; at += 50)
@@ -207,5 +235,15 @@ describe('a primary with a damaged store', () => {
     const { error, result } = await runJob('backup')
     assert.deepEqual([error, result?.absent], [null, 0])
     assert.ok((result?.added ?? 0) >= paths.length)
+  })
+
+  it('notices at the start that its store is an old copy, which lacks only the newest of many files', async () => {
+    // This digest comes after those of the sample.
+    const path = Array.from({ length: 100 }, (_, number) => `new-${number}`).find((one) => sha256(bodyOf(one)) > 'e')
+    await restart(() => cp(store, `${store}.old`, { recursive: true }))
+    assert.equal(await isAlarmed(), false)
+    await send('PUT', path ?? assert.fail())
+    await restart(() => rm(store, { recursive: true }).then(() => rename(`${store}.old`, store)))
+    assert.equal(await isAlarmed(), true)
   })
 })

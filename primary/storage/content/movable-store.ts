@@ -14,8 +14,6 @@ import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protoc
 import { isWhole } from './whole.js'
 
 export interface MoveOptions {
-  /** Reads blobs that the new place has already, and replaces damaged ones. */
-  verifiesHeld: boolean
   /** Called when the new place has all that it will get. It may throw; otherwise it names the new place in the database. */
   onSwitch: () => Promise<void>
   /** Called after each blob. */
@@ -183,14 +181,15 @@ export class MovableStore implements ContentStore {
     to: ContentStore,
     blobs: AsyncIterable<{ digest: Digest; size?: number }>,
     done: MoveProgress,
-    { verifiesHeld, onProgress, onDamaged, signal }: MoveOptions,
+    { onProgress, onDamaged, signal }: MoveOptions,
   ): Promise<void> {
     const left = blobs[Symbol.asyncIterator]()
     const work = async (): Promise<void> => {
       for (let next = await left.next(); !next.done; next = await left.next()) {
         signal.throwIfAborted()
         const { digest, size = 0 } = next.value
-        if (verifiesHeld && (await to.has(digest)) && !(await isWhole(to, digest, signal))) await to.delete(digest)
+        // What an earlier move left there may have been damaged since.
+        if ((await to.has(digest)) && !(await isWhole(to, digest, signal))) await to.delete(digest)
         const outcome = await copy(from, to, digest, signal)
         if (outcome === 'damaged') onDamaged(digest)
         // A blob that was noted while it was written may have been listed, too.

@@ -12,6 +12,7 @@ import type { PrimaryStorage } from '../open.js'
 import { DISK, isPlace, placeName, readPlace, writePlace } from './place.js'
 import { publishedAmong } from './published-files.js'
 import { recordedBlobs } from './recorded-blobs.js'
+import { isWhole } from './whole.js'
 
 type MoveParts = Pick<PrimaryStorage, 'content' | 'pool' | 'state'>
 
@@ -41,8 +42,6 @@ export function moveJob(storage: MoveParts, declared: DeclaredState): JobKind {
       const target = await places.open(to)
       const total = await countBlobs(pool)
       const { files, copied, bytes } = await blobs.move(target, {
-        // A bucket verifies what it receives, and has just listed what it has.
-        verifiesHeld: to === DISK,
         onSwitch: async () => {
           const lacking = await lackingIn(target, storage, declared, job)
           for (const name of lacking) job.log(`${name} is missing or damaged, and was not moved`)
@@ -61,21 +60,24 @@ export function moveJob(storage: MoveParts, declared: DeclaredState): JobKind {
 /** The names of the files that must exist and that a store lacks. */
 async function lackingIn(
   target: ContentStore,
-  { pool, state }: MoveParts,
+  { pool, state, content }: MoveParts,
   declared: DeclaredState,
   job: RunningJob,
 ): Promise<string[]> {
+  // The move has verified only the blobs that the old place has, too.
+  const isThere = async (digest: Digest): Promise<boolean> =>
+    (await target.has(digest)) && ((await content.blobs.has(digest)) || isWhole(target, digest, job.signal))
   const absent: Digest[] = []
   for await (const { stored } of recordedBlobs(pool, '')) {
     job.signal.throwIfAborted()
-    if (!(await target.has(stored.digest))) absent.push(stored.digest)
+    if (!(await isThere(stored.digest))) absent.push(stored.digest)
   }
   const kept: KeptBlob[] = []
   const others = declared.otherBlobs(pool, state, { onUnreadable: (name) => job.log(`${name} cannot be read`) })
   for (const some of [declared.firstBlobs(state), others])
     for await (const blob of some) {
       job.signal.throwIfAborted()
-      if (await target.has(blob.stored.digest)) continue
+      if (await isThere(blob.stored.digest)) continue
       kept.push(blob)
       absent.push(blob.stored.digest)
     }

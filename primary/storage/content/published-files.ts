@@ -2,6 +2,7 @@
  * Tells which blobs must exist, because nothing can make or fetch them again. Backups, moves and checks of the store all ask here. They are:
  *
  * - the files of local repositories, and those that a quarantined version there needs for its decision;
+ * - the lists of advisories that were uploaded;
  * - everything of a snapshot, except the files that an upstream can send again.
  *
  * The others belong to replaced or removed files, to indexes that the primary builds again, or to upstreams.
@@ -9,13 +10,14 @@
 import type pg from 'pg'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Metadata } from '../../../protocol/ports.js'
+import { FLEET } from '../../../protocol/records/changes.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { type KeptBlob, WHOLE_SNAPSHOT } from '../../database/feature-state.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 
 export interface PublishedFile {
-  /** Key of the repository. */
+  /** Key of the repository, or `(advisories)`. */
   repository: string
   scope: string
   path: string
@@ -68,7 +70,7 @@ export async function placesOf(database: Queryable, digests: readonly Digest[]):
 /** `kept`: blobs that features name (feature-state.ts). They count if they are among `digests`. */
 export async function publishedAmong(
   database: Queryable,
-  metadata: Pick<Metadata, 'scope' | 'repositories'>,
+  metadata: Pick<Metadata, 'scope' | 'repositories' | 'accessAll'>,
   digests: readonly Digest[],
   kept: readonly KeptBlob[] = [],
 ): Promise<PublishedFile[]> {
@@ -94,7 +96,11 @@ export async function publishedAmong(
   )
   for (const { stored, scope, name, package: owner } of [...rows, ...kept])
     if (wanted.has(stored.digest)) add(scope, owner, { path: name, digest: stored.digest, size: stored.size })
-  return [...files.values()]
+  const lists = metadata.accessAll('advisorySource').flatMap(({ id, url, list }) => {
+    if (url !== undefined || !list || !wanted.has(list.blob.digest)) return []
+    return { repository: '(advisories)', scope: FLEET, path: id, digest: list.blob.digest, size: list.blob.size }
+  })
+  return [...files.values(), ...lists]
 }
 
 /** `owner`: the package of a file; undefined for a listing, and for the rows of a snapshot. */

@@ -17,7 +17,7 @@ import { type FilePlace, placesOf, publishedAmong } from './published-files.js'
 
 export interface RepairParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'scope' | 'repositories'>
+  metadata: Pick<Metadata, 'scope' | 'repositories' | 'accessAll'>
   blobs: Pick<ContentStore, 'check' | 'write' | 'packOf'>
   pieceRequests: Pick<PieceRequests, 'fetch' | 'retry' | 'nodes'>
   alarm: StoreAlarm
@@ -74,8 +74,10 @@ export class Repairs {
       const own: NamedPlace[] = places.filter(({ digest }) => digest === blob.stored.digest)
       // Snapshots and reviews hold blobs without a record of a file.
       const isAnotherPlace = this.#exists(blob.scope) && !own.some(({ scope }) => scope === blob.scope)
-      if (isAnotherPlace || own.length === 0) own.push(placeOf(blob))
       const needing = required.filter(({ digest }) => digest === blob.stored.digest)
+      const list = needing.find(({ scope }) => scope === FLEET)
+      if (list) own.push({ scope: FLEET, path: `the advisories of the source ${list.path}` })
+      else if (isAnotherPlace || own.length === 0) own.push(placeOf(blob))
       own.push(...needing.filter(({ scope }) => !own.some((place) => place.scope === scope)))
       const repair = () => this.#repair(blob, own, needing.length > 0)
       return blob.stored.size > PACKED_BYTES ? this.#large.run(repair) : repair()

@@ -19,7 +19,6 @@ contentStoreContract('movable', async () => ({
 
 describe('a content store that moves', () => {
   const options = (changes: Partial<MoveOptions> = {}): MoveOptions => ({
-    verifiesHeld: false,
     onSwitch: async () => undefined,
     onProgress: () => undefined,
     onDamaged: () => assert.fail('nothing is damaged'),
@@ -101,7 +100,7 @@ describe('a content store that moves', () => {
     await to.write(chunked(bodies.get(bad) ?? Buffer.alloc(0)), { limit: LIMIT })
     const unverified = to.unverified.bind(to)
     to.unverified = (digest) => (digest === bad ? chunked(Buffer.from('damaged')) : unverified(digest))
-    const { copied } = await store.move(to, options({ verifiesHeld: true }))
+    const { copied } = await store.move(to, options())
     assert.equal(copied, COUNT)
   })
 
