@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { doctorShape } from '../protocol/api/shapes/doctor.js'
 import { guardList } from '../protocol/api/shapes/protection.js'
+import { affected, imported, osv } from './advisories/osv.js'
 import { StagedFleet } from './releases/staged-fleet.js'
 import { until } from './support/fleet.js'
 import { testDatabase } from './support/postgres.js'
@@ -61,6 +62,13 @@ it('the overview names a node that lacks a new block, rejects the log or is too 
     `${upgrade?.state} ${upgrade?.text}`,
     /^warning Node node-1 runs 0\.1\.0.* cannot enforce blocks of licences/,
   )
+
+  // A single notice covers no repository, and blocks in all of them.
+  await imported(fleet, 'files', osv('MAL-0000-1', affected('npm', 'worm', '', { versions: ['1.0.0'] })))
+  assert.equal(await guardsWithGap('', 'Nodes that are not upgraded'), 'malware,blocks')
+
+  await database.pool.query("update node_status set at = now() + interval '1 year'")
+  assert.equal((await admin.json('node list'))[0].status, 'offline')
 
   await fleet.startNode(0)
   await until(async () => (await guardsWithGap('', '')) === '')

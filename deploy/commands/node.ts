@@ -18,7 +18,8 @@ export const NODE_COLUMNS: Columns = {
   'LAST SEEN': (node) => node.last_heartbeat ?? 'never',
   URL: 'url',
   VERSION: 'version',
-  'CANNOT ENFORCE': ({ cannot_enforce: rules }) => (Array.isArray(rules) && rules.join('; ')) || undefined,
+  // A primary of 0.1.0 does not tell.
+  'CANNOT ENFORCE': ({ cannot_enforce: rules }) => (Array.isArray(rules) ? rules.join('; ') || undefined : 'unknown'),
 }
 
 export function nodeCommand(terminal: Terminal): Command {

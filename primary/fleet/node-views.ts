@@ -88,7 +88,8 @@ export async function readNodeViews(source: NodeViewSource, id?: string): Promis
 function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource): NodeView {
   const record = metadata.access('node', row.id)
   const heartbeat = row.status === null ? undefined : (JSON.parse(row.status) as StoredHeartbeat)
-  const silentMs = row.at === null ? Number.POSITIVE_INFINITY : nowMs - row.at.getTime()
+  // A heartbeat that is dated in the future came while the clock was ahead, and says nothing about the present.
+  const silentMs = row.at === null ? Number.POSITIVE_INFINITY : Math.abs(nowMs - row.at.getTime())
   const online = silentMs < Math.max(ONLINE_MS, 3 * everyMs)
   // A node that reports on time is compared with the log as it was at its last heartbeat, since it gets newer changes within moments.
   const head = (silentMs < 2 * everyMs && heartbeat?.log) || metadata.head

@@ -19,6 +19,9 @@ const APPLIED_BY_NODES: ReadonlySet<GuardRow['guard']> = new Set([
   'reserved_names',
 ])
 
+/** The rows of these guards name only the repositories that a source covers, but an advisory blocks in the others too. */
+const BY_ADVISORIES: ReadonlySet<GuardRow['guard']> = new Set(['malware', 'vulnerabilities'])
+
 export async function withOfflineNodes(
   { nodes }: OfflineNodeParts,
   rows: readonly GuardRow[],
@@ -28,7 +31,7 @@ export async function withOfflineNodes(
   const behind = all.filter((node) => isOfflineAndBehind(node) || rejectsLog(node))
   return rows.map((row) => {
     if (row.state !== 'on' || !APPLIED_BY_NODES.has(row.guard)) return row
-    const keys = new Set(row.repositories)
+    const keys = new Set(BY_ADVISORIES.has(row.guard) ? repositories.map(({ key }) => key) : row.repositories)
     const guarded = repositories.filter(({ key }) => keys.has(key))
     const serving = behind.filter((node) => guarded.some((record) => isWithinLimits(node.repositories, record)))
     const gap = (isNamed: (node: NodeView) => boolean, who: string): GuardRow['gaps'] =>
