@@ -28,6 +28,7 @@ export interface MemberParts {
 /** A node that lacks more changes is not ready. */
 const MAX_LAG = 1000
 const ANSWER_MS = 5_000
+const HOUR_MS = 3_600_000
 /** Docker and Podman use the beginning of a container's id as its host name. */
 const CONTAINER_ID = /^[0-9a-f]{12}:/
 const LOOPBACK = /^(localhost|127\.[\d.]+|\[?::1\]?):/
@@ -73,9 +74,15 @@ function problemOf(node: NodeView, online: number): Diagnosis | undefined {
       heartbeat?.contradiction ? CONTRADICTION : 'Follow the advice in the alarm',
       page,
     )
+  if ((state === 'pending' || state === 'key') && Date.parse(node.createdAt) > Date.now() + HOUR_MS) {
+    const text = `The join token of ${node.name || id} was made while the clock was wrong, and is valid for too long`
+    return warning(text, `Replace it, and run \`cairn node remove ${id}\``, page)
+  }
   if (state === 'offline' && heardAt !== undefined) {
     const remedy = `Run \`cairn doctor\` on its machine, or remove it with \`cairn node remove ${id}\``
-    return warning(`${name} has been offline for ${timeSpan(Date.now() - Date.parse(heardAt))}`, remedy, page)
+    const silentMs = Date.now() - Date.parse(heardAt)
+    const since = silentMs < 0 ? 'since the clock was wrong' : `for ${timeSpan(silentMs)}`
+    return warning(`${name} has been offline ${since}`, remedy, page)
   }
   if (state !== 'online' || !heartbeat) return undefined
   if (heartbeat.refusesWrites)

@@ -93,6 +93,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     traffic,
     lastUses: accounts.lastUses,
     primary,
+    nowMs: clock.nowMs,
     onClock: (node, clockMs) => clock.hear(node, clockMs),
     onAlarm: ({ id, name }, sentence) => {
       log.error({ alarm: true, node: name }, sentence)
@@ -103,7 +104,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   const selfJoined =
     secret === undefined
       ? undefined
-      : await openSelfJoined({ secret, primary, nodes, pool, ledger, metadata: state, nowMs: Date.now }, parts)
+      : await openSelfJoined({ secret, primary, nodes, pool, ledger, metadata: state, nowMs: clock.nowMs }, parts)
   const leases = new Leases({
     metadata: state,
     ledger,

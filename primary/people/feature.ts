@@ -7,6 +7,7 @@ import type { ProcessParts } from '../feature.js'
 import { feature } from '../feature.js'
 import { auditEndpoints } from './accounts/audit.endpoints.js'
 import { authEndpoints } from './accounts/auth.endpoints.js'
+import { sweepAtClockCorrections } from './accounts/clock-correction.js'
 import { expiringEndpoints } from './accounts/expiring.endpoints.js'
 import { ExpiringCredentials } from './accounts/expiring.js'
 import { grantEndpoints } from './accounts/grants.endpoints.js'
@@ -28,6 +29,7 @@ const OF_USER = { is: 'carried', parcel: 'user', by: 'user_name', user: 'deleted
 export const peopleFeature = feature({
   open: async (parts: ProcessParts & AccessControlParts) => {
     const access = await openAccessControl(parts.settings, parts)
+    await sweepAtClockCorrections(access.accounts, parts)
     return { access, ...access, projects: access.accounts.projects, expiring: watchExpiring(parts, access) }
   },
   endpoints: [

@@ -37,6 +37,8 @@ export interface SignedUse {
 
 /** A download follows its document at once. Clients ask for the URLs of all uploads first, and then send one large file after another. */
 const LIFETIME_MS = { GET: 15 * 60_000, PUT: 12 * 3_600_000 }
+/** A URL with more time left was signed while the clock was ahead. */
+const MOST_LEFT_MS = 2 * LIFETIME_MS.PUT
 const PARAMETER = 'cairn-signature'
 
 const claimsSchema = z.object({
@@ -114,7 +116,8 @@ export class SignedUrls {
 
   #holderOf(claims: UrlClaims): Principal {
     const nowMs = this.#keys.nowMs()
-    if (nowMs >= claims.untilMs) throw endedError('This signed URL has expired')
+    const leftMs = claims.untilMs - nowMs
+    if (leftMs <= 0 || leftMs > MOST_LEFT_MS) throw endedError('This signed URL has expired')
     const user = this.#metadata.access('user', claims.user)
     const token = claims.token === undefined ? undefined : this.#metadata.access('token', claims.token)
     const isTokenValid = token?.user === claims.user && (!token.expiresAt || nowMs < Date.parse(token.expiresAt))

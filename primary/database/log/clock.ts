@@ -63,6 +63,8 @@ export class PrimaryClock {
   /** By the steady clock. */
   #leaptAtMs = 0
   #skipped = NONE
+  /** The leap was found at the start and no node contradicts it, so the time before it may be the wrong one. */
+  #isPastDoubted = false
 
   constructor(machine = MACHINE) {
     this.#machine = machine
@@ -80,6 +82,7 @@ export class PrimaryClock {
     this.#leapMs = 0
     if (offMs > CLOCK_TOLERANCE_MS) this.#skip(offMs, offMs > DAY_MS ? DAY_MS : 0)
     else this.#leap(offMs)
+    this.#isPastDoubted = this.#leapMs < 0
   }
 
   /** Resolves when everything is written. */
@@ -90,8 +93,8 @@ export class PrimaryClock {
   /** The time that is signed, and that dates changes. */
   readonly dateMs = (): number => this.#wallMs() - this.#leapMs
 
-  /** The time by which things expire and grow old. While two times are possible, it is the earlier one. */
-  readonly nowMs = (): number => this.#wallMs() - Math.max(0, this.#leapMs)
+  /** The time by which things expire and grow old. It is `dateMs`, unless that may come from an earlier run whose clock was ahead. */
+  readonly nowMs = (): number => this.#wallMs() - (this.#isPastDoubted ? 0 : this.#leapMs)
 
   /** How far the machine's clock has leapt without being accepted; negative if it went back. */
   get leapMs(): number {
@@ -127,6 +130,7 @@ export class PrimaryClock {
     const heardMs = this.#machine.steadyMs()
     this.#reports.set(node, { offsetMs: clockMs - heardMs, heardMs })
     if (this.#leapMs !== 0) this.#look()
+    if (this.#isPastDoubted && this.#votesFor(this.#leapMs) < 0) this.#isPastDoubted = false
   }
 
   /** An administrator says that the machine's clock is right. */
@@ -153,6 +157,7 @@ export class PrimaryClock {
   #leap(leapMs: number): void {
     this.#leapMs = Math.abs(leapMs) > CLOCK_TOLERANCE_MS ? leapMs : 0
     this.#leaptAtMs = this.#seen.steadyMs
+    this.#isPastDoubted = false
     if (this.#leapMs === 0) return
     if (this.#takesBackSkipped()) this.#accept()
     else this.#resumption?.onLeap(leapMs)

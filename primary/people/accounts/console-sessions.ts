@@ -18,6 +18,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
 import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import { CLOCK_TOLERANCE_MS } from '../../database/log/clock.js'
 
 export interface ConsoleSessionsOptions {
   pool: Pick<pg.Pool, 'query'>
@@ -229,10 +230,12 @@ export class ConsoleSessions {
     })
   }
 
+  /** Removes expired sessions, and those that were used while the clock was ahead, which would not expire in time. */
   async sweep(): Promise<void> {
+    const future = new Date(this.#options.nowMs() + CLOCK_TOLERANCE_MS).toISOString()
     await this.#options.pool.query(
-      'delete from console_session where created_at <= $1 or seen_at <= $2',
-      this.#limits(),
+      'delete from console_session where created_at <= $1 or seen_at <= $2 or seen_at > $3',
+      [...this.#limits(), future],
     )
   }
 

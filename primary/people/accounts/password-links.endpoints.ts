@@ -4,6 +4,7 @@ import { PASSWORD_LINK } from '../../../admin/password-link.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { API } from '../../../protocol/api/reads.js'
 import type { PrimaryAccounts } from './accounts.js'
+import { LONGEST_LINK_DAYS } from './password-links.js'
 
 const link = z.object({ username: z.string(), email: z.string(), url: z.string(), expires_at: z.string() })
 
@@ -22,7 +23,7 @@ export function passwordLinkEndpoints({ accounts }: { accounts: PrimaryAccounts 
           .max(63)
           .optional()
           .meta({ description: 'Default: all imported people without a password' }),
-        days: z.int().min(1).max(30).default(7),
+        days: z.int().min(1).max(LONGEST_LINK_DAYS).default(7),
       }),
       reply: z.object({ items: z.array(link) }),
       handle: async ({ body: { username, days }, request, note }) => {

@@ -20,6 +20,8 @@ export interface PasswordLink {
   expiresAt: string
 }
 
+export const LONGEST_LINK_DAYS = 30
+
 export class PasswordLinks {
   readonly #directory: Directory
   readonly #users: Users
@@ -57,7 +59,9 @@ export class PasswordLinks {
   async userOf(ticket: string): Promise<string> {
     const [name = '', until] = ticket.split('~')
     const user = this.#directory.user(name)
-    if (user && !user.disabled && this.#nowMs() < Number(until)) {
+    const leftMs = Number(until) - this.#nowMs()
+    // A link with more time left than any can have was made while the clock was ahead.
+    if (user && !user.disabled && leftMs > 0 && leftMs < (LONGEST_LINK_DAYS + 1) * DAY_MS) {
       const [expected, given] = [Buffer.from(await this.#ticket(user, Number(until))), Buffer.from(ticket)]
       if (isSameSecret(expected, given)) return name
     }

@@ -10,6 +10,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { TokenRecord, UserRecord } from '../../../protocol/records/people.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import { CLOCK_TOLERANCE_MS } from '../../database/log/clock.js'
 import { type Directory, dropToken } from './directory.js'
 
 export interface Session {
@@ -87,13 +88,14 @@ export class Sessions {
       .map((token) => dropToken(token.id))
   }
 
-  /** Removes expired sessions. Returns the number of access tokens removed. */
+  /** Removes expired sessions, and those that began while the clock was ahead. Returns the number of access tokens removed. */
   async sweep(): Promise<number> {
     const now = new Date(this.#nowMs()).toISOString()
-    await this.#pool.query('delete from refresh_token where expires_at <= $1', [now])
+    const future = new Date(this.#nowMs() + CLOCK_TOLERANCE_MS).toISOString()
+    await this.#pool.query('delete from refresh_token where expires_at <= $1 or created_at > $2', [now, future])
     const expired = this.#directory
       .all('token')
-      .filter((token) => token.use !== 'api' && (token.expiresAt ?? '') <= now)
+      .filter((token) => token.use !== 'api' && ((token.expiresAt ?? '') <= now || token.createdAt > future))
     for (let i = 0; i < expired.length; i += SWEEP_STEPS)
       await this.#drop(
         expired.slice(i, i + SWEEP_STEPS).map((token) => token.id),

@@ -51,11 +51,13 @@ export class TokenLastUses {
     await this.#pool.query('delete from token_use where not id = any($1)', [ids])
   }
 
+  /** A stored use that is dated in the future comes from a wrong clock, and gives way to any other. */
   async #write(uses: readonly TokenUse[]): Promise<void> {
     await this.#pool.query({
       name: 'token_use',
       text: `insert into token_use as known (id, at, remote) select * from unnest($1::text[], $2::timestamptz[], $3::text[])
-             on conflict (id) do update set at = excluded.at, remote = excluded.remote where excluded.at > known.at`,
+             on conflict (id) do update set at = excluded.at, remote = excluded.remote
+             where excluded.at > known.at or known.at > now() + interval '1 minute'`,
       values: [uses.map(({ id }) => id), uses.map(({ at }) => at), uses.map(({ remote }) => remote)],
     })
   }
