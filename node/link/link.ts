@@ -74,9 +74,11 @@ export interface LinkReply {
 
 export class PrimaryLink {
   readonly #options: LinkOptions
-  readonly #own: Dispatcher
+  #own: Dispatcher
   /** Clients' writes have connections of their own, so that slow uploads keep neither downloads nor the log waiting. */
-  readonly #writes: Dispatcher
+  #writes: Dispatcher
+  /** Earlier pools, whose last exchanges are still running. */
+  readonly #retired = new Set<Dispatcher>()
   #identity: { text: string; expiresMs: number } | undefined
   /** The primary's clock minus this one, so that a wrong clock here does not break the connection. */
   #skewMs = 0
@@ -92,17 +94,8 @@ export class PrimaryLink {
   constructor(options: LinkOptions) {
     this.#options = options
     this.#since = options.now()
-    const agent = (connections: number) =>
-      new Agent({
-        connect: pacedConnector(this.#watched(pinned(options.pin)), () => this.#answers),
-        connections,
-        pipelining: 1,
-        headersTimeout: options.firstByteMs ?? FIRST_BYTE_MS,
-        bodyTimeout: IDLE_MS,
-        keepAliveTimeout: KEPT_MS,
-      }).compose(refuseUnsendable)
-    this.#own = agent(OWN_CONNECTIONS)
-    this.#writes = agent(WRITE_CONNECTIONS)
+    this.#own = this.#pool(OWN_CONNECTIONS)
+    this.#writes = this.#pool(WRITE_CONNECTIONS)
   }
 
   /** True if the last exchange reached the primary. */
@@ -195,8 +188,35 @@ export class PrimaryLink {
     return JSON.parse(text)
   }
 
+  /** Sends further requests on new connections. The present ones may have died unnoticed, so they only finish what they have begun. */
+  renewConnections(): void {
+    for (const pool of [this.#own, this.#writes]) {
+      this.#retired.add(pool)
+      pool.close(() => this.#retired.delete(pool))
+    }
+    this.#own = this.#pool(OWN_CONNECTIONS)
+    this.#writes = this.#pool(WRITE_CONNECTIONS)
+    for (const socket of this.#sockets) this.#forget(socket)
+  }
+
   async close(): Promise<void> {
-    await Promise.all([this.#own.destroy(), this.#writes.destroy()])
+    await Promise.all([this.#own, this.#writes, ...this.#retired].map((pool) => pool.destroy()))
+  }
+
+  #pool(connections: number): Dispatcher {
+    const { pin, firstByteMs = FIRST_BYTE_MS } = this.#options
+    return new Agent({
+      connect: pacedConnector(this.#watched(pinned(pin)), () => this.#answers),
+      connections,
+      pipelining: 1,
+      headersTimeout: firstByteMs,
+      bodyTimeout: IDLE_MS,
+      keepAliveTimeout: KEPT_MS,
+    }).compose(refuseUnsendable)
+  }
+
+  #forget(socket: Socket): void {
+    if (this.#sockets.delete(socket)) this.#bytesOfClosed += socket.bytesRead
   }
 
   #watched(connect: buildConnector.connector): buildConnector.connector {
@@ -204,10 +224,7 @@ export class PrimaryLink {
       connect(options, (...result) => {
         const [, socket] = result
         if (socket) this.#sockets.add(socket)
-        socket?.once('close', () => {
-          this.#sockets.delete(socket)
-          this.#bytesOfClosed += socket.bytesRead
-        })
+        socket?.once('close', () => this.#forget(socket))
         callback(...result)
       })
   }

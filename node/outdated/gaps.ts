@@ -15,15 +15,16 @@ import type { NodeRemoval } from '../membership/removal.js'
 import type { Replica } from '../replica/replica.js'
 import { LogEnd, type LogEndParts } from './log-end.js'
 import { PrimaryPresence } from './presence.js'
+import { WakeWatch, type WakeWatchParts } from './wake.js'
 
-export interface RecordGapsParts extends Pick<LogEndParts, 'ask'> {
+export interface RecordGapsParts extends Pick<LogEndParts, 'ask'>, Pick<WakeWatchParts, 'wallMs'> {
   replica: Pick<
     Replica,
     'head' | 'highest' | 'current' | 'refusal' | 'contradiction' | 'stopped' | 'isUndoing' | 'onEpoch'
   > & {
     state: Pick<Replica['state'], 'accessAll'>
   }
-  link: Pick<PrimaryLink, 'reachable' | 'isConnected' | 'receivedBytes' | 'onChange'>
+  link: Pick<PrimaryLink, 'reachable' | 'isConnected' | 'receivedBytes' | 'onChange' | 'renewConnections'>
   lists: Pick<AdvisoryLists, 'revision' | 'table'>
   removal: Pick<NodeRemoval, 'note'>
   clock: TimerClock
@@ -49,6 +50,7 @@ export class RecordGaps {
   readonly end: LogEnd
   readonly #parts: RecordGapsParts
   readonly #presence: PrimaryPresence
+  readonly #wake: WakeWatch
   readonly #stop = new AbortController()
   #known: PartialGaps | undefined
   #hasCaughtUp = false
@@ -56,7 +58,13 @@ export class RecordGaps {
   constructor(parts: RecordGapsParts) {
     this.#parts = parts
     this.#presence = new PrimaryPresence(parts.link, parts.clock)
-    this.end = new LogEnd({ ...parts, onFailure: (error) => this.#noteFailure(error), ending: this.#stop.signal })
+    this.#wake = new WakeWatch({ ...parts, onWake: () => this.#beginAnew() })
+    this.end = new LogEnd({
+      ...parts,
+      ask: (signal) => parts.ask(signal).finally(() => signal.aborted || this.#presence.endDoubt()),
+      onFailure: (error) => this.#noteFailure(error),
+      ending: this.#stop.signal,
+    })
   }
 
   start(): void {
@@ -69,11 +77,13 @@ export class RecordGaps {
     })
     if (link.reachable) this.#presence.stopExpecting()
     else this.#presence.expect()
+    this.#wake.start()
     this.end.ask()
   }
 
   async close(): Promise<void> {
     this.#stop.abort()
+    this.#wake.close()
     this.#presence.stopExpecting()
     await this.end.settled()
   }
@@ -115,6 +125,7 @@ export class RecordGaps {
   }
 
   get #lacksChanges(): boolean {
+    this.#wake.look()
     const { replica } = this.#parts
     return !this.end.isReached || replica.isUndoing || (replica.refusal !== undefined && !replica.current)
   }
@@ -146,12 +157,23 @@ export class RecordGaps {
     return 'this node is waiting for news from the primary'
   }
 
+  /** A node that has slept knows as little of the primary as one that starts. */
+  #beginAnew(): void {
+    this.#parts.link.renewConnections()
+    this.#presence.doubt()
+    this.end.askAnew()
+  }
+
   /** One failed exchange does not turn a node with gaps into one that is cut off. */
   #followLink(): void {
     const { reachable } = this.#parts.link
     if (this.#stop.signal.aborted) return
-    if (!reachable && this.#lacksAnything) this.#presence.expect()
-    else this.#presence.stopExpecting()
+    // The node may have slept until this moment.
+    const lacksAnything = this.#lacksAnything
+    if (!this.#presence.isDoubting) {
+      if (!reachable && lacksAnything) this.#presence.expect()
+      else this.#presence.stopExpecting()
+    }
     if (reachable) this.end.ask()
     else this.end.forget()
   }

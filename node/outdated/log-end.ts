@@ -33,6 +33,8 @@ export class LogEnd {
   #isRefused = false
   #refusedSinceMs: number | undefined
   #asking: Promise<void> | undefined
+  /** Ends the question that is under way. */
+  #question = new AbortController()
 
   constructor(parts: LogEndParts) {
     this.#parts = parts
@@ -63,6 +65,13 @@ export class LogEnd {
       this.#asking = undefined
       if (!this.#isKnown && this.#parts.link.reachable && !this.#parts.ending.aborted) this.ask()
     })
+  }
+
+  /** Called when the node has slept. The answer to an earlier question is too old, and may never come. */
+  askAnew(): void {
+    this.forget()
+    this.#question.abort()
+    this.ask()
   }
 
   /** Requires the newest checkpoint that the replica knows. It has just come from the primary. */
@@ -97,19 +106,23 @@ export class LogEnd {
 
   async #askUntilAnswered(): Promise<void> {
     const { ask, onFailure, link, clock, ending } = this.#parts
-    while (!ending.aborted)
+    while (!ending.aborted) {
+      this.#question = new AbortController()
+      const signal = AbortSignal.any([ending, this.#question.signal])
       try {
-        await ask(ending)
+        await ask(signal)
+        if (signal.aborted) continue
         this.requireHighest()
         this.#isKnown = link.reachable
         return
       } catch (error) {
-        if (ending.aborted) return
-        await onFailure(error)
+        if (!signal.aborted) await onFailure(error)
+        if (signal.aborted) continue
         if (error instanceof RegistryError && error.code === 'cut_off') return
         this.#noteRefusal(error)
-        await pause(clock, this.#isRefused ? REFUSED_RETRY_MS : RETRY_MS, ending)
+        await pause(clock, this.#isRefused ? REFUSED_RETRY_MS : RETRY_MS, signal)
       }
+    }
   }
 
   /** Other errors than those of the registry come from a reply that broke off. */

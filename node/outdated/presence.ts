@@ -17,6 +17,7 @@ export class PrimaryPresence {
   readonly #link: WatchedLink
   readonly #clock: TimerClock
   #isAwaited = true
+  #isDoubting = false
   #cancel: (() => void) | undefined
 
   constructor(link: WatchedLink, clock: TimerClock) {
@@ -25,7 +26,22 @@ export class PrimaryPresence {
   }
 
   get isPresent(): boolean {
-    return this.#isAwaited || this.#link.reachable
+    return this.#isAwaited || (this.#link.reachable && !this.#isDoubting)
+  }
+
+  /** True while the link's word does not count, because it may come from bytes that waited while the node slept. */
+  get isDoubting(): boolean {
+    return this.#isDoubting
+  }
+
+  /** Waits for the primary as at a start, until `endDoubt` is called. */
+  doubt(): void {
+    this.#isDoubting = true
+    this.expect()
+  }
+
+  endDoubt(): void {
+    this.#isDoubting = false
   }
 
   /** Counts the primary as present for a moment, and after that for as long as it shows signs of life. */

@@ -167,6 +167,27 @@ describe('a node that is outdated', () => {
     assert.equal(await status(FILE, revoked), 401)
   })
 
+  it('after a sleep, asks the primary before it answers, and serves as cut off if only dead connections are left', async (t) => {
+    const realNow = Date.now
+    let sleptMs = 0
+    t.mock.method(Date, 'now', () => realNow() + sleptMs)
+    const [token, kept] = [await newToken(), await newToken()]
+    await current()
+    for (let i = 0; i < 3; i++) assert.equal(await status(FILE, token.value), 200)
+    line.freeze()
+    await token.revoke()
+    sleptMs += 4_000
+    assert.equal(await status(FILE, token.value), 401)
+    line.drop()
+    await current()
+    line.freeze()
+    line.isDead = true
+    sleptMs += 4_000
+    assert.equal(await status(FILE, kept.value), 200)
+    line.isDead = false
+    line.drop()
+  })
+
   it('while it fetches a list of advisories, repeats no reply of the formats that the list names', async () => {
     await current()
     for (let i = 0; i < 3; i++) assert.equal(await downloadNpm(url(''), 'js', 'worm', '1.0.0'), '200')

@@ -108,8 +108,15 @@ describe('an epoch', () => {
       let newest = log.batch()
       await replica.receive(newest.items, newest.note)
       const gaps = new RecordGaps({
+        wallMs: () => 0,
         replica,
-        link: { reachable, isConnected: reachable, receivedBytes: 0, onChange: () => () => undefined },
+        link: {
+          reachable,
+          isConnected: reachable,
+          receivedBytes: 0,
+          onChange: () => () => undefined,
+          renewConnections: () => undefined,
+        },
         lists: { revision: 0, table: () => undefined },
         removal: { note: async () => undefined },
         clock: wallClock,

@@ -13,6 +13,7 @@ export class HoldingLine {
   isDead = false
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
+  readonly #secured = new Set<Socket>()
   readonly #primaryPort: number
   #holds: RegExp | undefined
   #held: (() => void)[] = []
@@ -21,6 +22,7 @@ export class HoldingLine {
     this.#primaryPort = primaryPort
     const [key, cert] = ['tls.pem', 'tls.crt'].map((name) => readFileSync(join(primaryData, 'keys', name)))
     const tls = createHttps({ key, cert }, (incoming, outgoing) => this.#take(incoming, outgoing))
+    tls.on('secureConnection', (socket) => this.#secured.add(socket.on('close', () => this.#secured.delete(socket))))
     this.#server = createServer((socket) => {
       this.#sockets.add(socket)
       socket.on('error', () => undefined).on('close', () => this.#sockets.delete(socket))
@@ -43,6 +45,11 @@ export class HoldingLine {
   release(): void {
     this.#holds = undefined
     for (const pass of this.#held.splice(0)) pass()
+  }
+
+  /** The connections that are open carry no more replies, as when a router has forgotten them. New ones work. */
+  freeze(): void {
+    for (const socket of this.#secured) socket.write = () => true
   }
 
   /** Ends the connections that are open. */
