@@ -8,6 +8,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { Gate } from '../../protocol/access/gate.js'
+import { PROVIDER_PRINCIPAL } from '../../protocol/access/rule.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
@@ -119,6 +120,22 @@ export async function openAccessControl(
     sessions: accounts.sessions,
     admission: (provider) => providers.admission(provider),
     provisioned: (identity) => provisionedAccounts.accountOf(identity),
+    onUnknownGroups: (provider, { name: user, disabled }, code) => {
+      log.warn(
+        { provider, user, disabled, code },
+        'a user is in too many groups, and has lost those of the identity provider; let it send only the groups that matter here',
+      )
+      const [who, detail] = [PROVIDER_PRINCIPAL + provider, { user, disabled, code }]
+      return audit.record({
+        who,
+        action: 'users.lose_groups',
+        subject: user,
+        outcome: 'ok',
+        requestId: '',
+        remote: '',
+        detail,
+      })
+    },
   })
   const provisionedAccounts: ProvisionedAccounts = new ProvisionedAccounts({
     pool,

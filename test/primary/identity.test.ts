@@ -10,7 +10,9 @@ import type { ExternalIdentity } from '../../primary/people/identity/identity.js
 import type { ProviderKind } from '../../primary/people/identity/provider.js'
 import { Gate } from '../../protocol/access/gate.js'
 import { RegistryError } from '../../protocol/errors.js'
+import type { GrantRecord } from '../../protocol/records/people.js'
 import { testIdentity } from '../support/identity.js'
+import { grant } from '../support/memory-fleet.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 
@@ -130,8 +132,40 @@ describe('external identities', () => {
       await assert.rejects(federation.admit(said({ groups })), { kind: 'forbidden', code: 'not_admitted' })
       assert.equal(await federation.updateExisting(said({ groups })), undefined)
     }
-    assert.deepEqual(accounts.directory.user('ann')?.groups, ['dev'], 'nothing was changed')
+    assert.deepEqual(accounts.directory.user('ann')?.groups, [], 'tokens do not keep a group that was left')
     assert.deepEqual((await federation.admit(said({ groups: ['ops'] }))).groups, ['ops'])
+  })
+
+  it('a user whose groups cannot be known loses what the provider gave, at a log-in and between log-ins', async () => {
+    const { federation, configure, accounts } = await world()
+    await configure({ admin_groups: ['root'] })
+    const thousands = Array.from({ length: 1001 }, (_, i) => `group-${i}`)
+    const rights = () => [accounts.directory.user('ann')?.groups, accounts.directory.user('ann')?.admin]
+    for (const unknown of [said({ groups: undefined, hasUnlistedGroups: true }), said({ groups: thousands })]) {
+      await federation.admit(said({ name: 'ann', groups: ['dev', 'root'] }))
+      await assert.rejects(federation.admit(unknown), { kind: 'forbidden' })
+      assert.deepEqual(rights(), [[], false])
+      assert.equal((await federation.admit(said({ groups: ['dev', 'root'] }))).admin, true)
+      assert.equal(await federation.updateExisting(unknown), undefined)
+      assert.deepEqual(rights(), [[], false])
+    }
+  })
+
+  it('a user whose groups cannot be known escapes no deny, and is disabled if the denied group gives rights too', async () => {
+    const { federation, accounts } = await world()
+    const give = (id: string, more: Partial<GrantRecord>) => {
+      const step = grant('', 'libs', { ...more, id, subject: { kind: 'group', name: 'guests' } })
+      return accounts.directory.commit([{ ...step, id }], 'admin')
+    }
+    const afterRefusal = async () => {
+      await federation.updateExisting(said({ groups: undefined, hasUnlistedGroups: true }))
+      return [accounts.directory.user('ann')?.groups, accounts.directory.user('ann')?.disabled]
+    }
+    await federation.admit(said({ name: 'ann', groups: ['dev', 'guests'] }))
+    await give('deny', { effect: 'deny', actions: [], denied: ['write'] })
+    assert.deepEqual(await afterRefusal(), [['guests'], false])
+    await give('allow', {})
+    assert.deepEqual(await afterRefusal(), [['guests'], true])
   })
 
   it('a disabled account stays disabled, unless the same provider disabled it and enables it again', async () => {

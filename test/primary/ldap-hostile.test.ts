@@ -170,6 +170,24 @@ describe('a faulty directory server', () => {
     assert(made < 30)
   })
 
+  it('does not keep a sync from deactivating others by reporting too many groups for one person', async () => {
+    let made = 0
+    const changed: string[] = []
+    await served(
+      (asked) => {
+        if (asked.operation !== SEARCH) return result(asked)
+        if (asked.bytes.includes('member'))
+          return Buffer.concat([entry(asked, `cn=g${made++}`, { cn: ['g'] }), result(asked)])
+        return Buffer.concat([...(asked.bytes.includes('id-of-ann') ? [entry(asked, DN, ANN)] : []), result(asked)])
+      },
+      async (_, __, provider) => void (await provider.sync?.(true)),
+      { group_base: 'ou=groups,dc=corp,dc=test' },
+      {},
+      parts(changed),
+    )
+    assert.deepEqual(changed, ['groups of id-of-ann', 'b', 'c'])
+  })
+
   it("is searched for nested groups with Active Directory's chain rule", async () => {
     await served(
       (asked) => (asked.operation === SEARCH ? Buffer.concat([entry(asked, DN, ANN), result(asked)]) : result(asked)),
@@ -266,7 +284,8 @@ async function served(
 /** The subject, or the error code. */
 async function reasonOf(asked: Promise<unknown> | undefined): Promise<string> {
   try {
-    return ((await asked) as ExternalIdentity | undefined)?.subject ?? 'nobody'
+    const identity = (await asked) as ExternalIdentity | undefined
+    return identity?.hasUnlistedGroups ? 'too_many_groups' : (identity?.subject ?? 'nobody')
   } catch (error) {
     return error instanceof RegistryError ? error.code : String(error)
   }
@@ -281,6 +300,7 @@ function parts(changed: string[]): ProviderParts {
     user: subject,
     isDisabled: false,
   }))
-  const federation = { linked: async () => linked, deactivate: change, reactivate: change, renew: change }
+  const updateExisting = async ({ subject }: ExternalIdentity) => void changed.push(`groups of ${subject}`)
+  const federation = { linked: async () => linked, deactivate: change, reactivate: change, updateExisting }
   return { guard: guard(['127.0.0.1']), nowMs: Date.now, federation } as unknown as ProviderParts
 }

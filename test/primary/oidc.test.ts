@@ -132,13 +132,18 @@ describe('log-in with OpenID Connect', () => {
     assert.equal((await ending({ ...eva, email_verified: true })).status, 303)
   })
 
-  it('keeps the earlier groups if a token cannot list them all, unless login_groups needs them', async () => {
+  it('refuses a user whose token cannot list all groups, takes the earlier ones away, and tells the audit trail', async () => {
     const many = { _claim_names: { groups: 'src1' }, _claim_sources: { src1: { endpoint: 'https://graph.test/x' } } }
     const gus = { sub: 'h-gus', preferred_username: 'gus' }
     assert.equal((await ending({ ...gus, ...many })).status, 403, 'nothing was ever told')
-    assert.equal((await ending({ ...gus, groups: ['barred'] })).status, 303)
-    for (const more of [many, { hasgroups: true }]) assert.equal((await ending({ ...gus, ...more })).status, 303)
-    assert.deepEqual((await user('gus')).groups, ['barred'])
+    for (const more of [many, { hasgroups: true }]) {
+      assert.equal((await ending({ ...gus, groups: ['release'] })).status, 303)
+      const refused = await ending({ ...gus, ...more })
+      assert.deepEqual([refused.status, (await user('gus')).groups], [403, []])
+      assert.match(await refused.text(), /more groups than your identity provider lists/)
+    }
+    const trail = await fleet.api('GET', '/api/v1/admin/audit?action=users.lose_groups')
+    assert.match(JSON.stringify(trail), /removed the groups of gus, who is in too many/)
     const common = { client_id: CLIENT.id, issuer: hostile.url, allow_http: true }
     await fleet.api('PATCH', `${PROVIDERS}/hostile`, { settings: { ...common, groups_claims: ['roles'] } })
     assert.equal(

@@ -99,19 +99,24 @@ describe('log-in with SAML', () => {
     assert.deepEqual([user('ann')?.groups, user('other')], [[], undefined], 'the NameID is who it is')
   })
 
-  it('keeps the earlier groups if Entra ID cannot list them all, and refuses users without earlier groups', async () => {
+  it('refuses a user whose groups Entra ID cannot list, also beside roles, and takes the earlier groups away', async () => {
     const { handle, configure, user } = await world()
     const name = 'http://schemas.xmlsoap.org/ws/2005/05/identity/claims/name'
     const groups = 'http://schemas.microsoft.com/ws/2008/06/identity/claims/groups'
     const link = 'http://schemas.microsoft.com/claims/groups.link'
     await entered(handle, { attributes: { [name]: ['ann'], [groups]: ['barred', 'release'] } })
     const many = { [name]: ['ann'], [link]: ['https://graph.test/users/ann/getMemberObjects'] }
-    await entered(handle, { attributes: many })
-    assert.deepEqual(user('ann')?.groups, ['barred', 'release'])
+    const role = 'http://schemas.microsoft.com/ws/2008/06/identity/claims/role'
+    await configure({ groups_attributes: [groups, role] })
+    for (const attributes of [many, { ...many, [role]: ['reader'] }]) {
+      const again = await begin(handle)
+      await assert.rejects(post(handle, again, sign(valid(again, { attributes }))), { code: 'groups_unlisted' })
+      assert.deepEqual(user('ann')?.groups, [])
+    }
     const stranger = { nameId: 's-ben', attributes: { ...many, [name]: ['ben'] } }
     const way = await begin(handle)
     await assert.rejects(post(handle, way, sign(valid(way, stranger))), { kind: 'forbidden', code: 'groups_unlisted' })
-    await configure({ groups_attributes: ['http://schemas.microsoft.com/ws/2008/06/identity/claims/role'] })
+    await configure({ groups_attributes: [role] })
     await entered(handle, stranger)
     assert.deepEqual(user('ben')?.groups, [])
   })

@@ -102,6 +102,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'uploads.put': 'upload $4 to $2',
   'upstreams.check': 'check the upstream of $2',
   'users.end_sessions': 'end the sessions of $2',
+  'users.lose_groups': 'remove the groups of {user}, who is in too many for them to be listed',
   'users.remove_passkey': 'remove a passkey of $2',
   'users.remove_second_factor': 'remove the second factor of $2',
   'users.set_password': 'set the password of $2',

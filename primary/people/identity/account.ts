@@ -4,6 +4,7 @@
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
+import type { Directory } from '../accounts/directory.js'
 import { type Admission, adminOf, groupsOf } from './admission.js'
 import type { ExternalIdentity } from './identity.js'
 
@@ -31,6 +32,41 @@ export function updatedAccount(
     groups: told === undefined ? before.groups : [...local, ...groups],
   }
   return { record, groups }
+}
+
+/**
+ * The account of a user who may not log in, whose tokens still act for it. It gains nothing, and loses the groups and the administrator's
+ * rights that the provider does not confirm. Leaving a group that a deny names would widen its rights, so it stays in such a group, and is
+ * disabled if that group gives rights too. The parameters are those of `updatedAccount`.
+ */
+export function narrowedAccount(
+  identity: ExternalIdentity,
+  admission: Admission,
+  before: UserRecord,
+  given: readonly string[],
+  administrators: Set<string>,
+  directory: Pick<Directory, 'all'>,
+): { record: UserRecord; groups: string[] } {
+  const confirmed = groupsOf(identity, admission) ?? given
+  const grants = directory.all('grant')
+  const isDenied = (group: string) => grants.some(({ subject, effect }) => effect === 'deny' && names(subject, group))
+  const givesRights = (group: string) =>
+    grants.some(({ subject, effect }) => effect !== 'deny' && names(subject, group)) ||
+    directory.all('project').some(({ members }) => members.some((member) => names(member, group)))
+  const lost = given.filter((group) => !confirmed.includes(group) && before.groups.includes(group))
+  const stays = (group: string) => !lost.includes(group) || isDenied(group)
+  const isSpared = isLast(before, administrators)
+  const record: UserRecord = {
+    ...before,
+    admin: isSpared || (before.admin && adminOf(identity, admission) !== false),
+    disabled: before.disabled || (!isSpared && lost.filter(isDenied).some(givesRights)),
+    groups: before.groups.filter(stays),
+  }
+  return { record, groups: given.filter(stays) }
+}
+
+function names(subject: { kind: string; name: string }, group: string): boolean {
+  return subject.kind === 'group' && subject.name === group
 }
 
 function isLast({ name }: UserRecord, administrators: ReadonlySet<string>): boolean {

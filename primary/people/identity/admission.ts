@@ -41,23 +41,38 @@ export function admissionOf(settings: object): Admission {
 const MAX_GROUPS = 1000
 
 /** The user's groups here, or undefined if the provider does not report groups. Invalid group names are ignored. */
-export function groupsOf(
-  { groups }: Pick<ExternalIdentity, 'groups'>,
-  { group_map, group_prefix }: Admission,
-): string[] | undefined {
+export function groupsOf({ groups }: Pick<ExternalIdentity, 'groups'>, admission: Admission): string[] | undefined {
   if (groups === undefined) return undefined
+  const known = mappedGroups(groups, admission)
+  if (known.length > MAX_GROUPS) throw tooManyGroups()
+  return known.sort()
+}
+
+function mappedGroups(groups: readonly string[], { group_map, group_prefix }: Admission): string[] {
   const own = new Map(Object.entries(group_map ?? {}))
   const here = groups.flatMap((group) => (group_map ? (own.get(group) ?? []) : [group_prefix + group]))
-  const known = [...new Set(here)].filter((group) => groupName.safeParse(group).success)
-  if (known.length > MAX_GROUPS)
-    throw new RegistryError(
-      'forbidden',
-      `The provider reports more than ${MAX_GROUPS} groups; an administrator can select some with group_map`,
-      {
-        code: 'too_many_groups',
-      },
-    )
-  return known.sort()
+  return [...new Set(here)].filter((group) => groupName.safeParse(group).success)
+}
+
+function tooManyGroups(): RegistryError {
+  const sentence = `The provider reports more than ${MAX_GROUPS} groups; an administrator can select some with group_map`
+  return new RegistryError('forbidden', sentence, { code: 'too_many_groups' })
+}
+
+/**
+ * Why the user's groups cannot be known; undefined: they can. Such a user must not log in, because they may have left a group that gives
+ * rights, or joined one that is denied some.
+ */
+export function whyGroupsUnknown(
+  { groups = [], hasUnlistedGroups }: ExternalIdentity,
+  admission: Admission,
+): RegistryError | undefined {
+  if (!hasUnlistedGroups) return mappedGroups(groups, admission).length > MAX_GROUPS ? tooManyGroups() : undefined
+  return new RegistryError(
+    'forbidden',
+    'You are in more groups than your identity provider lists, so your rights are unknown. An administrator can have it send only the groups of this application',
+    { code: 'groups_unlisted' },
+  )
 }
 
 /** Whether the user's groups allow a log-in. */

@@ -23,7 +23,10 @@ export function textAt(claims: Readonly<Record<string, unknown>>, path: string):
  */
 export function isOmitted(claims: Readonly<Record<string, unknown>>, name: string): boolean {
   if (claimAt(claims, name) !== undefined) return false
-  return Object.hasOwn(Object(claims._claim_names), name) || (name === 'groups' && String(claims.hasgroups) === 'true')
+  const isElsewhere = [name, name.split('.', 1)[0] ?? name].some((one) =>
+    Object.hasOwn(Object(claims._claim_names), one),
+  )
+  return isElsewhere || (name === 'groups' && String(claims.hasgroups) === 'true')
 }
 
 export function textsAt(claims: Readonly<Record<string, unknown>>, path: string): string[] {

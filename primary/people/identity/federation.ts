@@ -11,9 +11,9 @@ import type { UserRecord } from '../../../protocol/records/people.js'
 import { type Directory, dropToken } from '../accounts/directory.js'
 import { dropUsers } from '../accounts/removal-steps.js'
 import type { Sessions } from '../accounts/sessions.js'
-import { isSameUser, refuseLastAdministrator, updatedAccount, updatedActivity } from './account.js'
+import { isSameUser, narrowedAccount, refuseLastAdministrator, updatedAccount, updatedActivity } from './account.js'
 import { accountName } from './account-name.js'
-import { type Admission, isAdmitted } from './admission.js'
+import { type Admission, isAdmitted, whyGroupsUnknown } from './admission.js'
 import { Identities, type IdentityRow, type IdentityUpdate } from './identities.js'
 import type { ExternalIdentity } from './identity.js'
 
@@ -25,6 +25,8 @@ export interface FederationOptions {
   admission: (provider: string) => Admission
   /** Finds the account that a SCIM provider has created for a user who logs in through another provider. */
   provisioned?: (identity: ExternalIdentity) => Promise<string | undefined>
+  /** Is told of an account that has lost rights or sessions because its groups cannot be known. `code`: that of the refusal. */
+  onUnknownGroups?: (provider: string, user: UserRecord, code: string) => Promise<void>
   nowMs?: () => number
 }
 
@@ -60,6 +62,7 @@ export class Federation {
   readonly #sessions: Sessions
   readonly #admission: (provider: string) => Admission
   readonly #provisioned: NonNullable<FederationOptions['provisioned']>
+  readonly #onUnknownGroups: FederationOptions['onUnknownGroups']
   readonly #nowMs: () => number
 
   constructor(options: FederationOptions) {
@@ -70,6 +73,7 @@ export class Federation {
     this.#sessions = sessions
     this.#admission = admission
     this.#provisioned = provisioned
+    this.#onUnknownGroups = options.onUnknownGroups
     this.#nowMs = nowMs
   }
 
@@ -78,16 +82,15 @@ export class Federation {
     checkSubject(identity.subject)
     return this.#directory.turn.run(async () => {
       const admission = this.#admission(identity.provider)
-      if (!isAdmitted(identity, admission)) throw notInAdmittedGroup(identity)
       const row = await this.#identities.get(identity.provider, identity.subject)
+      const refusal = await this.#refuseByGroups(identity, admission, row)
+      if (refusal) throw refusal
       const known = row && this.#directory.user(row.user_name)
       const made =
         known ??
         (await this.#provisionedAccount(identity)) ??
         (await this.#importedAccount(identity)) ??
         (await this.#accountByEmail(identity, admission))
-      // One of the unlisted groups may be denied access, and there is no earlier list to fall back on.
-      if (!made && identity.hasUnlistedGroups) throw notInAdmittedGroup(identity)
       const before = made ?? this.#newRecord(identity, row, admission)
       if (before.disabled) throw refused('The account is disabled')
       return this.#update(identity, admission, before, row?.groups ?? [])
@@ -100,8 +103,7 @@ export class Federation {
       const row = await this.#identities.get(identity.provider, identity.subject)
       const before = row && this.#directory.user(row.user_name)
       const admission = this.#admission(identity.provider)
-      const isOut = !identity.hasUnlistedGroups && !isAdmitted(identity, admission)
-      if (!before || before.disabled || isOut) return undefined
+      if ((await this.#refuseByGroups(identity, admission, row)) || !before || before.disabled) return undefined
       return this.#update(identity, admission, before, row.groups)
     })
   }
@@ -281,6 +283,38 @@ export class Federation {
     }))
   }
 
+  /** Returns the refusal if the user's groups allow no log-in. The account then loses its sessions, and the rights that are not confirmed. */
+  async #refuseByGroups(
+    identity: ExternalIdentity,
+    admission: Admission,
+    row: IdentityRow | undefined,
+  ): Promise<RegistryError | undefined> {
+    const unknown = whyGroupsUnknown(identity, admission)
+    if (!unknown && isAdmitted(identity, admission)) return undefined
+    const refusal = unknown ?? refused('None of your groups may log in here')
+    const before = row && this.#directory.user(row.user_name)
+    if (!before) return refusal
+    const { provider, subject } = identity
+    const confirmed = unknown ? { ...identity, groups: [] } : identity
+    const administrators = this.#administrators()
+    const { record, groups } = narrowedAccount(
+      confirmed,
+      admission,
+      before,
+      row.groups,
+      administrators,
+      this.#directory,
+    )
+    const ended = await this.#sessions.closeAll(before.name)
+    const steps = isSameUser(before, record) ? ended : [userStep(record), ...ended]
+    if (steps.length === 0) return refusal
+    // The account is changed first: a group that only the account still had would count as a local one, and stay for ever.
+    await this.#directory.commit(steps, actor(provider))
+    await this.#identities.put(provider, subject, before.name, groups)
+    if (unknown) await this.#onUnknownGroups?.(provider, record, unknown.code)
+    return refusal
+  }
+
   async #provisionedAccount(identity: ExternalIdentity): Promise<UserRecord | undefined> {
     const name = await this.#provisioned(identity)
     const user = name === undefined ? undefined : this.#directory.user(name)
@@ -334,10 +368,13 @@ export class Federation {
     const { record, groups } = updatedAccount(identity, admission, before, given, this.#administrators())
     const known = this.#directory.user(before.name)
     if (!known) await this.#pool.query('delete from password where user_name = $1', [record.name])
-    // The identity is stored first: an account without an identity would belong to someone else whose name is taken.
-    await this.#identities.put(identity.provider, identity.subject, record.name, groups)
-    if (known && isSameUser(known, record)) return known
-    await this.#directory.commit([userStep(record)], actor(identity.provider))
+    const { provider, subject } = identity
+    // The identity is stored first: an account without an identity would belong to someone else whose name is taken. It keeps the old
+    // groups until the commit has succeeded, because they would otherwise count as local ones.
+    const both = [...new Set([...given, ...groups])]
+    await this.#identities.put(provider, subject, record.name, both)
+    if (!known || !isSameUser(known, record)) await this.#directory.commit([userStep(record)], actor(provider))
+    if (both.length > groups.length) await this.#identities.put(provider, subject, record.name, groups)
     return this.#directory.user(record.name) ?? record
   }
 
@@ -370,15 +407,6 @@ function userStep(record: UserRecord): Step {
 /** The name used in the log. It cannot clash with a user, because user names contain no colon. */
 function actor(provider: string): string {
   return PROVIDER_PRINCIPAL + provider
-}
-
-/** The refusal for a user who is in none of the groups that may log in, as far as the provider reports them. */
-function notInAdmittedGroup({ hasUnlistedGroups }: ExternalIdentity): RegistryError {
-  if (!hasUnlistedGroups) return refused('None of your groups may log in here')
-  return refused(
-    'You are in more groups than your identity provider lists; its administrator can have it send only those of this application',
-    'groups_unlisted',
-  )
 }
 
 function refused(sentence: string, code = 'not_admitted'): RegistryError {

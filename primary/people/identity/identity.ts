@@ -11,7 +11,7 @@ export interface ExternalIdentity {
   emailVerified: boolean
   /** Group names at the provider; undefined if it does not report groups. */
   groups: string[] | undefined
-  /** True if the user has too many groups for the provider to list; `groups` is then undefined. */
+  /** True if the user has too many groups for all to be listed. `groups` then means nothing. */
   hasUnlistedGroups?: boolean
   /** Undefined if the provider does not report it. */
   admin: boolean | undefined

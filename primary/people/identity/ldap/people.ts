@@ -10,6 +10,7 @@ import {
   NotFilter,
   OrFilter,
 } from 'ldapts'
+import { RegistryError } from '../../../../protocol/errors.js'
 import type { ExternalIdentity } from '../identity.js'
 import type { DirectoryConnection } from './connection.js'
 import { idAttribute, idOf, idValue, textsOf } from './entry.js'
@@ -74,13 +75,19 @@ export async function identityOf(
   const subject = idOf(entry, id_attribute)
   const [name = ''] = textsOf(entry, name_attribute)
   const [email = ''] = textsOf(entry, email_attribute)
+  // One person with too many groups must not keep a sync from reaching all others.
+  const groups = await groupsOf(connection, { dn: entry.dn, name }, settings).catch((error: unknown) => {
+    if (error instanceof RegistryError && error.code === 'too_many_groups') return null
+    throw error
+  })
   return {
     provider: key,
     subject,
     name,
     email,
     emailVerified: email_verified && email !== '',
-    groups: await groupsOf(connection, { dn: entry.dn, name }, settings),
+    groups: groups ?? undefined,
+    ...(groups === null && { hasUnlistedGroups: true }),
     admin: undefined,
   }
 }

@@ -94,7 +94,9 @@ class LdapProvider implements IdentityProvider {
         throw new RegistryError('invalid', `Several users named ${user} were found`, {
           code: 'user_ambiguous',
         })
-      return identityOf(this.#key, entry, connection, this.#settings)
+      const identity = await identityOf(this.#key, entry, connection, this.#settings)
+      if (!identity.hasUnlistedGroups) return identity
+      throw new RegistryError('forbidden', `${entry.dn} is in too many groups`, { code: 'too_many_groups' })
     }, signal)
   }
 

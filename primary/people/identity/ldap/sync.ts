@@ -60,10 +60,11 @@ export async function applySync(
       { code: 'sync_refused' },
     )
   const synced: SyncResult = { accounts: linked.length, deactivated: [], reactivated: [], kept: [] }
-  for (const one of linked.filter(isPresent)) {
+  // An account that stays although it may not log in loses the groups that it has left.
+  for (const one of linked.filter((each) => isPresent(each) || !settings.deactivate)) {
     const identity = found.get(one.subject)
     if (!identity) continue
-    if (one.isDeactivated && one.isDisabled) {
+    if (isPresent(one) && one.isDeactivated && one.isDisabled && !identity.hasUnlistedGroups) {
       await federation.reactivate(one.provider, one.subject)
       synced.reactivated.push(one.user)
     }

@@ -9,6 +9,7 @@ import { empty, type Reply } from '../../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../../protocol/http/request.js'
 import { admissionFields } from '../admission.js'
 import { clientSecretExpiry } from '../expiry.js'
+import type { ExternalIdentity } from '../identity.js'
 import { LoginAttempts } from '../login-attempts.js'
 import { explained } from '../oidc/client.js'
 import type { ProviderKind, ProviderParts } from '../provider.js'
@@ -115,7 +116,11 @@ class Forge {
     }).href
   }
 
-  async who(callbackUrl: URL, state: string, verifier: string): Promise<ForgeUser> {
+  async who(
+    callbackUrl: URL,
+    state: string,
+    verifier: string,
+  ): Promise<ForgeUser & Pick<ExternalIdentity, 'hasUnlistedGroups'>> {
     const { url, preset } = this.#settings
     // GitHub's issuer differs from its address. The callback path already identifies the provider.
     callbackUrl.searchParams.delete('iss')
@@ -124,17 +129,21 @@ class Forge {
         expectedState: state,
         pkceCodeVerifier: verifier,
       })
-      return await presets[preset].user(this.#asking(access_token))
+      const lists = { isCut: false }
+      const user = await presets[preset].user(this.#asking(access_token, lists))
+      return { ...user, hasUnlistedGroups: lists.isCut }
     } catch (error) {
       throw explained(error, url)
     }
   }
 
-  #asking(token: string): ForgeRequest {
+  /** Sets `lists.isCut` if a list has more pages than are read. */
+  #asking(token: string, lists: { isCut: boolean }): ForgeRequest {
     const api = presets[this.#settings.preset].api(new URL(this.#settings.url))
     return async (path, shape) => {
       const found =
         shape instanceof z.ZodArray ? await this.#all(api + path, token) : await this.#json(api + path, token)
+      lists.isCut ||= Array.isArray(found) && found.length >= MAX_PAGES * PAGE
       return parsed(found, shape, api)
     }
   }
@@ -147,9 +156,9 @@ class Forge {
       url.searchParams.set('page', String(page))
       const found = await this.#json(url.href, token)
       all.push(...parsed(found, z.array(z.unknown()), address))
-      if (all.length < page * PAGE) return all
+      if (all.length < page * PAGE) break
     }
-    throw new RegistryError('forbidden', `${new URL(address).host} reports too many groups`)
+    return all
   }
 
   async #json(address: string, token: string): Promise<unknown> {

@@ -23,11 +23,10 @@ export function identityOf(
   const subject = subject_attribute !== undefined ? firstOf([subject_attribute]) : stable(nameId)
   const email = firstOf(email_attributes)
   const groups = [...new Set(groups_attributes.flatMap(valuesOf))]
-  // The limit never applies to roles.
+  // The limit never applies to roles, so roles that have arrived say nothing about the groups.
+  const limited = groups_attributes.filter((name) => !/roles?$/i.test(name))
   const hasUnlistedGroups =
-    groups.length === 0 &&
-    valuesOf(GROUPS_ELSEWHERE).length > 0 &&
-    groups_attributes.some((name) => !/roles?$/i.test(name))
+    limited.length > 0 && limited.flatMap(valuesOf).length === 0 && valuesOf(GROUPS_ELSEWHERE).length > 0
   return {
     provider,
     subject,
