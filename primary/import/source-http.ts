@@ -66,7 +66,7 @@ const ATTEMPTS = 3
 const THROTTLED_ATTEMPTS = 50
 const THROTTLED = new Set(['upstream_throttled', 'upstream_paused'])
 /** The codes of a reply that began, and did not arrive whole. */
-export const BROKEN = new Set(['upstream_broke_off', 'upstream_slow'])
+const BROKEN = new Set(['upstream_broke_off', 'upstream_slow'])
 
 export class SourceHttp {
   /** Whether a reply has had the header X-Request-Id, as every reply of Cairn does. */

@@ -198,3 +198,6 @@ export function fileCountOf({ exported }: SourceItem): number {
   if (!exported) return 1
   return exported.record.kind === 'version' ? exported.record.files.length : 0
 }
+
+/** The code of the error for a file that a folder may still have, but that Cairn may not read. */
+export const UNREADABLE = 'source_unreadable'

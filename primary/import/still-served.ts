@@ -7,8 +7,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Destination } from './destination.js'
 import type { Journal, JournalItem } from './journal.js'
 import { FORCE_DELETIONS } from './listing.js'
-import type { SourceItem } from './source.js'
-import { BROKEN } from './source-http.js'
+import { type SourceItem, UNREADABLE } from './source.js'
 import { digestOf } from './verify/bytes.js'
 
 type ReadItem = (item: SourceItem) => AsyncIterable<Uint8Array>
@@ -46,8 +45,8 @@ async function whyKept(
   } catch (error) {
     signal.throwIfAborted()
     if (!(error instanceof RegistryError)) throw error
-    const isUnanswered = error.kind === 'unavailable' ? !isInternalError(error) : BROKEN.has(error.code)
-    if (!isUnanswered) return undefined
+    // A refusal proves nothing: an account that has lost its right to a file sees it neither in the list nor at its address.
+    if ((error.kind === 'missing' && error.code !== UNREADABLE) || isInternalError(error)) return undefined
     return `The source no longer lists it, and did not answer whether it still serves it. ${error.message}`
   }
 }

@@ -10,6 +10,7 @@ import { harborPeople } from '../../primary/import/sources/harbor/people.js'
 import { admissionOf } from '../../primary/people/identity/admission.js'
 import { Federation } from '../../primary/people/identity/federation.js'
 import { pairToken } from '../../protocol/access/imported.js'
+import { FLEET } from '../../protocol/records/changes.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { basic, type PeopleWorld, peopleWorld } from './people-world.js'
 
@@ -266,7 +267,51 @@ describe('imported passwords and tokens', () => {
     assert.match((await applySecrets(file, world.target, 'admin')).notes.join(), /stay valid: 1.*--prune/)
     assert.equal((await applySecrets(file, { ...world.target, prune: true }, 'admin')).revoked, 1)
     assert.deepEqual([await world.whoIs(`Bearer ${kept}`), await world.whoIs(`Bearer ${gone}`)], ['bob', undefined])
+    await applySecrets(`name,token\nbob,${gone}`, world.target, 'admin')
+    assert.equal(await world.whoIs(`Bearer ${gone}`), undefined, 'an older file does not bring it back')
   })
+
+  it('a revoked token does not come back although version 0.1.0 kept no list of the tokens that it imported', async (t) => {
+    const token = 'NpmToken.00000000-1111-of-0.1.0'
+    await world.apply(TEAM)
+    await applySecrets(`name,token\nbob,${token}`, world.target, 'admin')
+    const principal = await world.gate.authenticate(`Bearer ${token}`)
+    const record = principal.token ?? assert.fail()
+    await world.accounts.revokeToken(principal, record.id)
+    await database.pool.query(`delete from imported_access where source like 'tokens of%'`)
+    // The ledger of this test is in memory. That of a primary leaves this row behind.
+    await database.pool.query(
+      `insert into record (kind, scope, name, sub, since, until, value) values ('access', $1, 'token', $2, 1, 2, $3)`,
+      [FLEET, record.id, JSON.stringify(record)],
+    )
+    t.after(() => database.pool.query('delete from record'))
+    assert.match((await applySecrets(`name,token\nbob,${token}`, world.target, 'admin')).notes.join(), /revoked here/)
+    assert.equal(await world.whoIs(`Bearer ${token}`), undefined)
+  })
+
+  const ann = (more: Partial<SourceUser>) => people([person('ann', more)], [reads({ kind: 'user', name: 'ann' })])
+  const otherHash = `{SHA}${hash('sha1', 'the second one', 'base64')}`
+  const SIGNS: [sign: string, first: SourcePeople, ...later: SourcePeople[]][] = [
+    ['e-mail address has changed', ann({ email: 'ann@corp.test' }), ann({ email: 'ann.other@corp.test' })],
+    ['had vanished', ann({}), people([]), ann({})],
+    ['password has changed', ann({ passwordHash: HASH }), ann({ passwordHash: otherHash })],
+  ]
+  for (const [sign, first, ...later] of SIGNS)
+    for (const isSamePerson of [true, false])
+      it(`after the sign "${sign}", an account without an id is disabled until it is ${isSamePerson ? 'enabled' : 'deleted'}`, async () => {
+        const token = 'NpmToken.00000000-1111-of-ann'
+        const round = async () => (await world.apply(later.at(-1) ?? first)).losses.join()
+        assert.match((await world.apply(first)).notes.join(), /knows users only by name/)
+        await applySecrets(`name,token\nann,${token}`, world.target, 'admin')
+        for (const one of later.slice(0, -1)) await world.apply(one)
+        for (const _ of [1, 2]) assert.match(await round(), new RegExp(`ann is disabled here, because .*${sign}`))
+        assert.equal(await world.whoIs(`Bearer ${token}`), undefined)
+        if (isSamePerson) await world.accounts.users.update('ann', { disabled: false }, 'admin')
+        else await world.accounts.users.remove('ann', 'admin')
+        assert.equal(await round(), '')
+        assert.equal(await world.whoIs(`Bearer ${token}`), isSamePerson ? 'ann' : undefined)
+        assert.ok(world.may('ann', 'read', 'libs') && !world.state.access('user', 'ann')?.disabled)
+      })
 
   it("a Harbor robot's secret works under its old name until it expires, and cannot be guessed at without end", async () => {
     const [name, secret] = ['robot$shop+ci', 'Robot0Secret']

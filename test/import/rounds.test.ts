@@ -209,6 +209,18 @@ describe('rounds', () => {
     assert.equal((await moving.round({ force_deletions: true })).rounds[0]?.removed, 1)
   })
 
+  it('keep and name an unlisted file that the source refuses to send, and remove one that it lacks', async (t) => {
+    const { moving, held } = await imported('refusing', { files: ['401', '403', '451', '404'].map((one) => file(one)) })
+    held.files = []
+    source.intercept = ({ url = '' }, response) =>
+      /4\d\d$/.test(url) && !!response.writeHead(Number(url.slice(-3))).end()
+    t.after(() => Object.assign(source, { intercept: () => false }))
+    assert.equal((await moving.round()).rounds[0]?.removed, 1)
+    const report = await moving.report()
+    assert.deepEqual(report.map(({ path }) => path).sort(), ['401', '403', '451'])
+    for (const { reason } of report) assert.match(reason ?? '', /did not answer whether.*--force-deletions/)
+  })
+
   it('delete nothing after a broken listing, and most files only when told to', async () => {
     const { moving, held } = await imported('many', { files: Array.from({ length: 30 }, (_, n) => file(`f${n}`)) })
     held.isBroken = true

@@ -1,5 +1,7 @@
 /** The table `imported_access`: what the last round took from a source. A round compares with it, and so leaves changes made here alone. */
 import type pg from 'pg'
+import { FLEET } from '../../../protocol/records/changes.js'
+import type { TokenRecord } from '../../../protocol/records/people.js'
 
 export interface AppliedUser {
   /** `SourceUser.id`. */
@@ -8,6 +10,10 @@ export interface AppliedUser {
   admin: boolean
   disabled: boolean
   groups: string[]
+  /** The source no longer has the user. */
+  isGone?: true
+  /** Why the name may belong to another person by now (reused-names.ts). */
+  doubt?: string | undefined
 }
 
 interface AppliedValues {
@@ -36,12 +42,22 @@ export async function writeApplied(pool: Pick<pg.Pool, 'query'>, source: string,
   await pool.query(UPSERT, [source, JSON.stringify({ user: [...user], group: [...group], grant: [...grant] })])
 }
 
-/** Fingerprints of the tokens that were imported from the source, including those that were revoked here since. */
+/** Fingerprints of the tokens that were imported from the source, including those that were revoked since. They survive a rescue. */
 export async function readImportedTokens(pool: Pick<pg.Pool, 'query'>, source: string): Promise<string[]> {
   const { rows } = await pool.query<{ applied: string[] }>('select applied from imported_access where source = $1', [
     tokensKey(source),
   ])
   return rows[0]?.applied ?? []
+}
+
+/** The imported tokens that were revoked or replaced, from the past rows of the log. Version 0.1.0 has left no other trace of them. */
+export async function readPastTokens(pool: Pick<pg.Pool, 'query'>): Promise<TokenRecord[]> {
+  const { rows } = await pool.query<{ token: TokenRecord }>(
+    `select value::json as token from record
+     where kind = 'access' and scope = $1 and name = 'token' and until is not null and position('"imported":' in value) > 0`,
+    [FLEET],
+  )
+  return rows.map(({ token }) => token)
 }
 
 export async function writeImportedTokens(

@@ -10,6 +10,7 @@ import type { PrimaryAccounts } from '../../people/accounts/accounts.js'
 import { foreignCheck } from '../../people/accounts/foreign/hash.js'
 import { type Applied, type AppliedUser, readApplied, writeApplied } from './applied.js'
 import type { SourcePeople } from './people.js'
+import { doubtAbout, doubtAboutPassword, doubtInWords, isSuccessor, ONLY_NAMES } from './reused-names.js'
 import { translatePeople, type WantedPeople, type WantedUser } from './translate.js'
 
 export interface PeopleImport {
@@ -48,7 +49,7 @@ export async function planPeople(people: SourcePeople, target: PeopleImport): Pr
 
 export async function applyPeople(people: SourcePeople, target: PeopleImport, by: string): Promise<PeopleSummary> {
   const { pool, source, accounts } = target
-  const { wanted, before, summary, successors } = await prepare(people, target)
+  const { wanted, before, summary, successors, doubts } = await prepare(people, target)
   for (const name of successors) await removePredecessor(name, wanted, before, target, by)
   const after: Applied = {
     user: new Map(wanted.users.map((user) => [user.name, stateOf(user)])),
@@ -61,10 +62,16 @@ export async function applyPeople(people: SourcePeople, target: PeopleImport, by
     group: begun(group, after.group),
     grant: begun(grant, after.grant),
   })
-  for (const one of wanted.users) await applyUser(one, user.get(one.name), target, by)
+  for (const one of wanted.users) {
+    const doubt = await applyUser(one, doubts.get(one.name), before, target, by)
+    if (doubt === undefined) continue
+    after.user.set(one.name, { ...stateOf(one), doubt })
+    if (doubts.has(one.name)) continue
+    for (const list of [summary.losses, summary.notes]) list.unshift(doubtInWords(one.name, doubt))
+  }
   for (const [name, last] of user) {
     if (after.user.has(name)) continue
-    const gone = { email: '', admin: false, ...last, disabled: true, groups: [] }
+    const gone: AppliedUser = { email: '', admin: false, ...last, disabled: true, groups: [], isGone: true }
     await updateUser(name, last ?? { ...gone, disabled: false }, gone, target, by)
     after.user.set(name, gone)
   }
@@ -87,7 +94,15 @@ async function prepare(people: SourcePeople, { pool, accounts, source, options, 
   })
   const own = wanted.users.filter(({ joins }) => !joins)
   const administrators = own.filter(({ user }) => user.admin).map(({ name }) => name)
-  const successors = own.filter((one) => isSuccessor(one, before)).map(({ name }) => name)
+  const successors = own.filter((one) => isSuccessor(one, before, accounts.directory)).map(({ name }) => name)
+  const doubts = new Map<string, string>()
+  for (const one of own) {
+    const doubt = doubtAbout(one.name, stateOf(one), before, accounts.directory)
+    if (doubt === undefined) continue
+    doubts.set(one.name, doubt)
+    losses.add(doubtInWords(one.name, doubt))
+  }
+  if (own.some(({ user }) => user.id === undefined && user.kind !== 'robot')) notes.add(ONLY_NAMES)
   const withoutPassword: string[] = []
   for (const { name, user } of own) {
     if (user.kind !== 'person' || foreignCheck(user.passwordHash ?? '')) continue
@@ -113,13 +128,7 @@ async function prepare(people: SourcePeople, { pool, accounts, source, options, 
   const more = sentences.length > MAX_NOTES ? [`${sentences.length - MAX_NOTES} more notes are not shown.`] : []
   const counts = { users: wanted.users.length, groups: wanted.groups.length, grants: wanted.grants.length }
   const summary = { ...counts, notes: [...sentences.slice(0, MAX_NOTES), ...more], losses: [...losses] }
-  return { wanted, before, successors, summary }
-}
-
-/** Whether the source has given the name of an imported account to another one. */
-function isSuccessor({ name, user: { id } }: WantedUser, before: Applied): boolean {
-  const last = before.user.get(name)?.id
-  return id !== undefined && last !== undefined && id !== last
+  return { wanted, before, successors, doubts, summary }
 }
 
 /** Removes the account, whose credentials must not reach the rights of the name's new holder, and lets the round create it again. */
@@ -135,20 +144,37 @@ async function removePredecessor(
   for (const { id, subject } of grants) if (subject.kind === 'user' && subject.name === name) before.grant.delete(id)
 }
 
-async function applyUser(wanted: WantedUser, last: AppliedUser | null | undefined, target: PeopleImport, by: string) {
+/** Returns the doubt about the account's holder, which may arise only here. An account in doubt is disabled before it gains anything. */
+async function applyUser(
+  wanted: WantedUser,
+  known: string | undefined,
+  before: Applied,
+  target: PeopleImport,
+  by: string,
+): Promise<string | undefined> {
   const { accounts, source, options } = target
+  const { directory, users } = accounts
   const { name, user, joins } = wanted
-  const state = stateOf(wanted)
-  if (accounts.directory.user(name)) await updateUser(name, last ?? { ...state, groups: [] }, state, target, by)
-  else if (last) return
+  const [state, last] = [stateOf(wanted), before.user.get(name)]
+  const disable = async () => directory.user(name)?.disabled || users.update(name, { disabled: true }, by)
+  if (known !== undefined) await disable()
+  if (directory.user(name)) {
+    const from = last ?? { ...state, groups: [] }
+    await updateUser(name, from, known === undefined ? state : { ...state, disabled: from.disabled }, target, by)
+  } else if (last) return undefined
   else {
     const imported: UserRecord['imported'] = { source, name: user.name }
     if (user.kind === 'robot') imported.robot = true
     if (user.kind === 'external' && options.provider !== undefined) imported.provider = options.provider
-    await accounts.users.create({ name, ...state, imported }, by)
+    await users.create({ name, ...state, imported }, by)
   }
   const { passwordHash = '' } = user
-  if (!joins && foreignCheck(passwordHash)) await accounts.users.importHash(name, passwordHash, by)
+  if (joins || !foreignCheck(passwordHash)) return known
+  const hadPassword = Boolean(await users.storedHash(name))
+  const isReplaced = (await users.importHash(name, passwordHash, by)) && hadPassword
+  const doubt = known ?? (isReplaced ? doubtAboutPassword(name, state, before, directory) : undefined)
+  if (doubt !== undefined) await disable()
+  return doubt
 }
 
 /** Applies the difference between two states at the source. An existing account that was only joined gets just the groups. */

@@ -8,7 +8,7 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { TokenRecord } from '../../../protocol/records/people.js'
 import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
-import { readImportedTokens, writeImportedTokens } from './applied.js'
+import { readImportedTokens, readPastTokens, writeImportedTokens } from './applied.js'
 import type { PeopleImport } from './apply.js'
 import { type ImportedToken, readSecrets } from './secrets-file.js'
 
@@ -41,17 +41,20 @@ export async function applySecrets(text: string, target: SecretsTarget, by: stri
   const listed = new Set(secrets.flatMap((secret) => ('token' in secret ? fingerprintOf(secret.token) : [])))
   const names = new Set(own.map(({ name }) => name))
   const importedHere = () => directory.all('token').filter(({ imported, user }) => imported && names.has(user))
-  const present = new Set(importedHere().map(fingerprintOf))
-  const revokedHere = new Set((await readImportedTokens(target.pool, target.source)).filter((one) => !present.has(one)))
+  const earlier = new Set([
+    ...importedHere().map(fingerprintOf),
+    ...(await readImportedTokens(target.pool, target.source)),
+    ...(await readPastTokens(target.pool)).map(fingerprintOf),
+  ])
   for (const secret of secrets) {
     const user = byOldName.get(secret.user)
     const passOver = (why: string) => summary.notes.push(`Line ${secret.line} was passed over: ${why}.`)
     if (!user) passOver('this import has created no account of that name')
     else if ('refusal' in secret) passOver(secret.refusal)
-    else if ('token' in secret && revokedHere.has(fingerprintOf(secret.token))) passOver('the token was revoked here')
     else if ('token' in secret) {
-      const outcome = await directory.turn.run(() => addToken(secret.token, user.name, target, by))
+      const outcome = await directory.turn.run(() => addToken(secret.token, user.name, earlier, target, by))
       if (outcome === 'taken') passOver('another user has that token')
+      else if (outcome === 'revoked') passOver('the token was revoked here')
       else summary[outcome]++
     } else if (user.imported?.provider !== undefined) passOver('the user logs in through an identity provider')
     else summary[(await users.importHash(user.name, secret.passwordHash, by)) ? 'passwords' : 'unchanged']++
@@ -62,7 +65,9 @@ export async function applySecrets(text: string, target: SecretsTarget, by: stri
     summary.notes.push(
       `Imported tokens that this file lacks, and that stay valid: ${lacking.length}. If the source has revoked them, repeat this with --prune.`,
     )
-  await writeImportedTokens(target.pool, target.source, [...revokedHere, ...importedHere().map(fingerprintOf)])
+  await writeImportedTokens(target.pool, target.source, [
+    ...new Set([...earlier, ...importedHere().map(fingerprintOf)]),
+  ])
   return summary
 }
 
@@ -82,11 +87,19 @@ function fingerprintOf({ id, imported }: Pick<TokenRecord, 'id' | 'imported'>): 
   return sha256(`${id} ${imported?.pbkdf2?.key ?? ''}`).slice(0, 32)
 }
 
-async function addToken(token: ImportedToken, user: string, target: SecretsTarget, by: string) {
+/** `earlier`: the fingerprints of all tokens that were ever imported. */
+async function addToken(
+  token: ImportedToken,
+  user: string,
+  earlier: ReadonlySet<string>,
+  target: SecretsTarget,
+  by: string,
+): Promise<'taken' | 'unchanged' | 'revoked' | 'tokens'> {
   const { accounts, tokenMostDays } = target
   const known = accounts.directory.token(token.id)
   if (known && known.user !== user) return 'taken'
   if (known && JSON.stringify(known.imported ?? {}) === JSON.stringify(token.imported)) return 'unchanged'
+  if (earlier.has(fingerprintOf(token))) return 'revoked'
   const record: TokenRecord = { ...token, user, createdAt: new Date().toISOString(), use: 'api' }
   if (tokenMostDays !== undefined) {
     const latest = new Date(Date.now() + tokenMostDays * DAY_MS).toISOString()

@@ -6,6 +6,7 @@ import { join, posix, sep } from 'node:path'
 import type { Bytes } from '../../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../../protocol/errors.js'
 import { collect } from '../../../../protocol/runtime/chunks.js'
+import { UNREADABLE } from '../../source.js'
 
 export interface TreeFile {
   /** Below the root, with slashes. */
@@ -36,9 +37,10 @@ export interface UnusableEntry {
 const CHUNK_BYTES = 1024 * 1024
 const ABSENT = 'It is not there, or is a link to nothing'
 /** Failures that concern one entry. Others, such as those of a disk, end the listing. */
+const REFUSED = 'Cairn may not read it'
 const REASONS: Readonly<Record<string, string>> = {
-  EACCES: 'Cairn may not read it',
-  EPERM: 'Cairn may not read it',
+  EACCES: REFUSED,
+  EPERM: REFUSED,
   ENOENT: ABSENT,
   ENOTDIR: ABSENT,
   ELOOP: 'It is a link that leads in a circle',
@@ -103,11 +105,11 @@ export class Tree {
     return collect(this.read(path), limit, () => new RegistryError('too_large', `${path} has more than ${limit} bytes`))
   }
 
-  /** Throws `missing` for a file that cannot be read. */
+  /** Throws `missing` for a file that cannot be read, with the code `UNREADABLE` if it may exist. */
   async *read(path: string, range?: { start: number; end: number }): AsyncGenerator<Uint8Array, void, undefined> {
     const file = await this.#resolve(path)
       .then((real) => open(real, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK))
-      .catch((error) => Promise.reject(new RegistryError('missing', reasonOf(error))))
+      .catch((error) => Promise.reject(missingError(reasonOf(error))))
     try {
       const found = await file.stat()
       if (!found.isFile()) throw new RegistryError('missing', 'It is no plain file')
@@ -143,6 +145,10 @@ export class Tree {
 
 function fileOf(path: string, { size, mtime }: Stats): TreeFile {
   return { path, name: posix.basename(path), size, modified: mtime.toISOString() }
+}
+
+function missingError(reason: string): RegistryError {
+  return new RegistryError('missing', reason, reason === REFUSED ? { code: UNREADABLE } : {})
 }
 
 /** Throws the error again unless it concerns only one entry. */
