@@ -2,7 +2,7 @@
  * Reads one file, or the files that a principal may see, searching only below prefixes where there can be some. A cursor is the path of the
  * last file that was shown.
  */
-import { hidesLoosePart } from '../access/loose-parts.js'
+import { withholdsBytes } from '../access/denied-copies.js'
 import { prefixesToSearch } from '../access/path.js'
 import { RegistryError } from '../errors.js'
 import type { Principal } from '../ports.js'
@@ -69,13 +69,13 @@ export async function requireFile(repository: Repository, path: string): Promise
 
 /** `requireFile` for a client that is to get the file's bytes. */
 export async function requireDownload(
-  reads: Parameters<typeof hidesLoosePart>[0],
+  reads: Parameters<typeof withholdsBytes>[0],
   principal: Principal,
   repository: Repository,
   path: string,
 ): Promise<FileRecord> {
   const file = await requireFile(repository, path)
-  if (await hidesLoosePart(reads, principal, repository, file)) throw noFile(repository.key, path)
+  if (await withholdsBytes(reads, principal, repository, file)) throw noFile(repository.key, path)
   return file
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import { withholdsBytes } from '../access/denied-copies.js'
 import { refuseStale } from '../access/refusal.js'
 import type { ShownVersion } from '../catalogue/reader.js'
 import { CatalogueView } from '../catalogue/view.js'
@@ -160,7 +161,7 @@ function compareTrees(...trees: [readonly NamedPart[], readonly NamedPart[]]): C
 
 /** undefined: they are no archives, or the principal may not download them. */
 async function listBoth(
-  { gate, open, contents }: ReadOptions,
+  { gate, metadata, formats, open, contents }: ReadOptions,
   { repository, principal, signal, client }: Reader,
   ...files: [RecordedFile, RecordedFile]
 ): Promise<[ArchiveListing, ArchiveListing] | undefined> {
@@ -169,7 +170,9 @@ async function listBoth(
   const opened = open(repository, principal)
   const listings: ArchiveListing[] = []
   for (const { path } of files) {
-    const archive = archiveOf(opened, await requireFile(opened, path), client)
+    const file = await requireFile(opened, path)
+    if (await withholdsBytes({ gate, metadata, formats }, principal, opened, file)) return undefined
+    const archive = archiveOf(opened, file, client)
     const listing = await contents.list(archive, signal, { withSums: true })
     if (!listing) return undefined
     listings.push(listing)

@@ -29,7 +29,7 @@ export const contentsQuery = z.strictObject({
   limit,
 })
 
-export function contentsEndpoint({ gate, formats, open, contents }: ReadOptions): ApiEndpoint {
+export function contentsEndpoint({ gate, metadata, formats, open, contents }: ReadOptions): ApiEndpoint {
   return endpoint({
     name: 'contents.get',
     method: 'GET',
@@ -40,7 +40,7 @@ export function contentsEndpoint({ gate, formats, open, contents }: ReadOptions)
     reply: contentsShape,
     handle: async ({ repository, principal, params: { path }, query, request }) => {
       const opened = open(repository, principal)
-      const record = await requireDownload({ gate, formats }, principal, opened, path)
+      const record = await requireDownload({ gate, metadata, formats }, principal, opened, path)
       const file = archiveOf(opened, record, clientOf(request, principal).client)
       return contentsOf(contents, { ...file, path, size: record.size }, query, request.signal)
     },

@@ -185,7 +185,7 @@ function artifactReads({ gate, formats, open, file: fileReply, downloads }: Read
         const opened = open(repository, principal)
         return fileReply(
           opened,
-          await requireDownload({ gate, formats }, principal, opened, params.path),
+          await requireDownload({ gate, metadata, formats }, principal, opened, params.path),
           request,
           principal,
         )

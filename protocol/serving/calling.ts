@@ -1,9 +1,10 @@
 /** The tools of a format's route handler while it answers a request. Everything is computed only when it is needed. */
 
 import type { Accounts } from '../access/accounts.js'
+import { deniedCopyOf, folderOfCopies, hasCopies, withholdsBytes } from '../access/denied-copies.js'
 import { folderOfPackage, type GuardParts, guardedTarget, touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
-import { hidesLoosePart, looseIn, mayBeLoose, maySeeLoose } from '../access/loose-parts.js'
+import { looseIn, mayBeLoose, maySeeLoose } from '../access/loose-parts.js'
 import { requireAccess } from '../access/refusal.js'
 import type { SignedUrls } from '../access/signed-urls.js'
 import type { RepositoryAudit } from '../advisories/audit.js'
@@ -47,7 +48,8 @@ interface CallParts {
   count: CountDownload | undefined
   /** Opens a repository as the principal sees it. */
   repository: (record: RepositoryRecord) => Repository
-  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head' | 'accessAll'> & GuardParts['metadata']
+  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head' | 'accessAll' | 'versions'> &
+    GuardParts['metadata']
   /** The right that the route needs. */
   action: Action
   address: RepositoryAddress
@@ -154,6 +156,14 @@ export class RepositoryCall implements RouteCall {
     if (touches(denied, path)) this.requireAccess('read', path)
   }
 
+  /** Throws if the deny is one of this repository. A file that is denied in a member is only missing. */
+  async #hasDeniedCopy(file: FileRecord): Promise<boolean> {
+    const { access: gate, metadata } = this.#parts
+    const copy = await deniedCopyOf({ gate, metadata }, this.#format, this.principal, this.repository, file)
+    if (copy !== undefined) this.#refuseDenied(copy)
+    return copy !== undefined
+  }
+
   noteUse(path: string): void {
     this.#parts.count?.(this.repository.record, path, 0)
   }
@@ -216,7 +226,8 @@ export class RepositoryCall implements RouteCall {
   }
 
   hidesPart(repository: Repository, file: FileRecord): Promise<boolean> {
-    return hidesLoosePart({ gate: this.#parts.access, formats: [this.#format] }, this.principal, repository, file)
+    const { access: gate, metadata, through } = this.#parts
+    return withholdsBytes({ gate, metadata, formats: [this.#format] }, this.principal, repository, file, through)
   }
 
   /** The paths at which this repository records the digest. Access is not checked. */
@@ -314,6 +325,7 @@ export class RepositoryCall implements RouteCall {
     if (found === undefined) return undefined
     const file = 'digest' in found ? found : await (needsEnd(found, request) ? found.done : found.begun())
     if (file) {
+      if (hasCopies(this.#format) && (await this.#hasDeniedCopy(file))) return undefined
       const loose = mayBeLoose(this.#format, file) ? await looseIn(this.#format, repository, file) : undefined
       if (loose?.length) {
         // Neither a proxy nor this machine may repeat the reply for somebody else.
@@ -353,7 +365,11 @@ export class RepositoryCall implements RouteCall {
     if (holder.ready?.(file)?.source !== reply.headers['x-cairn-source']) return
     const headers = Object.freeze(Object.assign({ 'accept-ranges': 'bytes' }, reply.headers))
     const repeatable = new RepeatableFile({ record, holder, provider, file, stamp, headers })
-    this.made = { reply, repeatable, drawnFrom: file.path }
+    this.made = {
+      reply,
+      repeatable,
+      drawnFrom: hasCopies(this.#format) ? folderOfCopies(this.#format, file) : file.path,
+    }
   }
 }
 

@@ -4,6 +4,7 @@
  * reply that `Registry.handle` would give.
  */
 import { LRUCache } from 'lru-cache'
+import { hasCopies } from '../access/denied-copies.js'
 import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { credentialsOf, type Format } from '../format.js'
@@ -113,6 +114,10 @@ export class HotReplies {
     if (!principal || !gate.decide(principal, 'read', record, hot.subject).allowed) return undefined
     if (touches(gate.deniedPaths(principal, 'read', record), hot.drawnFrom)) return undefined
     const virtual = record.type === 'virtual' ? views.forRepeats(record, principal) : undefined
+    // A member's deny may name another copy of the file.
+    const members = virtual && hasCopies(hot.format) ? virtual.members : undefined
+    if (members?.some((one) => touches(gate.deniedPaths(principal, 'read', one.record), hot.drawnFrom)))
+      return undefined
     return hot.repeatable.again(request, virtual, countFor(principal, request), scratch)
   }
 

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { type ArtifactsOptions, artifactEndpoints } from '../../primary/packages/repositories/artifacts.endpoints.js'
+import { requireDownload } from '../../protocol/api/artifacts.js'
 import { serveApi } from '../../protocol/api/serve.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
@@ -116,10 +117,8 @@ for (const format of formats)
       })
 
       it(`no route of a ${kind} sends a denied file`, async () => {
-        // A chart's archive is stored under two paths.
         for (const { digest, path } of files) {
-          const denies = files.filter((one) => one.digest === digest).map((one) => deny(one.path, ALL))
-          const sent = await answers(key, await userWith(key, {}, ...denies))
+          const sent = await answers(key, await userWith(key, {}, deny(path, ALL)))
           assert.deepEqual(
             sent.filter(({ body }) => sha256(body) === digest).map(({ route }) => route),
             [],
@@ -145,8 +144,7 @@ for (const format of formats)
     it(`no route of a virtual ${format.name} repository sends a file that is denied in its member`, async () => {
       await fleet.repository('open', format.name, { type: 'virtual', members: ['own'] })
       for (const { digest, path } of files) {
-        const denies = files.filter((one) => one.digest === digest).map((one) => deny(one.path, ALL))
-        const sent = await answers('open', await userWith('own', {}, ...denies))
+        const sent = await answers('open', await userWith('own', {}, deny(path, ALL)))
         assert.deepEqual(
           sent.filter(({ body }) => sha256(body) === digest).map(({ route }) => route),
           [],
@@ -155,6 +153,26 @@ for (const format of formats)
       }
       assert.deepEqual(fleet.failures, [])
     })
+
+    if (format.name === 'helm')
+      it("a deny on a chart's archive covers its blob, also in REST and for a mount, and no other file", async () => {
+        const archive = files.find(({ path }) => path.endsWith('.tgz')) ?? assert.fail()
+        const as = await userWith('own', {}, deny(archive.path, ALL))
+        const principal = await fleet.gate.authenticate(as)
+        const parts = { gate: fleet.gate, metadata: fleet.ledger.state, formats }
+        const opened = fleet.primary.repository(parts.metadata.repository('own') ?? assert.fail(), principal)
+        const blobs = files.filter(({ path }) => path.includes('/blobs/'))
+        assert.equal(blobs.length, 2)
+        for (const { path, digest } of blobs) {
+          const isCopy = digest === archive.digest
+          const get = (who: string) => fleet.client('node', who)(`/repository/own/v2/${path}`)
+          for (const _ of [1, 2]) await (await get(ann)).arrayBuffer()
+          assert.equal((await get(as)).status, isCopy ? 403 : 200)
+          assert.equal(await requireDownload(parts, principal, opened, path).then(Boolean, () => false), !isCopy)
+          const mount = `/repository/own/v2/other/blobs/uploads/?mount=sha256:${digest}`
+          assert.equal((await fleet.client('primary', as)(mount, { method: 'POST' })).status, isCopy ? 202 : 201)
+        }
+      })
 
     it(`a deny on a folder or a file keeps a ${format.name} package from being published there`, async () => {
       await fleet.repository('new', format.name, { public: false })

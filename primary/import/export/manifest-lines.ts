@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
+import { deniedCopyOf } from '../../../protocol/access/denied-copies.js'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { readProperties } from '../../../protocol/api/properties.js'
 import { judgeOf } from '../../../protocol/catalogue/refused.js'
@@ -143,7 +144,7 @@ class RepositoryExport {
     const judge = await judgeOf(this.#repository, name)
     const imported = this.#order.withoutImported ? new ImportedRecords(this.#parts.pool, scope) : undefined
     for (const version of changes.versions) {
-      if (!this.#mayRead(version) || this.#isBackdated(version)) continue
+      if (!this.#mayRead(version) || this.#isBackdated(version) || (await this.#hasDeniedCopy(version))) continue
       if (await imported?.hasFiles(version.files.map(({ path }) => path))) continue
       if (version.removedAt !== undefined) {
         const sha256 = recordedFiles(version)[0]?.digest
@@ -238,6 +239,15 @@ class RepositoryExport {
     if (files.length > 0) return files.every(({ path }) => this.#mayReadPath(path))
     const pathOf = this.#format.grammar?.path
     return this.#mayReadPath((pathOf ? pathOf(name) : name) ?? '')
+  }
+
+  async #hasDeniedCopy(version: VersionRecord): Promise<boolean> {
+    const holder = { record: this.#record }
+    for (const file of recordedFiles(version)) {
+      const named = { ...file, package: version.package }
+      if (await deniedCopyOf(this.#parts, this.#format, this.#order.principal, holder, named)) return true
+    }
+    return false
   }
 
   #mayReadPath(path: string): boolean {

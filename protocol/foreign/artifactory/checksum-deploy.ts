@@ -2,7 +2,7 @@
  * A deploy by checksum names bytes instead of sending them. If the caller could download such a file from a local repository, the primary
  * makes it the request's body, and the format checks it like any upload. Otherwise the format answers 404, and the client sends the bytes.
  */
-import { hidesLoosePart } from '../../access/loose-parts.js'
+import { withholdsBytes } from '../../access/denied-copies.js'
 import { searchArtifacts } from '../../api/search.js'
 import { RegistryError } from '../../errors.js'
 import { commonCredentials } from '../../format.js'
@@ -36,7 +36,7 @@ export async function withKnownBytes(parts: ForeignParts, request: HttpRequest):
     const source = parts.open(record, principal)
     const served = await source.file(file.path).catch(unlessRefused)
     if (served?.digest !== file.digest || !(await blobs.has(file.digest))) continue
-    if (await hidesLoosePart(parts, principal, source, served)) continue
+    if (await withholdsBytes(parts, principal, source, served)) continue
     async function* body(): AsyncGenerator<Uint8Array> {
       yield* (await source.open(file)).read(undefined, request.signal)
     }
