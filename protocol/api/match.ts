@@ -13,6 +13,8 @@ export interface EndpointRoute<E extends Addressed> extends Routable {
 
 const PARAMETER = /\{([a-z_]+)(\*?)\}/g
 const SEGMENTS = /.+/
+/** Identity providers have groups such as `acme/release`. Such a name ends where the path of its members begins. */
+const GROUP_NAME = /[^/]+(?:\/(?!members\/)[^/]+)*/
 
 export function endpointMatcher<E extends Addressed>(endpoints: readonly E[]): RouteMatcher<EndpointRoute<E>> {
   return compileRoutes([...endpoints].sort(bySpecificity).map(routeOf))
@@ -22,6 +24,7 @@ function routeOf<E extends Addressed>(endpoint: E): EndpointRoute<E> {
   const { method, path } = endpoint
   // A star matches one segment or more here; in other routes it may match none.
   const stars = [...path.matchAll(PARAMETER)].flatMap(([, name = '', star]) => (star === '*' ? [[name, SEGMENTS]] : []))
+  if (path.includes('/groups/{name}')) stars.push(['name', GROUP_NAME])
   return { endpoint, method, pattern: path.replace(PARAMETER, ':$1$2'), params: Object.fromEntries(stars) }
 }
 

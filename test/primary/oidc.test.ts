@@ -154,6 +154,20 @@ describe('log-in with OpenID Connect', () => {
     await fleet.api('PATCH', `${PROVIDERS}/hostile`, { settings: common })
   })
 
+  it("lets REST address a provider's group whose name has a slash", async () => {
+    await ending({ sub: 'h-ida', preferred_username: 'ida', groups: ['acme/release'] })
+    const group = '/api/v1/groups/acme%2Frelease'
+    const members = async () => Object(await fleet.api('GET', group)).members
+    await fleet.api('PUT', `${group}/members/admin`)
+    assert.deepEqual(await members(), ['admin', 'ida'])
+    await fleet.api('DELETE', `${group}/members/admin`)
+    assert.deepEqual(await members(), ['ida'])
+    await fleet.api('POST', '/api/v1/projects', { key: 'teamed' })
+    await fleet.api('PUT', '/api/v1/projects/teamed/groups/acme%2Frelease', { role: 'developer' })
+    await fleet.api('DELETE', group)
+    assert.deepEqual((await user('ida')).groups, [])
+  })
+
   /** Returns from the scripted provider, which will send these claims. */
   const returning = async (claims: Claims, header = {}, token?: string) => {
     const jar = new CookieJar()
