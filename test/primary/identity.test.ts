@@ -168,6 +168,18 @@ describe('external identities', () => {
     assert.deepEqual(await afterRefusal(), [['guests'], true])
   })
 
+  it('a provider does not enable an account that an administrator has disabled after the provider once did', async () => {
+    const { federation, accounts } = await world()
+    await federation.admit(said({ name: 'ann' }))
+    for (const byHand of [[false, true], [true]]) {
+      await accounts.users.update('ann', { disabled: false }, 'admin')
+      await federation.deactivate('corp', 'subject-1')
+      for (const disabled of byHand) await accounts.users.update('ann', { disabled }, 'admin')
+      await federation.reactivate('corp', 'subject-1')
+      assert.equal(accounts.directory.user('ann')?.disabled, true)
+    }
+  })
+
   it('a disabled account stays disabled, unless the same provider disabled it and enables it again', async () => {
     const { federation, accounts } = await world()
     await federation.admit(said({ name: 'ann' }))

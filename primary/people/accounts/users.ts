@@ -120,6 +120,10 @@ export class Users {
         groups: changes.groups ?? before.groups,
       }
       if (!record.admin || record.disabled) this.#keepAnAdministrator(name)
+      // A provider enables only an account that it has disabled itself. An administrator's decision ends that, but a whole record that
+      // is sent back with the state unchanged is no decision.
+      if (record.disabled !== before.disabled || (changes.disabled && changes.email === undefined))
+        await this.#pool.query('update identity set deactivated = false where user_name = $1', [name])
       const ended = record.disabled && !before.disabled ? await this.#sessions.closeAll(name) : []
       await this.#directory.commit([{ kind: 'access', subject: 'user', id: name, record }, ...ended], by)
       return record
