@@ -14,6 +14,7 @@ import { optionOf, SETTINGS } from '../config/table.js'
 import { EXIT } from '../exit-code.js'
 import { built } from '../root.js'
 import { registryFor, type Terminal } from '../terminal.js'
+import { checkDropIns } from './drop-ins.js'
 import { parseEnvironmentFile } from './environment-file.js'
 import type { DoctorOutcome } from './running.js'
 
@@ -70,10 +71,12 @@ export async function examineInstallation(
     return (await isClient()) ? undefined : obstacle(text, 'Run `sudo cairn doctor`', EXIT.refused)
   }
   const used = services.filter((service) => isInUse(service, system))
-  const examined = (used.length > 0 ? used : services.slice(0, 1)).map(async (service) => ({
-    part: service.part,
-    ...(await examineService(service, system, question, terminal)),
-  }))
+  const examined = (used.length > 0 ? used : services.slice(0, 1)).map(async (service) => {
+    const { part, file } = service
+    const outcome = await examineService(service, system, question, terminal)
+    const unread = await examine({ unit: () => checkDropIns(system.etc, `cairn-${part}.service`, file) })
+    return { part, ...outcome, findings: gravestFirst([...outcome.findings, ...unread]) }
+  })
   return together(await Promise.all(examined))
 }
 

@@ -66,6 +66,13 @@ describe('the doctor of installed services', () => {
     finds(await plain({ for: 'node' }), 'ports', 'ok', /above 1023/)
   })
 
+  it('warns of settings in a drop-in of the unit, which it does not read', async () => {
+    await mkdir(at('systemd/system/cairn-node.service.d'), { recursive: true })
+    await writeFile(at('systemd/system/cairn-node.service.d/override.conf'), '[Service]\nEnvironment=CAIRN_DATA=/mnt\n')
+    finds(await plain({ for: 'node' }), 'unit', 'warning', /override\.conf has settings that the doctor does not read/)
+    await rm(at('systemd'), { recursive: true })
+  })
+
   it('names the file that has a wrong setting', async () => {
     await configure('node', 'CAIRN_CACHE_BITES=1\n')
     assert.match((await plain({ for: 'node' })).findings[0]?.remedy ?? '', /cairn\/node\.env/)
