@@ -31,6 +31,8 @@ export interface HttpRequest {
   readonly stored?: StoredBlob | undefined
   /** Set by the verification of an import, never by a client: the request does not count as a download. */
   readonly isUncounted?: true | undefined
+  /** Set by `cairn apply`, never by a client. A handler calls it once no other change can intervene. Throws `conflict`. */
+  readonly requireUnchanged?: (() => Promise<void>) | undefined
   /** Set by an import, never by a client. Its target records the original date. `waive`: see format/imported-file.ts. */
   readonly imported?: { target: PublishTarget; waive(reason: string): void }
 }

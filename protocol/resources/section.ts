@@ -30,6 +30,8 @@ export interface ConfigurationSection {
   describe?: (resource: FieldValues) => string
   /** A GET endpoint, or a function that returns the resources with their secrets. `id` or `created_at` tells one from its successor. */
   read: string | ((get: ReadOperation) => FieldValues[] | Promise<FieldValues[]>)
+  /** Reads one resource again, where reading all of them is costly. undefined: it is gone. */
+  readOne?: (stored: FieldValues) => FieldValues | undefined | Promise<FieldValues | undefined>
   create?: string
   /** A PATCH gets the fields that differ, and a PUT gets all. */
   update?: string
@@ -55,6 +57,8 @@ export interface ConfigurationSection {
   ) => FieldValues
   /** The fields that people tighten by hand in an emergency, attached ones included. */
   measures?: Readonly<Record<string, EmergencyMeasure>>
+  /** Stored fields that `amend` copies into requests. Like a measure, a change of one during a run stops the run. */
+  sentAlong?: readonly string[]
   /** Replaces the usual calls of `create` and `update`, unless it returns undefined. */
   calls?: (changed: FieldValues, stored: FieldValues | undefined) => OperationCall[] | undefined
   /** Paths such as 'upstream_auth.token', which files may give only as references. */

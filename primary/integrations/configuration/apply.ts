@@ -10,6 +10,7 @@ import { pair } from './pairing.js'
 import { ApplyPlan } from './plan.js'
 import { type ApplyTarget, liveTarget, readState, rehearsing, type TargetParts } from './target.js'
 import type { ResourceTask } from './tasks.js'
+import { checkOfUnchanged } from './unchanged.js'
 
 export interface ApplyParts extends TargetParts {
   claims: Claims
@@ -56,7 +57,7 @@ async function repeatCalls(
       const live = target.sections.find(({ declared }) => declared.name === section.declared.name)
       const why = !entry && stored ? await live?.declared.whyKept?.(stored.values, by) : undefined
       if (why) throw new RegistryError('conflict', why)
-      await target.operations.change(call)
+      await target.operations.change(call, begun.has(task) ? undefined : checkOfUnchanged({ task, call }, live))
       begun.add(task)
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error

@@ -65,11 +65,21 @@ export class BoundSection {
   async read(): Promise<StoredResource[]> {
     const { read } = this.declared
     const get = (operation: string) => this.#operations.read(operation)
-    return (await (typeof read === 'string' ? get(read) : read(get))).map((own) => {
-      const values: Record<string, unknown> = asJson(own)
-      for (const field of this.#attached) values[field.name] = asJson(field.valueIn(own))
-      return { name: this.nameOf(values), instance: String(own.id ?? own.created_at ?? ''), values }
-    })
+    return (await (typeof read === 'string' ? get(read) : read(get))).map((own) => this.#storedOf(own))
+  }
+
+  /** undefined: the resource is gone. */
+  async readAgain({ name, instance, values }: StoredResource): Promise<StoredResource | undefined> {
+    const { readOne } = this.declared
+    if (!readOne) return (await this.read()).find((one) => one.name === name && one.instance === instance)
+    const own = await readOne(values)
+    return own && this.#storedOf(own)
+  }
+
+  #storedOf(own: FieldValues): StoredResource {
+    const values: Record<string, unknown> = asJson(own)
+    for (const field of this.#attached) values[field.name] = asJson(field.valueIn(own))
+    return { name: this.nameOf(values), instance: String(own.id ?? own.created_at ?? ''), values }
   }
 
   /** The value that a field returns to when a file stops naming it; undefined: it has none. */

@@ -29,10 +29,11 @@ export class Operations {
     return found
   }
 
-  /** Removing something that is gone already succeeds. */
-  async change(call: OperationCall): Promise<void> {
+  /** Removing something that is gone already succeeds. `requireUnchanged` runs first, and again in the handlers that can make it atomic. */
+  async change(call: OperationCall, requireUnchanged?: () => Promise<void>): Promise<void> {
     try {
-      await this.#send(call)
+      await requireUnchanged?.()
+      await this.#send(call, '', requireUnchanged)
     } catch (error) {
       const isGone = error instanceof RegistryError && error.kind === 'missing'
       if (!isGone || this.endpoint(call.operation).method !== 'DELETE') throw error
@@ -51,7 +52,11 @@ export class Operations {
     }
   }
 
-  async #send({ operation, params = {}, body = '' }: OperationCall, query = ''): Promise<unknown> {
+  async #send(
+    { operation, params = {}, body = '' }: OperationCall,
+    query = '',
+    requireUnchanged?: () => Promise<void>,
+  ): Promise<unknown> {
     const { principal, id, remote, origin, prefix, signal } = this.#applicant
     signal.throwIfAborted()
     const { method, path: pattern } = this.endpoint(operation)
@@ -69,9 +74,10 @@ export class Operations {
       headers: new Map(),
       length: bytes.length,
       body: new ArrivedBody(bytes),
+      requireUnchanged,
     }
-    // A slash in a name would lead to another endpoint.
-    const hasSlash = !pattern.includes('*') && path.includes('%2F')
+    // A slash in a name would lead to another endpoint, except in that of a project's group.
+    const hasSlash = !pattern.includes('*') && !pattern.endsWith('}/groups/{name}') && path.includes('%2F')
     const reply = hasSlash ? undefined : await this.#api(request, principal, true)
     if (!reply || reply.status >= 400) throw new RegistryError('invalid', 'This cannot be a name here')
     return reply.value

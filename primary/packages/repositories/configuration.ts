@@ -55,6 +55,10 @@ export function sections(parts: RepositoryConfigurationParts): ConfigurationSect
       noun: 'repository',
       key: ['key'],
       read: () => readRepositories(parts),
+      readOne: ({ key }) => {
+        const record = parts.metadata.repository(String(key))
+        return record && fieldsOf(record)
+      },
       create: 'repositories.create',
       update: 'repositories.update',
       remove: 'repositories.delete',
@@ -109,10 +113,14 @@ async function readRepositories({ metadata, pool, storage }: RepositoryConfigura
   const all: FieldValues[] = []
   for (const record of metadata.repositories()) {
     if (pace.isDue) await pace.rest()
-    const shown = repositoryJson(record, { origin: '', inspects: true, members: record.members })
-    all.push(Object.assign(unshownFields(record, credentials.get(record.scope)), shown, FOREIGN_FIELDS[record.type]))
+    all.push(fieldsOf(record, credentials.get(record.scope)))
   }
   return all
+}
+
+function fieldsOf(record: RepositoryRecord, credentials?: RepositoryCredentials): FieldValues {
+  const shown = repositoryJson(record, { origin: '', inspects: true, members: record.members })
+  return Object.assign(unshownFields(record, credentials), shown, FOREIGN_FIELDS[record.type])
 }
 
 /** REST shows these fields for every repository, although they can be set only for other types. */

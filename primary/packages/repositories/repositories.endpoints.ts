@@ -304,10 +304,12 @@ export function repositoryEndpoints(parts: {
           publishTo: body.publish_to,
         }
         // The fields that were not sent keep what others have changed since the request began.
-        const withRules = ({ rules }: RepositoryRecord) =>
-          givesRules(body)
+        const withRules = async ({ rules }: RepositoryRecord) => {
+          await request.requireUnchanged?.()
+          return givesRules(body)
             ? { ...changes, rules: changedRules(rules, withCurrentNames(FORMER_RULE_NAMES, body)) ?? null }
             : changes
+        }
         return shown(await repositories.update(repository.key, withRules, principal.name))
       },
     }),

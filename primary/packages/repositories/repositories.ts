@@ -186,7 +186,7 @@ export class Repositories {
   /** `given`: the changes, or a function that makes them from the repository as it is when no other change is under way. */
   async update(
     key: string,
-    given: RepositoryChanges | ((before: RepositoryRecord) => RepositoryChanges),
+    given: RepositoryChanges | ((before: RepositoryRecord) => RepositoryChanges | Promise<RepositoryChanges>),
     by: string,
   ): Promise<RepositoryRecord> {
     const keys = this.#options.metadata.repository(key)?.upstreamKeys
@@ -198,11 +198,11 @@ export class Repositories {
 
   #update(
     key: string,
-    given: RepositoryChanges | ((before: RepositoryRecord) => RepositoryChanges),
+    given: RepositoryChanges | ((before: RepositoryRecord) => RepositoryChanges | Promise<RepositoryChanges>),
     by: string,
   ): Promise<RepositoryRecord> {
     return this.#turn.run(async () => {
-      const changes = typeof given === 'function' ? given(this.#existing(key)) : given
+      const changes = typeof given === 'function' ? await given(this.#existing(key)) : given
       const {
         quota: before,
         maxStalenessSeconds: bound,

@@ -31,6 +31,7 @@ export function userSection(parts: UserSectionParts): ConfigurationSection {
     noun: 'user',
     key: ['username'],
     read: () => readUsers(parts),
+    readOne: async ({ username }) => (await readUsers(parts, String(username)))[0],
     create: 'users.create',
     update: 'users.update',
     remove: 'users.delete',
@@ -46,6 +47,7 @@ export function userSection(parts: UserSectionParts): ConfigurationSection {
     normalize: (user) => (Array.isArray(user.groups) ? { ...user, groups: [...new Set(user.groups)].sort() } : user),
     amend: (changed, _wanted, { provided_groups: provided }) =>
       changed.groups ? { ...changed, groups: [...new Set([changed.groups, provided].flat())] } : changed,
+    sentAlong: ['provided_groups'],
     measures: {
       is_disabled: switchedTo(true),
       is_admin: withdrawnSwitch(({ username }) => wasAdministrator(String(username), parts)),
@@ -62,16 +64,20 @@ export function userSection(parts: UserSectionParts): ConfigurationSection {
   }
 }
 
-async function readUsers({ pool, metadata }: UserSectionParts): Promise<FieldValues[]> {
-  const passwords = await pool.query<{ user_name: string }>('select user_name from password')
+/** `only`: the name of the one user to read. */
+async function readUsers({ pool, metadata }: UserSectionParts, only?: string): Promise<FieldValues[]> {
+  const [where, values] = only === undefined ? ['', []] : ['where user_name = $1', [only]]
+  const passwords = await pool.query<{ user_name: string }>(`select user_name from password ${where}`, values)
   const withPassword = new Set(passwords.rows.map(({ user_name }) => user_name))
   const { rows } = await pool.query<{ user_name: string; linked: object[]; groups: string[][] }>(
     `select user_name, json_agg(groups) as groups,
        json_agg(json_build_object('provider', provider, 'subject', subject) order by provider, subject) as linked
-     from identity group by user_name`,
+     from identity ${where} group by user_name`,
+    values,
   )
   const external = new Map(rows.map((row) => [row.user_name, row]))
-  const people = metadata.accessAll('user').filter(({ name, project }) => project === undefined && isUserName(name))
+  const records = only === undefined ? metadata.accessAll('user') : [metadata.access('user', only) ?? []].flat()
+  const people = records.filter(({ name, project }) => project === undefined && isUserName(name))
   return people.map((user) => {
     const provided = external.get(user.name)?.groups.flat() ?? []
     return extended(userJson(user), {

@@ -76,8 +76,9 @@ export function advisoryPolicyEndpoints({ metadata, ledger }: AdvisoryPolicyPart
       access: 'administrator',
       body: z.strictObject(advisoryPolicyShape.partial().shape),
       reply: advisoryPolicyShape,
-      handle: ({ body, principal, note }) =>
+      handle: ({ body, principal, request, note }) =>
         turn.run(async () => {
+          await request.requireUnchanged?.()
           const before = current()
           for (const key of Object.keys(body.releases ?? {}))
             if (!Object.hasOwn(before.releases, key)) holdingScope(metadata, key)

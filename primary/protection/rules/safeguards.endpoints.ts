@@ -37,8 +37,9 @@ export function safeguardEndpoints({ metadata, ledger }: SafeguardParts): ApiEnd
       access: 'administrator',
       body: z.strictObject(safeguardsShape.partial().shape),
       reply: safeguardsShape,
-      handle: ({ body, principal, note }) =>
+      handle: ({ body, principal, request, note }) =>
         turn.run(async () => {
+          await request.requireUnchanged?.()
           const before = current()
           const frozenAt = body.nothing_newer_than === undefined ? before.frozenAt : body.nothing_newer_than
           const record: SafeguardsRecord = {

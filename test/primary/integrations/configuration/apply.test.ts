@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
 import { consoleSession } from '../../../support/console-session.js'
-import { ADMIN_PASSWORD } from '../../../support/fleet.js'
+import { ADMIN_PASSWORD, until } from '../../../support/fleet.js'
 import { installing, pluginSource } from '../../../support/plugin.js'
 import { type ApplySite, applySite } from './site.js'
 
@@ -353,6 +353,31 @@ users: [{username: outsider}]`,
     await site.write('saved/README.md', '# Ours')
     await site.run('--schema', 'saved/cairn.schema.json')
     assert.match((await site.run('saved')).out, /"Grüße".*3 created/s)
+  })
+
+  it('a run stops before it overwrites a block that was added after its check, and the next run keeps that block', async (t) => {
+    const text = (name: string, more = '') =>
+      `repositories: [{key: raced, format: npm, blocked: [{name: ${name}, reason: a}]}]\n${more}`
+    const blocked = async () => JSON.stringify((await site.get('/repositories/raced')).blocked)
+    await site.apply('raced.yaml', text('first'))
+    const database = new pg.Client(site.databaseUrl)
+    await database.connect()
+    t.after(() => database.end())
+    // The run writes its claim on the new group between the check and the changes.
+    await database.query('begin; lock table applied_resource in exclusive mode')
+    const refusal = site.refused('raced.yaml', text('second', 'groups: [{name: raced}]'))
+    const waiting = `select from pg_locks where not granted and relation = 'applied_resource'::regclass`
+    await until(async () => (await database.query(waiting)).rowCount === 1)
+    await site.api('POST', '/api/v1/rules/blocks', {
+      repository: 'raced',
+      name: 'colors',
+      versions: '1.0.1',
+      reason: 'b',
+    })
+    await database.query('commit')
+    assert.match(await refusal, /changed blocked since this run checked it/)
+    assert.equal((await site.run('raced.yaml')).code, 0)
+    assert.match(await blocked(), /^(?!.*first).*colors.*second/)
   })
 
   it('after an interrupted run and a restart, a file owns only what it has really created', async (t) => {
