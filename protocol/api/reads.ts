@@ -137,7 +137,7 @@ function repositoryReads(reads: ReadOptions): ApiEndpoint[] {
   ]
 }
 
-function artifactReads({ gate, formats, open, file: fileReply, downloads }: ReadOptions): ApiEndpoint[] {
+function artifactReads({ gate, metadata, formats, open, file: fileReply, downloads }: ReadOptions): ApiEndpoint[] {
   return [
     endpoint({
       name: 'artifacts.list',
