@@ -17,6 +17,20 @@ interface VersionDetails {
 
 /** Cached files of one package that are looked at, where an upstream lists versions without their files. */
 const MOST_CACHED = 2000
+const NOT_ASSESSED: BriefAssessment = {
+  outcome: 'unknown',
+  gaps: [
+    {
+      kind: 'unread',
+      reason: 'This version has too many files to be examined for a list. Open it to see its advisories.',
+    },
+  ],
+  gap_count: 1,
+  block_count: 0,
+  severities: [],
+  excepted: [],
+  examined: null,
+}
 
 export async function versionDetails(
   reads: ReadOptions,
@@ -38,7 +52,7 @@ export async function versionDetails(
   ])
   const details: VersionDetails[] = []
   for (const version of versions) {
-    const assessment = assessments?.[assessed.indexOf(version)]
+    const assessment = assessments && (assessments[assessed.indexOf(version)] ?? NOT_ASSESSED)
     const { record, label, refusal } = version
     const files = seen(record.files)
     const [guide] =

@@ -18,7 +18,7 @@ export interface AskedBy {
 // biome-ignore lint/suspicious/noExplicitAny: tests compare replies as they are.
 export type GetJson = (path: string, by?: AskedBy) => Promise<any>
 
-type MoreReads = Pick<ReadOptions, 'authorOf' | 'packageUses' | 'usage'>
+type MoreReads = Pick<ReadOptions, 'authorOf' | 'listedFindings' | 'packageUses' | 'usage'>
 
 export function apisOver(
   fleet: MemoryFleet,

@@ -9,6 +9,7 @@ import { inFull, readPackage } from '../../../protocol/catalogue/reader.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { digestOf, Images, imageOf, indexOf } from '../../formats/oci/images.js'
 import { chart } from '../../support/chart.js'
+import { commitBody } from '../../support/hub.js'
 import { grant, MemoryFleet } from '../../support/memory-fleet.js'
 import { type GetJson, restOver } from '../../support/memory-rest.js'
 import { publishDocument } from '../../support/npm-package.js'
@@ -94,6 +95,20 @@ describe('packages by REST', () => {
       version: () => assert.fail('The upstream is asked about a version that is held'),
     })
     assert.match((await inFull(remote, last)).record.meta, /Number 3/)
+  })
+
+  it('the list of a large data set says that it has not examined a commit', async () => {
+    await fleet.repository('large-sets', 'huggingface')
+    const send = fleet.client('primary', `Bearer ${await fleet.token('ann')}`)
+    const folder = `${'x'.repeat(240)}/`.repeat(4)
+    const many = Object.fromEntries(Array.from({ length: 1100 }, (_, i) => [folder + i, 'row']))
+    for (const body of [commitBody(many), commitBody({ more: 'row' })])
+      assert.ok((await send('/repository/large-sets/api/datasets/a/b/commit/main', { method: 'POST', body })).ok)
+    const none = async () => []
+    const listedFindings = { ofVersions: none, ofPackages: none, storedVersions: async () => new Set<string>() }
+    const path = '/repositories/large-sets/package/versions?package=datasets/a/b&details=true'
+    const { assessment } = (await restOver(fleet, { listedFindings })(path)).items[1].details
+    assert.deepEqual([assessment.outcome, assessment.gaps[0].kind], ['unknown', 'unread'])
   })
 
   it('an image with more layers than are looked up at once is shown with all its files', async (t) => {
