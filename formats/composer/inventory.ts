@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { fieldsIn } from '../text/facts.js'
-import { eachPackage, fieldsOf, requireDocument } from '../text/inventory.js'
+import { eachPackage, fieldsOf, requireDocument, withoutIndex } from '../text/inventory.js'
 import { isObject, type JsonObject, stringIn, stringsIn } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { type ComposerOffers, offersIn, readOffers } from './composer-metadata.reader.js'
@@ -38,13 +38,15 @@ async function namesOf(registry: OtherRegistry, root: JsonObject): Promise<strin
 
 async function packageAt(registry: OtherRegistry, template: URL, name: string): Promise<InventoryFile[]> {
   const files = new Map<string, InventoryFile>()
+  let hasDocument = false
   for (const document of [name, `${name}~dev`]) {
     const found = await registry.document(requestFor(template, document).path)
     if (!found) continue
+    hasDocument = true
     const offers = await readOffers(found.body, { name, url: found.url.href }, { client: 'imports' })
     for await (const file of filesOf(name, offers)) files.set(file.path, file)
   }
-  return [...files.values()]
+  return hasDocument ? [...files.values()] : [withoutIndex(name)]
 }
 
 async function* packagesIn(

@@ -1,7 +1,7 @@
 /** Lists another Conan registry: its references, their revisions, the binaries of each, and all their files. */
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../../protocol/http/path.js'
-import { eachOf, fieldsOf, requireDocument, unreadFile, withFileTimes } from '../text/inventory.js'
+import { eachOf, fieldsOf, requireDocument, unreadFile, withFileTimes, withoutIndex } from '../text/inventory.js'
 import { isObject } from '../text/json.js'
 import { folderOf, type Reference } from './reference.js'
 import { parseResults, parseRevisions } from './upstream.js'
@@ -29,7 +29,9 @@ export const inventory: Inventory = {
 
 async function filesOfReference(registry: OtherRegistry, reference: Reference): Promise<InventoryFile[]> {
   const files: InventoryFile[] = []
-  for (const recipe of await revisionsIn(registry, folderOf(reference))) {
+  const recipes = await revisionsIn(registry, folderOf(reference))
+  if (recipes.length === 0) return [withoutIndex(folderOf(reference), `${folderOf(reference)}/`)]
+  for (const recipe of recipes) {
     files.push(...(await filesOf(registry, recipe)))
     const binaries = await fieldsOf(
       await registry.document(`${ROOT}${encodePath(recipe.folder)}/search?list_only=True`),
@@ -56,7 +58,8 @@ async function revisionsIn(registry: OtherRegistry, folder: string): Promise<Lis
 
 async function filesOf(registry: OtherRegistry, { folder, publishedAt }: ListedRevision): Promise<InventoryFile[]> {
   const { files } = await fieldsOf(await registry.document(`${ROOT}${encodePath(folder)}/files`))
-  return Object.keys(isObject(files) ? files : {}).map((name) => {
+  if (!isObject(files)) return [withoutIndex(folder, `${folder}/files/`)]
+  return Object.keys(files).map((name) => {
     const path = `${folder}/files/${name}`
     return { path, location: new URL(ROOT + encodePath(path), registry.url).href, publishedAt }
   })

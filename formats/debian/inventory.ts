@@ -22,7 +22,12 @@ export const inventory: Inventory = {
   async repositories(registry) {
     const { url } = registry
     const name = new URL(at(registry, '')).pathname.split('/').at(-2) || 'debian-local'
-    if ((await suitesOf(registry)).size > 0) return [{ url, name }]
+    const losses: string[] = []
+    const onOther = (folder: string) =>
+      losses.push(
+        `dists/${folder}/ has no Release file, and stays behind; if it has suites, name all with the option suites=A,${folder}/B`,
+      )
+    if ((await suitesOf(registry, onOther)).size > 0) return [{ url, name, losses }]
     const refusal = 'The server does not list its suites; name them with the option suites=A,B'
     return registry.isNamed ? [{ url, name, refusal }] : undefined
   },
@@ -39,14 +44,18 @@ export const inventory: Inventory = {
   },
 }
 
-/** The paths that the Release file of each suite names. A repository without suites has one with an empty name. */
-async function suitesOf(registry: OtherRegistry): Promise<Map<string, string[]>> {
+/**
+ * The paths that the Release file of each suite names. A repository without suites has one with an empty name. `onOther` is called for each
+ * folder of dists/ that is no suite.
+ */
+async function suitesOf(registry: OtherRegistry, onOther?: (folder: string) => void): Promise<Map<string, string[]>> {
   const named = [...optionList(registry, 'suites'), ...(IN_SUITE.exec(registry.url.pathname)?.slice(1) ?? [])]
   const suites = new Map<string, string[]>()
   for (const suite of named.length > 0 ? named : await foldersOfDists(registry)) {
     const paths = await namedByRelease(registry, `dists/${suite}/`)
     if (paths) suites.set(suite, paths)
     else if (named.length > 0) throw new RegistryError('missing', `The source has no suite ${suite}`)
+    else onOther?.(suite)
   }
   const flat = named.length > 0 ? undefined : ((await namedByRelease(registry, '')) ?? (await bareList(registry)))
   return flat ? suites.set('', flat) : suites

@@ -3,7 +3,7 @@
 import type { Inventory, InventoryFile, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { htmlTags } from '../text/html-tags.js'
-import { eachPackage, fieldsOf, requireDocument, withFileTimes } from '../text/inventory.js'
+import { eachPackage, fieldsOf, requireDocument, withFileTimes, withoutIndex } from '../text/inventory.js'
 import { isObject, stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { devpiFiles, devpiIndexes, devpiProjects } from './devpi.js'
@@ -52,17 +52,23 @@ function* listedNames(projects: readonly unknown[]): Generator<string> {
 /** undefined: a link that leads to no project. */
 function* linkedNames({ body, url }: OtherDocument): Generator<string | undefined> {
   for (const { attributes } of htmlTags(body.toString('utf8'), new Set(['a']))) {
-    const path = linkFrom(url, attributes.get('href'))?.pathname ?? ''
-    const below = path.startsWith(url.pathname) ? path.slice(url.pathname.length) : ''
-    yield /^([\w.-]+)(?:\/|\/index\.html)?$/.exec(below)?.[1]
+    const link = linkFrom(url, attributes.get('href'))
+    const path = link?.pathname ?? ''
+    if (path.startsWith(url.pathname))
+      yield /^([\w.-]+)(?:\/|\/index\.html)?$/.exec(path.slice(url.pathname.length))?.[1]
+    // Behind a proxy, an index may link to its inner path. Installers do not follow these links either, and ask below the index.
+    else yield /\/\+?simple\/([\w.-]+)\/?$/.exec(path)?.[1]
   }
 }
 
 async function filesOf(registry: OtherRegistry, written: string): Promise<InventoryFile[]> {
   const name = normalName(written)
-  const page = await registry.document(`${encodeURIComponent(written)}/`, SIMPLE)
+  const pageOf = (spelling: string) => registry.document(`${encodeURIComponent(spelling)}/`, SIMPLE)
+  // A static server has the page only under the name that installers ask for.
+  const page = (await pageOf(written)) ?? (name === written ? undefined : await pageOf(name))
+  if (!page) return [withoutIndex(name, `${name}/`)]
   // An index that has lost the project meanwhile may lead to the public one.
-  if (page?.url.origin !== registry.url.origin) return []
+  if (page.url.origin !== registry.url.origin) return [withoutIndex(name, `${name}/`)]
   const files: InventoryFile[] = []
   for (const { file, url, promised, size, uploaded, yanked, provenance } of parsePage(name, page.body, page.url)
     .links) {

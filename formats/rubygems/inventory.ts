@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { eachOf, listText, withFileTimes } from '../text/inventory.js'
+import { eachOf, listText, withFileTimes, withoutIndex } from '../text/inventory.js'
 import { parseInfo, urlOf } from './gem-info.reader.js'
 import { gemPath } from './name.js'
 import { readSpecs } from './read-specs.js'
@@ -29,7 +29,8 @@ async function namesOf(registry: OtherRegistry): Promise<string[] | undefined> {
 
 async function gemsOf(registry: OtherRegistry, name: string): Promise<InventoryFile[]> {
   const page = await registry.document(`info/${encodeURIComponent(name)}`)
-  return (page ? parseInfo(name, page.body).versions : []).flatMap(({ files, publishedAt }) =>
+  if (!page) return [withoutIndex(name, `${name}/`)]
+  return parseInfo(name, page.body).versions.flatMap(({ files, publishedAt }) =>
     files.slice(0, 1).map(({ path, promised }) => ({
       ...gemAt(registry, path),
       digests: promised,

@@ -76,6 +76,11 @@ export function unreadFile(error: unknown, path: string, hides = ''): InventoryF
   return { path, hides, refusal: `Its index or manifest could not be read. ${error.message}` }
 }
 
+/** The entry for something that the registry lists, although it has no index of it. `hides`: as in `unreadFile`. */
+export function withoutIndex(path: string, hides = ''): InventoryFile {
+  return { path, hides, refusal: 'The source lists it, but does not say which files it has' }
+}
+
 /** `eachOf` for packages. One whose index cannot be read is refused alone. */
 export function eachPackage(
   registry: OtherRegistry,
@@ -124,7 +129,7 @@ export function listText(registry: OtherRegistry, path: string): AsyncIterable<U
 }
 
 /** The values of an option such as `suites=stable,testing`. */
-export function optionList({ options }: OtherRegistry, name: string): string[] {
+export function optionList({ options }: Pick<OtherRegistry, 'options'>, name: string): string[] {
   return (options[name] ?? '').split(/[\s,]+/).filter((value) => value !== '')
 }
 

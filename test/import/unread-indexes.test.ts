@@ -103,3 +103,17 @@ it('a packument that Nexus has lost keeps out only the versions of its package',
   assert.match(await failures(moving), /^left\/-\/left-1\.0\.0\.tgz: .* 500$/)
   assert.deepEqual(await statuses('js/left', 'js/right'), [404, 200])
 })
+
+it('a package that the source lists without an index is reported, and a Python page is also found under its normal name', async () => {
+  const { file, bytes } = wheel({ name: 'my_pkg', version: '1.0' })
+  replies.set('/static/simple/', '<a href="My_Pkg/">My_Pkg</a><a href="/inner/simple/lost/">lost</a>')
+  replies.set('/static/simple/my-pkg/', `<a href="/${file}">${file}</a>`).set(`/${file}`, bytes)
+  replies.set('/gems/names', '---\nlost\n')
+  put('/php/packages.json', { 'metadata-url': '/php/p2/%package%.json', 'available-packages': ['acme/lost'] })
+  for (const [path, kind] of Object.entries({ 'static/simple/': 'pypi', 'gems/': 'rubygems', 'php/': 'composer' })) {
+    const moving = new TestImport(fleet, kind)
+    await moving.run({ address: server.url + path, kind })
+    assert.match(await failures(moving), /^(acme\/)?lost: The source lists it.*$/, kind)
+  }
+  assert.deepEqual(await statuses('static/simple/my-pkg/'), [200])
+})

@@ -1,6 +1,6 @@
 /** Verdaccio, by its address or by its folder. Only the folder has uplinks, users and rights, and tells exactly what was published there. */
 import { z } from 'zod'
-import { eachOf } from '../../../formats/text/inventory.js'
+import { eachOf, optionList } from '../../../formats/text/inventory.js'
 import type { Source, SourceAddress, SourceItem, SourceKind } from '../source.js'
 import { ask, askIfOffered, probe } from './product/api.js'
 import { npmItems, packument } from './product/indexes.js'
@@ -19,6 +19,7 @@ const fromPublicRegistry = z.union([
 ])
 const LOSSES = [
   'Uplinks, users and rights come only from its folder',
+  'Packages that its .verdaccio-db.json does not list stay behind; import its folder, or name them with the option names=A,B',
   'Versions that it has cached are recognised only if the public registry has signed them; its folder tells them exactly',
 ]
 
@@ -43,10 +44,12 @@ function sourceAt(place: SourceAddress): Source {
   }
 }
 
-async function* itemsAt({ http }: SourceAddress): AsyncIterable<SourceItem> {
+async function* itemsAt(place: SourceAddress): AsyncIterable<SourceItem> {
+  const { http } = place
   const { _updated: _, ...all } = await ask(http, STORED, stored)
   const published = (await askIfOffered(http, PUBLISHED, z.array(z.object({ name: z.string() })))) ?? []
-  yield* eachOf(http, new Set([...Object.keys(all), ...published.map(({ name }) => name)]), async (name) => {
+  const names = new Set([...Object.keys(all), ...published.map(({ name }) => name), ...optionList(place, 'names')])
+  yield* eachOf(http, names, async (name) => {
     const address = `./${encodeURIComponent(name).replace('%40', '@')}`
     const document = await ask(http, address, packument)
     const own = Object.entries(document.versions).filter(([, entry]) => !fromPublicRegistry.safeParse(entry).success)
