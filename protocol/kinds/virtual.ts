@@ -18,6 +18,7 @@ import type { FileProvider, Repository } from '../repository.js'
 import type { Arrival } from './arrival.js'
 import { atOnce } from './at-once.js'
 import { AWAY, isOutage } from './checks.js'
+import { type ClosedUpstream, isOfClosed } from './closed-upstreams.js'
 import { guardingNames, isKnownUpstream } from './enclosing.js'
 import { ALL_PACKAGES } from './listing.js'
 import type { HoldingMembers, LocalHolders } from './local-holders.js'
@@ -45,6 +46,7 @@ export interface VirtualParts {
    * such a member is among `members`.
    */
   hidden: readonly Repository[]
+  closed?: readonly ClosedUpstream[] | undefined
   merges: (name: string) => boolean
   /** The virtual repository's own index sets, for formats that have any. They list the packages of all members. */
   indexes?: Repository | undefined
@@ -354,6 +356,10 @@ export class VirtualRepository implements Repository {
       indexes: this.#parts.indexes?.held(),
       merging: undefined,
       members: this.#parts.members.map((member) => member.held()),
+      closed: this.#parts.closed?.map(({ member, earlier }) => ({
+        member: member.held(),
+        earlier: earlier.map((one) => one.held()),
+      })),
     })
   }
 
@@ -472,7 +478,16 @@ export class VirtualRepository implements Repository {
       if ((await this.#owning(among(this.#local, [record]), name)).length === 0) return true
     const outer = this.hasRemoteMember ? guardingNames(name, grammar, merges) : []
     const owners = await Promise.all(outer.map((one) => this.#known([...this.#local, ...hidden], one)))
-    return owners.some((members) => members.length > 0) && !(await isKnownUpstream(this.#remote, grammar, name))
+    if (owners.some((members) => members.length > 0) && !(await isKnownUpstream(this.#remote, grammar, name)))
+      return true
+    return this.#isOfClosed(name)
+  }
+
+  async #isOfClosed(name: string): Promise<boolean> {
+    const { closed = [], grammar, merges } = this.#parts
+    if (closed.length === 0 || !this.hasRemoteMember || merges(name)) return false
+    const released = grammar?.release?.(name)?.package
+    return isOfClosed(closed, released === undefined ? [name] : [name, released])
   }
 
   async #mentionsPrivateName(path: string): Promise<boolean> {
@@ -514,6 +529,7 @@ export class VirtualRepository implements Repository {
 
   /** Whether it is known without waiting that no local member, hidden or not, has one of the names. */
   #areFree(names: readonly string[]): boolean {
+    if (this.#parts.closed?.length) return false
     return names.every((name) => this.#parts.holders?.knownOfName(name)?.length === 0)
   }
 

@@ -9,6 +9,7 @@ import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { UpstreamIndexSupport } from '../format/index-set.js'
 import { type Format, formatMissingError } from '../format.js'
+import { closedAmong } from '../kinds/closed-upstreams.js'
 import { ListedFiles } from '../kinds/listed-files.js'
 import { LocalHolders } from '../kinds/local-holders.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
@@ -189,6 +190,7 @@ export class RepositoryViews {
   ): VirtualParts {
     const members: Repository[] = []
     const hidden: Repository[] = []
+    const remote: { member: Repository; isReadable: boolean }[] = []
     const isByPath = readableMembers.length > all.length
     const denied = isByPath ? this.#deniedIn(record, principal) : []
     for (const [place, { record: member, repository }] of all.entries()) {
@@ -197,6 +199,8 @@ export class RepositoryViews {
       const readable = rights ? new RestrictedRepository(repository, rights, this.#layoutOf(record)) : repository
       if (letter !== 'n') members.push(letter === 's' ? this.#outdated(readable) : readable)
       if (member.type === 'local' && (letter === 'n' || rights)) hidden.push(repository)
+      if (member.type !== 'local')
+        remote.push({ member: letter === 'n' ? repository : readable, isReadable: letter !== 'n' })
     }
     const indexes = this.#options.hasIndexSets(record) ? this.recorded(record) : undefined
     const grammar = this.#options.grammar(record)
@@ -209,7 +213,17 @@ export class RepositoryViews {
     const merging =
       support && buildIndexes ? { support, build, listed, generations, files: this.#listedFiles } : undefined
     const { holders } = this.#shared(record)
-    return { members, hidden, merges, grammar, indexes, merging, holders, readableMembers }
+    return {
+      members,
+      hidden,
+      closed: closedAmong(record, remote),
+      merges,
+      grammar,
+      indexes,
+      merging,
+      holders,
+      readableMembers,
+    }
   }
 
   /** A repository for clients that change it. They see its held versions, to which they may add files, and the parts of refused ones. */

@@ -3,17 +3,19 @@ import type { Outline } from '../../format/sections.js'
 import type { RepositoryRecord } from '../../records/repositories.js'
 import type { Repository } from '../../repository.js'
 import { sha256 } from '../../runtime/sha256.js'
+import { type ClosedUpstream, withoutDetails } from '../closed-upstreams.js'
 
 interface OutlinedMembers {
   members: readonly Repository[]
   hidden: readonly Repository[]
+  closed?: readonly ClosedUpstream[] | undefined
   merges: (name: string) => boolean
 }
 
 /** Fails if a member fails: clients would remember an index that lacks its packages, and choose others instead. */
 export async function mergedOutline(
   { mergesUpstreams, rules }: RepositoryRecord,
-  { members, hidden, merges }: OutlinedMembers,
+  { members, hidden, closed = [], merges }: OutlinedMembers,
   section: string,
 ): Promise<Outline> {
   const upstreams = members.filter(({ record }) => record.type !== 'local')
@@ -26,15 +28,22 @@ export async function mergedOutline(
     read(upstreams),
     read(hidden),
   ])
+  const outlineOf = async ({ member, earlier }: ClosedUpstream) => {
+    await member.readAllSections?.()
+    return { outline: await member.outline(section), earlier: earlier.map(({ key }) => key) }
+  }
+  const shut = await Promise.all(closed.map(outlineOf)).catch(withoutDetails)
+  const isShut = (name: string, key: string): boolean =>
+    shut.some(({ outline, earlier }) => !earlier.includes(key) && !merges(name) && outline.claims(name))
   const providing = (name: string): Outline[] => {
     const own = local.filter((one) => one.claims(name))
     const isHidden = unread.some((one) => one.claims(name) && !own.some(({ key }) => key === one.key))
-    const all = isHidden ? own : [...own, ...remote.filter((one) => one.claims(name))]
+    const all = isHidden ? own : [...own, ...remote.filter((one) => one.claims(name) && !isShut(name, one.key))]
     if (all.length < 2 || merges(name)) return all
     if (own.length > 0) return own
     return mergesUpstreams ? all : all.slice(0, 1)
   }
-  const stamps = [local, remote, unread].map((all) => all.map(({ stamp }) => stamp))
+  const stamps = [local, remote, unread, shut.map(({ outline }) => outline)].map((all) => all.map(({ stamp }) => stamp))
   return {
     stamp: sha256(JSON.stringify([stamps, mergesUpstreams, rules?.mergedNames])),
     names: () => new Set([...local, ...remote].flatMap((one) => [...one.names()])),

@@ -99,6 +99,22 @@ describe('a virtual repository whose first remote member is down', () => {
       assert.equal(open.count('/secret'), 0)
     })
 
+  it('keeps the names of a private member from a later one, also for a reader who may not read it', async () => {
+    fleet = await MemoryFleet.open({ budget: { backoffMs: 0, patienceMs: 0 } })
+    await fleet.repository('vendor', 'npm', { type: 'remote', upstream: vendor.url, public: false })
+    await fleet.repository('open', 'npm', { type: 'remote', upstream: open.url })
+    await fleet.repository('all', 'npm', { type: 'virtual', members: ['vendor', 'open'] })
+    const publish = PUBLISHERS.npm ?? assert.fail()
+    const secret = [...publish(vendor, 'secret', '1.0.0'), ...publish(open, 'secret', '99.0.0')]
+    for (const side of SIDES) {
+      for (const path of secret) assert.equal((await get(side, `all/${path}`)).status, 404, path)
+      for (const path of publish(open, 'free', '1.0.0')) assert.equal((await get(side, `all/${path}`)).status, 200)
+    }
+    vendorAnswer = status(500)
+    const failed = await get('primary', 'all/other')
+    assert.deepEqual([failed.status, failed.text.includes(String(vendor.port))], [503, false])
+  })
+
   it('does not wait for a member that hangs', async () => {
     await members('generic', {}, 1)
     offer(open, 'rope', 'rope')
