@@ -22,7 +22,6 @@ import { removeChart, removeReference, restoredWithChart } from './helm/remove.j
 import { postChart, postProvenance, putFile } from './helm/upload.js'
 import { upstream } from './helm/upstream.js'
 import { compareVersions } from './helm/version.js'
-import { composition } from './oci/composition.js'
 import { layout } from './oci/export-layout.js'
 import { errorReply } from './oci/failure.js'
 import { isBlobs } from './oci/name.js'
@@ -87,7 +86,8 @@ export const helm: Format = {
   removedWith,
   restoredWith: restoredWithChart,
   retainable,
-  parts: { ...parts, composition: { ...composition, areCopies: (one, other) => one.digest === other.digest } },
+  parts,
+  areCopies: (one, other) => one.digest === other.digest,
   promotion,
   facts,
   deploysImages: hasChart,

@@ -20,7 +20,7 @@ import {
   settings,
 } from './terraform/mirror.js'
 import { readModule, readResolvedModule } from './terraform/module-download.js'
-import { fileAt, MODULE, PROVIDER } from './terraform/name.js'
+import { fileAt, MODULE, PROVIDER, uploadedPath } from './terraform/name.js'
 import { KEY_TYPE, merging, putArchive, removeArchive } from './terraform/publish.js'
 import { readModuleVersions, readProvider, readProviderVersions, readSums, sendArchive } from './terraform/registry.js'
 import { upstream } from './terraform/upstream.js'
@@ -60,6 +60,7 @@ export const terraform: Format = {
   settings,
 
   upstream,
+  areCopies: (one, other) => uploadedPath(one.path) === uploadedPath(other.path),
   grammar: {
     name: (text) => text.toLowerCase(),
     listsNoSiblingDigests: true,

@@ -33,7 +33,7 @@ import type { HttpRequest } from './http/request.js'
 import type { LockSupport } from './lock-files/lock-file.js'
 import type { Principal } from './ports.js'
 import type { Step } from './records/changes.js'
-import type { HashName } from './records/files.js'
+import type { HashName, RecordedFile } from './records/files.js'
 import type { FileRecord, Manifest, Package, VersionKey } from './records/packages.js'
 import type { RepositoryRecord } from './records/repositories.js'
 import type { PackageRecords, Repository } from './repository.js'
@@ -136,6 +136,8 @@ export interface Format {
   isVersion?(version: VersionKey): boolean
   /** False while a version that arrives file by file lacks a file that clients need. Default: every version is complete. */
   isComplete?(version: Manifest): boolean
+  /** Whether two files of one package have the same contents under two paths, so that a deny on one covers both. Default: none have. */
+  areCopies?(one: RecordedFile, other: RecordedFile): boolean
   /** The folder in which other records keep the files of a version, as the revisions of a recipe do. Default: its own record has them. */
   versionFolder?(version: VersionKey): VersionFolder | undefined
   /** How restored and promoted records join a package that has changed since. */

@@ -65,6 +65,7 @@ const FIELDS = {
   isVersion: callable.optional(),
   deploysImages: callable.optional(),
   isComplete: callable.optional(),
+  areCopies: callable.optional(),
   versionFolder: callable.optional(),
   merging: having({ entry: callable, notes: callable, isTransient: callable }).partial().optional(),
   withNotice: callable.optional(),

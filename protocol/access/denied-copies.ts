@@ -21,10 +21,6 @@ export interface CopyParts {
 type FileHolder = Pick<Repository, 'record' | 'members'>
 type CopiedFile = RecordedFile & Pick<FileRecord, 'package'>
 
-export function hasCopies({ parts }: Format): boolean {
-  return parts?.composition?.areCopies !== undefined
-}
-
 /** The folder with all copies of a file. */
 export function folderOfCopies({ grammar, parts }: Format, file: CopiedFile): string {
   return folderOfPackage(grammar, parts?.packageOf(file.package) ?? file.package)
@@ -39,7 +35,7 @@ export async function deniedCopyOf(
   file: CopiedFile,
   through: RepositoryRecord = record,
 ): Promise<string | undefined> {
-  const areCopies = format.parts?.composition?.areCopies
+  const { areCopies } = format
   if (!areCopies) return undefined
   const name = format.parts?.packageOf(file.package) ?? file.package
   for (const holder of members?.map((member) => member.record) ?? [record]) {

@@ -1,5 +1,4 @@
 /** For ecosystems whose versions consist of other records, as an image consists of platforms and layers. Rules then judge the whole. */
-import type { RecordedFile } from '../records/files.js'
 import type { Manifest } from '../records/packages.js'
 
 export interface Composition {
@@ -12,8 +11,6 @@ export interface Composition {
    * its first file. Default: the parts have no names.
    */
   treeOf?(version: Manifest): NamedPart[]
-  /** Whether two files of one package are the same under two paths, so that a deny on one covers both. Default: none are. */
-  areCopies?(one: RecordedFile, other: RecordedFile): boolean
 }
 
 export interface NamedPart {

@@ -1,7 +1,7 @@
 /** The tools of a format's route handler while it answers a request. Everything is computed only when it is needed. */
 
 import type { Accounts } from '../access/accounts.js'
-import { deniedCopyOf, folderOfCopies, hasCopies, withholdsBytes } from '../access/denied-copies.js'
+import { deniedCopyOf, folderOfCopies, withholdsBytes } from '../access/denied-copies.js'
 import { folderOfPackage, type GuardParts, guardedTarget, touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { looseIn, mayBeLoose, maySeeLoose } from '../access/loose-parts.js'
@@ -325,7 +325,7 @@ export class RepositoryCall implements RouteCall {
     if (found === undefined) return undefined
     const file = 'digest' in found ? found : await (needsEnd(found, request) ? found.done : found.begun())
     if (file) {
-      if (hasCopies(this.#format) && (await this.#hasDeniedCopy(file))) return undefined
+      if (this.#format.areCopies && (await this.#hasDeniedCopy(file))) return undefined
       const loose = mayBeLoose(this.#format, file) ? await looseIn(this.#format, repository, file) : undefined
       if (loose?.length) {
         // Neither a proxy nor this machine may repeat the reply for somebody else.
@@ -368,7 +368,7 @@ export class RepositoryCall implements RouteCall {
     this.made = {
       reply,
       repeatable,
-      drawnFrom: hasCopies(this.#format) ? folderOfCopies(this.#format, file) : file.path,
+      drawnFrom: this.#format.areCopies ? folderOfCopies(this.#format, file) : file.path,
     }
   }
 }

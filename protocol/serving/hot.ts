@@ -4,7 +4,6 @@
  * reply that `Registry.handle` would give.
  */
 import { LRUCache } from 'lru-cache'
-import { hasCopies } from '../access/denied-copies.js'
 import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { credentialsOf, type Format } from '../format.js'
@@ -115,7 +114,7 @@ export class HotReplies {
     if (touches(gate.deniedPaths(principal, 'read', record), hot.drawnFrom)) return undefined
     const virtual = record.type === 'virtual' ? views.forRepeats(record, principal) : undefined
     // A member's deny may name another copy of the file.
-    const members = virtual && hasCopies(hot.format) ? virtual.members : undefined
+    const members = hot.format.areCopies && virtual?.members
     if (members?.some((one) => touches(gate.deniedPaths(principal, 'read', one.record), hot.drawnFrom)))
       return undefined
     return hot.repeatable.again(request, virtual, countFor(principal, request), scratch)

@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { formats } from '../../formats/index.js'
 import { topFolder } from '../../formats/terraform/archive.js'
 import { imports } from '../../formats/terraform/imported.js'
+import { requireDownload } from '../../protocol/api/artifacts.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
@@ -217,6 +219,14 @@ describe('Terraform modules', () => {
     assert.equal(
       (await fleet.client('node', `Bearer ${await fleet.token('bob')}`)(`/repository/own/${packed}`)).status,
       403,
+    )
+    const bob = await fleet.gate.authenticate(`Bearer ${await fleet.token('bob')}`)
+    const parts = { gate: fleet.gate, metadata: fleet.ledger.state, formats }
+    const opened = fleet.primary.repository(parts.metadata.repository('own') ?? assert.fail(), bob)
+    await assert.rejects(
+      requireDownload(parts, bob, opened, packed),
+      { kind: 'missing' },
+      'REST does not send it either',
     )
     assert.equal((await ann(`/repository/own/${path}`, { method: 'DELETE' })).status, 204)
     assert.equal((await ann(`/repository/own/${packed}`)).status, 404)
