@@ -71,3 +71,35 @@ export function addedEntries(nameOf: (entry: unknown) => string): EmergencyMeasu
     }
   }
 }
+
+/** For a field that people also set up by hand before a file describes it. Only a change since the file's last run counts as a measure. */
+export function sinceLastRun(measure: EmergencyMeasure): EmergencyMeasure {
+  return (field, values, resource) =>
+    values.applied?.value === undefined ? undefined : measure(field, values, resource)
+}
+
+/** For a list of exceptions. An entry that somebody has taken out stays out, as long as the file has listed it since its last run. */
+export const withdrawnEntries: EmergencyMeasure = (field, { wanted, stored, applied }) => {
+  const [listed, present, before] = [wanted, stored, applied?.value].map((list) => (Array.isArray(list) ? list : []))
+  const gone = listed?.filter((entry) => before?.includes(entry) && !present?.includes(entry)) ?? []
+  if (gone.length === 0) return undefined
+  const words = `${field} without ${gone.slice(0, MOST_NAMED).join(', ')}`
+  return { value: listed?.filter((entry) => !gone.includes(entry)), words }
+}
+
+/** For an object with lists of restrictions. Each of the named lists is treated as by `addedEntries`. */
+export function addedWithin(lists: readonly string[]): EmergencyMeasure {
+  return async (_, { wanted, stored, applied }, resource) => {
+    const value = { ...Object(wanted) }
+    const words: string[] = []
+    for (const list of lists) {
+      const of = (whole: unknown): unknown => Object(whole)[list]
+      const values = { wanted: of(wanted), stored: of(stored), applied: applied && { value: of(applied.value) } }
+      const kept = await addedEntries(String)(list, values, resource)
+      if (!kept) continue
+      value[list] = kept.value
+      words.push(kept.words)
+    }
+    return words.length === 0 ? undefined : { value, words: words.join(' and ') }
+  }
+}

@@ -14,9 +14,12 @@ import { FLEET } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import {
   addedEntries,
+  addedWithin,
   raisedNumber,
+  sinceLastRun,
   stricterSetting,
   switchedTo,
+  withdrawnEntries,
   withdrawnSwitch,
 } from '../../../protocol/resources/measure.js'
 import {
@@ -92,6 +95,12 @@ export function sections(parts: RepositoryConfigurationParts): ConfigurationSect
       measures: {
         blocked: addedEntries(termsOfBlock),
         reserved_names: addedEntries(String),
+        immutable_tags: sinceLastRun(addedEntries(String)),
+        retention: sinceLastRun(addedWithin(['keep_tags', 'keep_packages'])),
+        allow_redeploy: sinceLastRun(switchedTo(false)),
+        merge_remote_members: sinceLastRun(switchedTo(false)),
+        merged_names: withdrawnEntries,
+        minimum_age_exceptions: withdrawnEntries,
         minimum_age_days: raisedNumber,
         quarantine_new_versions: switchedTo(true),
         is_public: withdrawnSwitch(({ key }) => wasPublic(String(key), parts)),

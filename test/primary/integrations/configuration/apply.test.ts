@@ -230,6 +230,20 @@ users: [{username: outsider}]`,
     assert.equal(await blocked(), '')
   })
 
+  it('an unchanged file leaves what was kept from retention by hand, and brings back no withdrawn exception', async () => {
+    const rules = '[{name: old, keep_days: 1}]'
+    const text = `repositories:
+  - {key: kept, format: npm, allow_redeploy: true, retention: {rules: ${rules}}}
+  - {key: aged, format: npm, repo_type: virtual, minimum_age_days: 3, minimum_age_exceptions: [a, b]}`
+    await site.apply('kept.yaml', text)
+    const retention = { rules: [{ name: 'old', keep_days: 1 }], keep_packages: ['precious'] }
+    await site.api('PUT', '/api/v1/repositories/kept/retention', retention)
+    await site.api('PATCH', '/api/v1/repositories/kept', { allow_redeploy: false })
+    await site.api('PATCH', '/api/v1/repositories/aged', { minimum_age_exceptions: ['b'] })
+    assert.match(await site.apply('kept.yaml', text), /keeps keep_packages: precious.*without a,.*No changes/s)
+    assert.match(await site.apply('kept.yaml', text, '--lift'), /2 updated/)
+  })
+
   it('a file undoes its own measures, and its first run opens a repository that nobody has closed', async () => {
     await site.api('POST', '/api/v1/repositories', { key: 'opened', format: 'generic' })
     const text = (isDisabled: boolean) =>
