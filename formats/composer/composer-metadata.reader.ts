@@ -6,7 +6,7 @@ import { reader } from '../../protocol/reading/reader.js'
 import type { UpstreamFile } from '../../protocol/records/files.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { isObject, type JsonObject, own, parseJson, stringIn } from '../text/json.js'
-import { isoTime } from '../text/time.js'
+import { isoTime, plausibleTime } from '../text/time.js'
 import { advisoriesIn, distOf, writeEntry } from './entry.js'
 import { expand, MINIFIED } from './minified.js'
 import { archivePath, isCommit, recordedVersion } from './path.js'
@@ -107,7 +107,7 @@ function offerOf(entry: JsonObject, name: string, version: string, address: stri
   if (dist && isBranch(version) && !isCommit(dist.reference) && dist.shasum === '')
     dist.reference = sha256(address + dist.reference + stringIn(entry.time))
   // The server's date for a branch may be older than the commit.
-  const publishedAt = isBranch(version) ? '' : (isoTime(entry['published-time']) ?? '')
+  const publishedAt = isBranch(version) ? '' : (plausibleTime(entry['published-time']) ?? '')
   // The author of a commit chooses its time, which can therefore show that a tag has moved, but never that it is old.
   const committedAt = isoTime(entry.time) ?? ''
   const files: UpstreamFile[] = dist

@@ -3,7 +3,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { isoTime } from '../text/time.js'
+import { plausibleTime } from '../text/time.js'
 import { isYamlObject, type YamlValue } from '../text/yaml.js'
 import { upstreamEntryOf } from './entry.js'
 import { chartsIn, versionsIn } from './index-parts.js'
@@ -70,7 +70,7 @@ function offered(name: string, entry: YamlValue, base: string): OfferedChart | u
   const isHere = url.protocol === 'https:' || url.protocol === 'http:'
   const offer: OfferedVersion = {
     version: metadata.version,
-    publishedAt: isoTime(entry.created) ?? '',
+    publishedAt: plausibleTime(entry.created) ?? '',
     files: isHere ? [{ path: archivePath(metadata), offered: true, ...promised }] : [],
     meta: upstreamEntryOf(metadata, isHere ? undefined : url.href),
   }

@@ -8,7 +8,7 @@ import { pace } from '../../protocol/reading/pace.js'
 import { reader } from '../../protocol/reading/reader.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { membersOf } from '../text/json-members.js'
-import { isoTime } from '../text/time.js'
+import { isoTime, plausibleTime } from '../text/time.js'
 import { checkFields, orderEntry } from './entry.js'
 import { promisedBy } from './integrity.js'
 import { MANIFEST_VALUES } from './manifest.reader.js'
@@ -123,7 +123,7 @@ function offerOf(
   const promised = promisedBy(dist)
   return {
     version,
-    publishedAt: isoTime(times[version]) ?? '',
+    publishedAt: plausibleTime(times[version]) ?? '',
     files: [{ path, offered: true, ...(promised && { promised }) }],
     meta: orderEntry({
       ...entry,

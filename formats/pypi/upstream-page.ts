@@ -7,7 +7,7 @@ import type { PromisedHashes } from '../../protocol/records/files.js'
 import { type HtmlTag, htmlTags } from '../text/html-tags.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
-import { isoTime } from '../text/time.js'
+import { plausibleTime } from '../text/time.js'
 import { isSpecifier } from './metadata.js'
 import { normalName } from './name.js'
 import { writeStatus } from './status.js'
@@ -65,7 +65,7 @@ function jsonLink(entry: JsonObject, address: URL): PageLink | undefined {
     url,
     promised: promisedBy(entry.hashes),
     size: Number.isSafeInteger(entry.size) && Number(entry.size) >= 0 ? Number(entry.size) : undefined,
-    uploaded: isoTime(entry['upload-time']),
+    uploaded: plausibleTime(entry['upload-time']),
     requiresPython: specifier(entry['requires-python']),
     yanked: entry.yanked === true ? '' : typeof entry.yanked === 'string' ? reason(entry.yanked) : undefined,
     metadata: coreMetadata(entry['core-metadata'] ?? entry['dist-info-metadata'] ?? entry['data-dist-info-metadata']),
@@ -120,7 +120,7 @@ function htmlLink({ attributes }: HtmlTag, base: URL): [PageLink] | undefined {
       url,
       promised: promisedBy(hashesIn(href?.slice(href.indexOf('#') + 1))),
       size: undefined,
-      uploaded: isoTime(attributes.get('data-upload-time')),
+      uploaded: plausibleTime(attributes.get('data-upload-time')),
       requiresPython: specifier(attributes.get('data-requires-python')),
       yanked: yanked === undefined ? undefined : reason(yanked),
       metadata: core === 'true' ? true : core === undefined ? undefined : coreMetadata(hashesIn(core)),

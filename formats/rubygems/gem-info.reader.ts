@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { UpstreamListing } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { reader } from '../../protocol/reading/reader.js'
-import { isoTime } from '../text/time.js'
+import { plausibleTime } from '../text/time.js'
 import type { GemEntry } from './entry.js'
 import { gemPath, parseVersionKey, specPath } from './name.js'
 
@@ -34,7 +34,7 @@ export function parseInfo(name: string, document: Uint8Array): UpstreamListing {
     for (const path of [gemPath(gem), specPath(gem)]) urls.set(path, urlOf(path))
     versions.set(key, {
       version: key,
-      publishedAt: isoTime(created) ?? '',
+      publishedAt: plausibleTime(created) ?? '',
       files: [
         { path: gemPath(gem), offered: true, ...(sha256 === undefined ? {} : { promised: { sha256 } }) },
         { path: specPath(gem), offered: true },

@@ -41,7 +41,7 @@ const FOREIGN_MARKS = Object.values<[at: number, hex: string]>({
 }).map(([at, hex]) => ({ at, mark: Buffer.from(hex, 'hex') }))
 /** The mark of ext2, ext3 and ext4 has only two bytes. It is the last one that a sample must reach. */
 const EXT_MARK_AT = 1080
-const FOREIGN_NAME = /\.(?:asar|msi|iso|dmg|phar|appimage|vhd|vdi|pack\.gz|tar\.(?:lzma|br|lzo))$/i
+const FOREIGN_NAME = /\.(?:asar|msi|iso|dmg|phar|appimage|vhd|vdi|lzma|pack\.gz|tar\.(?:br|lzo))$/i
 /** An archive may also be encrypted, or be one of the parts that `split` or 7-Zip have made. */
 const ARCHIVE_NAME =
   /\.(?:zip|whl|nupkg|t(?:gz|bz2?|xz|zst|lz|br)|tar|tar\.[a-z0-9]{1,4}|gem|crate|deb|rpm)(?:\.(?:gpg|pgp|age|enc|aes|a[a-z]|\d{2,3}|part\d{1,3}))?$/i

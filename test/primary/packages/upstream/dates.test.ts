@@ -469,3 +469,13 @@ describe('the versions of an npm package', () => {
     await assertRefused('rope/1.1.0', /^(?!.*frays).*published/)
   })
 })
+
+it('a placeholder for the date in an index does not make a version old', async () => {
+  await remote('npm')
+  await guard()
+  const path = 'rope/-/rope-1.0.0.tgz'
+  const versions = { '1.0.0': { name: 'rope', version: '1.0.0', dist: { tarball: upstream.url + path } } }
+  serve('rope', { name: 'rope', versions, time: { '1.0.0': '0001-01-01T00:00:00Z' } })
+  serve(path, 'rope')
+  await assertRefused(path, FIRST_SEEN)
+})
