@@ -283,6 +283,19 @@ describe('the area Protection', () => {
     )
   })
 
+  it('the overview does not count a licence that is not recognised as judged', async () => {
+    await create('licensed', 'npm')
+    for (const [name, license] of Object.entries({ plain: 'MIT', vague: 'SEE LICENSE IN LICENSE.txt' }))
+      await staged.fleet.api(
+        'PUT',
+        `/repository/licensed/${name}`,
+        publishDocument({ name, version: '1.0.0', license }),
+      )
+    await admin.run('rule block --licence AGPL-* --reason no --repository licensed')
+    const { observed } = await guard('blocks', ' --repository licensed')
+    assert.deepEqual(observed, [{ repository: 'licensed', judged: 1, passed_without_data: 1 }])
+  })
+
   it("the overview names a scanner's database that the minimum age keeps old, until it has an exception", async () => {
     const reply = await fetch(`${staged.fleet.primaryUrl}/v2/hub/aquasecurity/trivy-db/manifests/2`)
     assert.equal(reply.status, 200, await reply.text())

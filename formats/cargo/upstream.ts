@@ -10,7 +10,7 @@ import { pace } from '../../protocol/reading/pace.js'
 import { factsOf, fieldsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
-import { isoTime } from '../text/time.js'
+import { plausibleTime } from '../text/time.js'
 import { readCargoToml } from './crate.reader.js'
 import { cratePath, idOf, indexFolder, indexPath } from './name.js'
 
@@ -92,7 +92,13 @@ function readEntry(expected: string, line: string): Entry | undefined {
   if (typeof checksum !== 'string' || !CHECKSUM.test(checksum)) return undefined
   const path = cratePath(name, version)
   const files = [{ path, offered: true as const, promised: { sha256: checksum } }]
-  return { name, version, checksum, path, offer: { version, publishedAt: isoTime(pubtime) ?? '', files, meta: line } }
+  return {
+    name,
+    version,
+    checksum,
+    path,
+    offer: { version, publishedAt: plausibleTime(pubtime) ?? '', files, meta: line },
+  }
 }
 
 /**

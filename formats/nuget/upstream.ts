@@ -10,7 +10,7 @@ import { pace } from '../../protocol/reading/pace.js'
 import type { UpstreamFile } from '../../protocol/records/files.js'
 import { isObject, type JsonObject, parseLongJson, stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
-import { isoTime } from '../text/time.js'
+import { plausibleTime } from '../text/time.js'
 import { readFields, writeEntry } from './entry.js'
 import { idOf, isId, nuspecPath, packagePath } from './name.js'
 import { type Resources, readResources, resourceAt, SERVICE_INDEX } from './resources.js'
@@ -97,7 +97,7 @@ function offerOf(id: string, leaf: JsonObject): Omit<OfferedVersion, 'files'> | 
   return {
     version,
     // The time of an unlisted version's newest change is the best that is known about its age.
-    publishedAt: isoTime(isHidden ? leaf.commitTimeStamp : published) ?? '',
+    publishedAt: plausibleTime(isHidden ? leaf.commitTimeStamp : published) ?? '',
     meta: writeEntry({ ...fields, id: stringIn(entry.id), version: stringIn(entry.version), listed }),
   }
 }

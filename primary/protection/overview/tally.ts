@@ -7,6 +7,7 @@ import type pg from 'pg'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
+import { normalLicence } from '../../../protocol/licences/normal.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { FileRecord, VersionKey } from '../../../protocol/records/packages.js'
@@ -28,7 +29,7 @@ export interface TalliedVersions {
   versions: number
   /** Versions with a file for which the upstream has told no date. */
   undated: number
-  /** Versions that name no licence. They are counted only on request. */
+  /** Versions that name no licence, or one that is not recognised. They are counted only on request. */
   unlicensed: number
 }
 
@@ -198,7 +199,7 @@ async function tallyOf(
     // Where versions have revisions, the record of the version has the licence, and those of binaries have none.
     const described =
       withLicences && key !== file ? await held.recorded(key.package, key.version).catch(ignoreRefusal) : version
-    if (withLicences && !format.grammar?.licence?.(described?.meta ?? '')) unlicensed.add(key.version)
+    if (withLicences && !normalLicence(format.grammar?.licence?.(described?.meta ?? ''))) unlicensed.add(key.version)
     const judged = version ?? { package: file.package, version: file.version, publishedAt: '', files: [], meta: '' }
     const dates = mayLackDate ? await held.datesOf?.(judged, file.path, file).catch(ignoreRefusal) : undefined
     if (dates?.seenAt !== undefined) undated.add(key.version)
