@@ -46,11 +46,18 @@ const MAX_PINS = 1_000_000
 const INDEXES_FOLLOWED = 10_000
 const LISTINGS_FOLLOWED = 20_000
 const PAGE = 500
+/** A review of the pins reads the records of all pinned files. The next one waits this many times as long as it took. */
+const REVIEW_REST = 100
 
 export class Prefetch {
   readonly #options: PrefetchOptions
   readonly #queue: FetchQueue
   readonly #pinned = new Set<Digest>()
+  /** While the pins are reviewed: those that no file has claimed yet. */
+  #unclaimed = new Set<Digest>()
+  /** A change since the last review may have removed, replaced or restored a file that a policy pins. */
+  #arePinsDoubtful = false
+  #nextReviewMs = 0
   readonly #snapshots: SnapshotPins
   /** Index files that clients have read here, by scope and path. */
   readonly #followed = lru<true>(INDEXES_FOLLOWED)
@@ -102,7 +109,7 @@ export class Prefetch {
     if (this.#options.isPostponed?.()) return
     const asked = requestedAt !== undefined && requestedAt !== this.#requested
     this.#awaitPins(changed && policies.some(({ pin }) => pin))
-    if (changed) this.#unpinAll()
+    if (changed) this.#unpin(this.#pinned)
     const window = this.#window()
     if (asked) await this.#sweep('all')
     else if (changed || (window !== undefined && window !== this.#lastWindow)) await this.#sweep('due')
@@ -110,11 +117,24 @@ export class Prefetch {
     this.#swept = text
     this.#requested = requestedAt ?? this.#requested
     this.#lastWindow = window ?? ''
+    if (this.#arePinsDoubtful && performance.now() >= this.#nextReviewMs) await this.#reviewPins()
+  }
+
+  /** Ends the pins of files that are gone, so that they can be evicted. */
+  async #reviewPins(): Promise<void> {
+    const begunMs = performance.now()
+    this.#arePinsDoubtful = false
+    this.#unclaimed = new Set(this.#pinned)
+    await this.#sweep('pins')
+    if (!this.#closed && !this.#options.isPostponed?.()) this.#unpin(this.#unclaimed)
+    this.#unclaimed = new Set()
+    this.#nextReviewMs = performance.now() + (performance.now() - begunMs) * REVIEW_REST
   }
 
   /** Called when records were adopted from a baseline, without their changes. */
   recheck(): Promise<void> {
     this.#keepSnapshots()
+    this.#arePinsDoubtful ||= this.#pinned.size > 0
     return this.#sweep('due')
   }
 
@@ -124,11 +144,12 @@ export class Prefetch {
     if (change.kind === 'repository')
       for (const scope of this.#keepSnapshots()) this.#sweep('due', scope).catch(this.#options.onError)
     if (change.kind === 'listing') this.#follow(change.scope, { ...change.blob, path: change.package })
-    const files = filesOf(change)
-    if (files.length === 0) return
     const { scope } = change
     const repository = this.#options.metadata.scope(scope)
     const policy = repository && this.#policy(repository)
+    if (change.kind === 'repository' ? this.#pinned.size > 0 : policy?.pin) this.#arePinsDoubtful = true
+    const files = filesOf(change)
+    if (files.length === 0) return
     if (!policy) {
       const isSet = change.kind === 'publish' && isIndexSet(change.manifest.package)
       // A set also has lists of earlier generations, after its newest ones.
@@ -181,14 +202,15 @@ export class Prefetch {
     return added.map(({ scope }) => scope)
   }
 
-  /** Pins the files that policies pin, and queues those that are due. 'all' includes policies whose window is closed. */
-  async #sweep(which: 'due' | 'all', onlyScope?: string): Promise<void> {
+  /** Pins the files that policies pin, and queues those that are due. 'all' includes policies whose window is closed; 'pins' queues nothing. */
+  async #sweep(which: 'due' | 'all' | 'pins', onlyScope?: string): Promise<void> {
     if (this.#options.isPostponed?.()) return
     const isRequested = which === 'all'
     for (const repository of this.#options.metadata.repositories()) {
       if (onlyScope !== undefined && repository.scope !== onlyScope) continue
       const policy = this.#policy(repository)
-      const fetches = policy !== undefined && policy.mode !== 'on_demand' && (isRequested || this.#isDue(policy))
+      const isDue = policy !== undefined && policy.mode !== 'on_demand' && (isRequested || this.#isDue(policy))
+      const fetches = isDue && which !== 'pins'
       if ((repository.type === 'virtual' && !repository.snapshot) || !policy || !(fetches || policy.pin)) continue
       const take = async (file: RecordedFile) => {
         if (policy.pin) this.#pin(file.digest)
@@ -213,17 +235,16 @@ export class Prefetch {
     }
   }
 
-  /** Pins until the policies change or the node restarts. A version that is removed meanwhile stays pinned until then. */
   #pin(digest: Digest): void {
+    this.#unclaimed.delete(digest)
     if (this.#pinned.has(digest) || this.#pinned.size >= MAX_PINS) return
     this.#pinned.add(digest)
     this.#options.pins?.pin(digest)
     if (this.#pinned.size === MAX_PINS) this.#options.onLastPin?.(MAX_PINS)
   }
 
-  #unpinAll(): void {
-    for (const digest of this.#pinned) this.#options.pins?.unpin(digest)
-    this.#pinned.clear()
+  #unpin(digests: ReadonlySet<Digest>): void {
+    for (const digest of digests) if (this.#pinned.delete(digest)) this.#options.pins?.unpin(digest)
   }
 
   #policy(repository: RepositoryRecord): NodeSyncPolicy | undefined {

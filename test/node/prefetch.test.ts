@@ -3,6 +3,8 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { Prefetch } from '../../node/cache/prefetch.js'
 import { RegistryError } from '../../protocol/errors.js'
+import type { Step } from '../../protocol/records/changes.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
 import { publish } from '../contracts/metadata.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
@@ -98,6 +100,37 @@ describe('pins', () => {
     await prefetch.learn([policy], undefined)
     assert.deepEqual([...pinned], [])
     await prefetch.close()
+  })
+
+  it('the pin of a removed version ends unless another one has its bytes, and returns with a restore', async (t) => {
+    const fleet = await MemoryFleet.open()
+    const { scope } = await fleet.repository('mirror', 'generic')
+    const pinned = new Set<string>()
+    const prefetch = new Prefetch({
+      metadata: fleet.ledger.state,
+      blobs: fleet.blobs,
+      pins: { pin: pinned.add.bind(pinned), unpin: pinned.delete.bind(pinned) },
+      now: () => new Date(),
+      onError: (error) => assert.fail(String(error)),
+    })
+    t.after(() => prefetch.close())
+    fleet.ledger.state.onChange((change) => prefetch.apply(change))
+    const pinsAfter = async (count: number, ...steps: Step[]) => {
+      await fleet.ledger.commit({ scope, steps, by: 'ann' })
+      await until(async () => {
+        await prefetch.learn([{ repository: '*', mode: 'on_demand', include: [], exclude: [], pin: true }], undefined)
+        return pinned.size === count
+      })
+    }
+    const version = (name: string, digit: string): Step => {
+      const digest = digit.repeat(64) as Digest
+      const files = [{ path: name, digest, root: digest, size: 1, hashes: {} }]
+      return { kind: 'publish', manifest: { package: name, version: '', files, meta: '', publishedAt: fleet.now() } }
+    }
+    await pinsAfter(2, version('a', '1'), version('copy', '1'), version('b', '2'))
+    await pinsAfter(1, { kind: 'remove', package: 'a', version: '' }, { kind: 'remove', package: 'b', version: '' })
+    assert.deepEqual([...pinned], ['1'.repeat(64)])
+    await pinsAfter(2, { kind: 'restore', package: 'b', version: '' })
   })
 })
 
