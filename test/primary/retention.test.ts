@@ -233,6 +233,22 @@ describe('retention', () => {
       assert.deepEqual(await labels(record), gone)
     })
 
+    it(`--${option} keeps an old Debian package that has just gone to a further suite, also after it has left the first`, async () => {
+      const record = await create(`suites-${option}`, [rule], { format: 'debian' })
+      const entry = (version: string, ...places: string[]) =>
+        JSON.stringify({ artifacts: { [`a_${version}_amd64.deb`]: { text: 'Package: a\n', places } } })
+      const list = (version: string, ...places: string[]) =>
+        commit(record, { kind: 'amend', package: 'a', version, meta: entry(version, ...places) })
+      for (const version of ['1', '2', '3'])
+        await publishFile(record, 'a', version, `pool/a_${version}_amd64.deb`, entry(version, 'new/main', 'old/main'))
+      for (const version of ['1', '2']) await list(version, 'new/main')
+      nowMs += 40 * DAY_MS
+      await list('1', 'new/main', 'old/main')
+      assert.deepEqual(await labels(record), gone)
+      await list('1', 'old/main')
+      assert.deepEqual(await labels(record), gone)
+    })
+
     it(`--${option} keeps an old Conan recipe that has just got a binary`, async () => {
       const record = await create(`conan-${option}`, [rule], { format: 'conan' })
       const folder = 'a/1.0/_/_/revisions'

@@ -13,6 +13,7 @@ import { withholds } from '../../../protocol/rules/review.js'
 import { GivingWay, WITHOUT_RESTS } from '../../../protocol/runtime/giving-way.js'
 import { type FreedBytesParts, freedBytes } from '../../storage/usage/freed-bytes.js'
 import { lastFileTimes } from '../repositories/version-files.js'
+import { lastPlaces } from './last-places.js'
 import { lastTags } from './last-tags.js'
 import { pacedLookup, pacedRecords } from './paced-reads.js'
 import type { Removals } from './removals.js'
@@ -233,10 +234,12 @@ export class Victims {
     return { unusable, places }
   }
 
+  /** A file that is listed in a further place counts as a new one. */
   async #lastFiles(versions: readonly LabelledVersion[]): Promise<Map<LabelledVersion, number>> {
     const records = versions.map(({ record }) => record)
     const times = await lastFileTimes(this.#parts, { repository: this.#record, format: this.#format }, records)
-    return new Map(versions.map((version, i) => [version, times[i] ?? 0]))
+    const placed = await lastPlaces(this.#parts.pool, this.#record.scope, this.#format, records)
+    return new Map(versions.map((one, i) => [one, Math.max(times[i] ?? 0, placed.get(one.record.version) ?? 0)]))
   }
 
   async #lastUses(versions: readonly LabelledVersion[]): Promise<Map<LabelledVersion, number>> {
