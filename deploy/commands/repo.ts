@@ -124,8 +124,12 @@ export function repoCommand(terminal: Terminal): Command {
     rest('snapshot <key> <name>', 'POST /repositories/{key}/snapshots', {
       summary: 'keep what a repository offers now, read-only under a name; `cairn repo delete NAME` removes it',
       options: { '--description <text>': '' },
-      says: ({ url, has_upstream }, { key, name }) =>
-        [`Took the snapshot ${name} of ${key}: ${url}`, ...(has_upstream ? [SNAPSHOT_OF_UPSTREAM] : [])].join('\n'),
+      says: ({ url, has_upstream, warning }, { key, name }) =>
+        [
+          `Took the snapshot ${name} of ${key}: ${url}`,
+          ...(has_upstream ? [SNAPSHOT_OF_UPSTREAM] : []),
+          ...(warning ? [warning] : []),
+        ].join('\n'),
     }),
     rest('snapshots <key>', 'GET /repositories/{key}/snapshots?limit=1000', {
       summary: 'list the snapshots of a repository; /repository/KEY@TIME leads to the newest one at or before TIME',

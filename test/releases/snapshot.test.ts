@@ -192,6 +192,23 @@ describe('snapshots in a fleet', () => {
     await reply.arrayBuffer()
   })
 
+  it('the snapshot of a virtual Debian repository has the suites that its mirror has, and says that it has no others', async () => {
+    const release = Buffer.from('Suite: moss\nComponents: main\nArchitectures: amd64\nSHA256:\n')
+    const list = ` ${sha256('')} 0 main/binary-amd64/Packages\n`
+    upstream.answer('/suites/dists/moss/Release', bytes(Buffer.concat([release, Buffer.from(list)])))
+    upstream.answer('/suites/dists/moss/main/binary-amd64/Packages', bytes(Buffer.of()))
+    await remote('suites', 'debian')
+    await create('suites-all', 'debian', { repo_type: 'virtual', members: ['debian-new', 'suites'] })
+    for (const path of ['suites-all/dists/stable', 'suites/dists/moss'])
+      assert.match(await ask(`${path}/Release`), /^200/)
+    const { out, err } = await run('repo', 'snapshot', 'suites-all', 'suites-1')
+    assert.match(await ask('suites-1/dists/moss/Release'), /^200/, err)
+    assert.match(
+      out,
+      /It has only the indexes in dists\/(moss|stable)\/, dists\/(moss|stable)\/\. If clients need another/,
+    )
+  })
+
   it('a snapshot is listed, searched by name, found by its time, and can be a member of a virtual repository', async () => {
     const { repo_type, snapshot_of, max_staleness_seconds } = await api('GET', 'repositories/spring')
     assert.deepEqual([repo_type, snapshot_of, max_staleness_seconds], ['local', 'libs', null])

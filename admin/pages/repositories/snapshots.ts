@@ -1,5 +1,5 @@
 /** The snapshots of a repository, with the addresses that clients read them from. */
-import { snapshotList } from '../../../protocol/api/shapes/snapshots.js'
+import { snapshotList, snapshotShape } from '../../../protocol/api/shapes/snapshots.js'
 import { filledValue } from '../../form.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -54,8 +54,8 @@ ${listing(table(['Snapshot', 'Taken', 'Address', ''], rows, 'There are no snapsh
     handlers: {
       create: async ({ rest, params: { repository = '' }, form }) => {
         const [name, description] = [filledValue(form, 'name'), filledValue(form, 'description')]
-        await rest.send('POST', api`/repositories/${repository}/snapshots`, { name, description })
-        return told(repository, `Took the snapshot ${name}.`)
+        const taken = await rest.send('POST', api`/repositories/${repository}/snapshots`, { name, description })
+        return told(repository, `Took the snapshot ${name}. ${snapshotShape.parse(taken).warning ?? ''}`.trim())
       },
       delete: async ({ rest, params: { repository = '' }, of }) => {
         await rest.send('DELETE', api`/repositories/${of}`)

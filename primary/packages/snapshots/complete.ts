@@ -36,8 +36,9 @@ export async function completeIndexes(parts: CompletenessParts, source: Reposito
   // Where the public key has a set to itself, no other set brings it along.
   const keySet = merging?.keySet !== undefined && documents?.(merging.keySet).length === 0 ? merging.keySet : undefined
   if (keySet !== undefined) await parts.indexer.include(source, keySet)
+  const layout = { keySet, hasSeveral: merging?.keySet !== undefined }
   const scopes = merging
-    ? await leftOutOfSets(parts, source, await setsInUse(parts, source, format.indexSets, keySet), remote)
+    ? await leftOutOfSets(parts, source, await setsInUse(parts, source, format.indexSets, layout), remote)
     : (await Promise.all(remote.map((member) => withoutList(parts, format, member)))).flat()
   const keys = remote.flatMap(({ record }) => (scopes.includes(record.scope) ? record.key : []))
   if (keys.length === 0) return
@@ -46,6 +47,24 @@ export async function completeIndexes(parts: CompletenessParts, source: Reposito
     code: 'snapshot_incomplete',
     retryAfter: 30,
   })
+}
+
+/**
+ * No upstream tells which suites or branches it has, so a snapshot lacks those that nobody has read. Returns a sentence that says
+ * so, after `completeIndexes`. undefined: the repository has one index for everything, or no upstream.
+ */
+export async function unreadSetsWarning(
+  parts: CompletenessParts,
+  source: RepositoryRecord,
+): Promise<string | undefined> {
+  const { merging } = parts.formats.find(({ name }) => name === source.format)?.upstream?.indexSets ?? {}
+  const hasUpstream = parts.registry.members(source).some(({ record }) => record.type === 'remote')
+  if (source.type !== 'virtual' || merging?.keySet === undefined || !hasUpstream) return undefined
+  const sets: string[] = []
+  for await (const { package: set } of recordedSets(parts.metadata, source)) if (set !== merging.keySet) sets.push(set)
+  const has =
+    sets.length === 0 ? 'It has no suite or branch of an upstream' : `It has only the indexes in ${sets.join(', ')}`
+  return `${has}. If clients need another one, let one of them read it through ${source.key}, and take a new snapshot.`
 }
 
 /** For formats whose common indexes are built and recorded. Returns scopes. */
@@ -72,19 +91,19 @@ async function leftOutOfSets(
 }
 
 /**
- * Returns the sets that have been built, and those with local packages. If none has been built, it adds those that remote members have, and
- * as a last resort those of an empty repository. An upstream's outage must not stop a snapshot because of any other set.
+ * Returns the sets that have been built, those with local packages, and those that remote members have; as a last resort those of an empty
+ * repository. An upstream's outage must not stop a snapshot because of any other set.
  */
 async function setsInUse(
   { metadata, registry }: CompletenessParts,
   source: RepositoryRecord,
   support: IndexSetSupport,
-  keySet: string | undefined,
+  { keySet, hasSeveral }: { keySet: string | undefined; hasSeveral: boolean },
 ): Promise<Set<string>> {
   const sets = new Set<string>()
   for await (const { package: set } of recordedSets(metadata, source)) if (set !== keySet) sets.add(set)
-  const members = registry.members(source).filter(({ record }) => record.type === 'local' || sets.size === 0)
-  for (const { record } of members)
+  const takesRemote = hasSeveral || sets.size === 0
+  for (const { record } of registry.members(source).filter(({ record }) => record.type === 'local' || takesRemote))
     for await (const { package: set, meta } of recordedSets(metadata, record))
       if (record.type !== 'local' || hasPackages(meta)) sets.add(set)
   return sets.size > 0 ? sets : new Set(support.lists(source).map((list) => support.setOf(list)))

@@ -43,9 +43,9 @@ export function snapshotEndpoints(parts: {
         const source = metadata.repository(params.key)
         if (!source) throw noRepository(params.key)
         note.created = name
-        const record = await parts.takeSnapshot(source, { key: name, description }, principal.name)
+        const { record, warning } = await parts.takeSnapshot(source, { key: name, description }, principal.name)
         response.headers.location = `${API}/repositories/${record.key}`
-        return json(record, request)
+        return { ...json(record, request), ...(warning !== undefined && { warning }) }
       },
     }),
     endpoint({

@@ -17,7 +17,7 @@ import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import type { Repositories } from '../repositories/repositories.js'
 import { advisedVersions } from './advised.js'
-import { completeIndexes } from './complete.js'
+import { completeIndexes, unreadSetsWarning } from './complete.js'
 import { freeze } from './freeze.js'
 
 export interface SnapshotParts {
@@ -38,7 +38,13 @@ export interface SnapshotDraft {
   description?: string | undefined
 }
 
-export type TakeSnapshot = (source: RepositoryRecord, draft: SnapshotDraft, by: string) => Promise<SnapshotRecord>
+export interface TakenSnapshot {
+  record: SnapshotRecord
+  /** Says what the snapshot may lack. */
+  warning: string | undefined
+}
+
+export type TakeSnapshot = (source: RepositoryRecord, draft: SnapshotDraft, by: string) => Promise<TakenSnapshot>
 
 const KEY_LENGTH = 63
 const HASH_LENGTH = 8
@@ -48,7 +54,7 @@ export async function takeSnapshot(
   source: RepositoryRecord,
   { key, description = '' }: SnapshotDraft,
   by: string,
-): Promise<SnapshotRecord> {
+): Promise<TakenSnapshot> {
   const { pool, metadata, blobs, formats, repositories, indexer, now } = parts
   if (source.snapshot) throw new RegistryError('invalid', `${source.key} is a snapshot already`)
   if (!formats.some(({ name }) => name === source.format)) throw formatMissingError(source)
@@ -60,6 +66,7 @@ export async function takeSnapshot(
   await caughtUp()
   await completeIndexes(parts, source)
   await caughtUp()
+  const warning = await unreadSetsWarning(parts, source)
 
   const [whole, ...others] = await inTransaction(pool, async (client) => {
     await client.query('set transaction isolation level repeatable read read only')
@@ -74,7 +81,7 @@ export async function takeSnapshot(
     return [await frozen(source, {}), ...taken] as const
   })
   await repositories.addSnapshots([...others, whole], by)
-  return whole.record
+  return { record: whole.record, warning }
 }
 
 /** The members of a virtual repository and of those in it. Members that are snapshots stay as they are. */

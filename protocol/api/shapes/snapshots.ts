@@ -13,6 +13,7 @@ export const snapshotShape = z
     has_upstream: z.boolean().meta({
       description: 'Files that were listed but not cached are fetched on first use; names never requested are unknown',
     }),
+    warning: z.string().optional().meta({ description: 'Only when it is taken: which indexes it may lack' }),
   })
   .meta({ id: 'Snapshot' })
 export const snapshotList = pageOf(snapshotShape)
