@@ -38,7 +38,8 @@ describe('retention', () => {
         await files(),
         before.filter((file) => !file.includes('violet')),
       )
-      const parts = { metadata: state, formats, restoreDays: 30, nowMs: () => Date.parse(fleet.now()) }
+      const pool = { query: () => assert.fail('a whole version needs no past records') }
+      const parts = { pool, metadata: state, formats, restoreDays: 30, nowMs: () => Date.parse(fleet.now()) }
       await restoreVersion(parts, repository, removed[0] ?? '', principal)
       const after = await files()
       // A Conan recipe returns without its binaries, which are restored one by one.

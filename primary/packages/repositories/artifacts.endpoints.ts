@@ -30,9 +30,9 @@ import { QUARANTINE_HEADER } from '../../../protocol/serving/quarantine-notice.j
 import type { Registry } from '../../../protocol/serving/registry.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import type { Downloads, StatisticsQuery } from './downloads.js'
-import { restoreVersion } from './restore.js'
+import { type RestoreParts, restoreVersion } from './restore.js'
 
-export interface ArtifactsOptions {
+export interface ArtifactsOptions extends Pick<RestoreParts, 'pool'> {
   metadata: Metadata
   gate: Gate
   formats: readonly Format[]
@@ -51,6 +51,7 @@ export function artifactEndpoints(options: ArtifactsOptions): ApiEndpoint[] {
 }
 
 function fileEndpoints({
+  pool,
   metadata,
   gate,
   formats,
@@ -106,11 +107,11 @@ function fileEndpoints({
       name: 'artifacts.restore',
       method: 'POST',
       path: `${API}/repositories/{key}/artifacts/{path*}/restore`,
-      summary: 'Restores a recently removed version',
+      summary: 'Restores a recently removed version, or a file that was deleted from its version',
       access: { repository: 'write' },
       reply: artifactShape,
       handle: async ({ repository, params, principal, request }) => {
-        const parts = { metadata, formats, restoreDays, nowMs }
+        const parts = { pool, metadata, formats, restoreDays, nowMs }
         const opened = registry.writable(repository, principal)
         const target = wholeVersionTarget({ gate, metadata }, principal, targetOf(opened), 'write')
         await restoreVersion(parts, opened, params.path, principal, target)

@@ -1,12 +1,13 @@
-/** Brings back removed versions, with everything that their format wants restored beside them. */
+/** Brings back removed versions, with everything that their format wants restored beside them, and files that were deleted singly. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { PublishTarget, Repository } from '../../../protocol/repository.js'
+import { type RestoreFileParts, restoreFile } from './restore-file.js'
 
-export interface RestoreParts {
-  metadata: Pick<Metadata, 'removed'>
+export interface RestoreParts extends RestoreFileParts {
+  metadata: Pick<Metadata, 'removed' | 'version'>
   formats: readonly Format[]
   /** Number of days during which a removed version can be restored. */
   restoreDays: number
@@ -17,12 +18,13 @@ const DAY_MS = 86_400_000
 
 /** `path`: any file of the version. Throws `missing` if it was not removed, and `conflict` if that was too long ago. */
 export async function restoreVersion(
-  { metadata, formats, restoreDays, nowMs }: RestoreParts,
+  parts: RestoreParts,
   repository: Repository,
   path: string,
   by: Principal,
   target: PublishTarget | undefined = repository.target,
 ): Promise<void> {
+  const { metadata, formats, restoreDays, nowMs } = parts
   const { key, record } = repository
   if (!target)
     throw new RegistryError('unsupported', `${key} is not a repository that can be written to`, {
@@ -35,7 +37,12 @@ export async function restoreVersion(
       code: 'restore_window_over',
     })
   const format = formats.find(({ name }) => name === record.format)
-  const others = (await format?.restoredWith?.(repository, removed)) ?? []
-  const step: Step = { kind: 'restore', package: removed.package, version: removed.version }
-  await target.commit([...others, step], by)
+  if (!(await metadata.version(record.scope, removed.package, removed.version))) {
+    const others = (await format?.restoredWith?.(repository, removed)) ?? []
+    const step: Step = { kind: 'restore', package: removed.package, version: removed.version }
+    await target.commit([...others, step], by)
+  }
+  // The file may have been deleted by itself, before its version was.
+  if (await metadata.removed(record.scope, path))
+    await restoreFile(parts, { repository, principal: by, target: () => target }, format, removed)
 }
