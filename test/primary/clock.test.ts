@@ -13,6 +13,7 @@ import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import type { PrimarySettings, RunningPart } from '../../protocol/settings.js'
 import { nodeAt, primaryAt, signIn, until } from '../support/fleet.js'
 import { startNode, startPrimary } from '../support/parts.js'
+import { bytes, scriptedUpstream } from '../support/upstream.js'
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
@@ -190,7 +191,7 @@ describe('a fleet whose primary had a wrong clock', () => {
 
   before(async () => {
     dir = await mkdtemp(join(tmpdir(), 'cairn-clock-'))
-    settings = await primaryAt(dir)
+    settings = await primaryAt(dir, { upstreamAllow: ['127.0.0.1'] })
     await start()
     await api('POST', '/repositories', { key: 'files', format: 'generic' })
     const { join_token = '' } = await api('POST', '/edge-nodes', { name: 'lisbon' })
@@ -230,6 +231,35 @@ describe('a fleet whose primary had a wrong clock', () => {
     const { alarm, log_time } = await health()
     assert.equal(alarm, null)
     assert.ok(Math.abs(Date.parse(log_time) - Date.now()) < HOUR)
+  })
+
+  it('undated versions that were first seen at a wrong time in the future count their minimum age from the correction', async (t) => {
+    const upstream = await scriptedUpstream()
+    t.after(() => upstream.close())
+    const tarball = 'fern/-/fern-1.0.0.tgz'
+    const versions = { '1.0.0': { name: 'fern', version: '1.0.0', dist: { tarball: upstream.url + tarball } } }
+    upstream.answer('/fern', bytes(Buffer.from(JSON.stringify({ name: 'fern', versions, 'dist-tags': {} }))))
+    for (const path of [tarball, 'plain']) upstream.answer(`/${path}`, bytes(Buffer.from(path)))
+    const mirror = { repo_type: 'remote', upstream_url: upstream.url, is_public: true, minimum_age_days: 7 }
+    for (const format of ['npm', 'generic'])
+      await api('POST', '/repositories', { key: `far-${format}`, format, ...mirror })
+    const areSeenAfter = async (timeMs: number) => {
+      const answers = []
+      for (const path of [`far-npm/${tarball}`, 'far-generic/plain']) {
+        const text = await (await fetch(`${primary.url}/repository/${path}`)).text()
+        answers.push(Date.parse(/first seen here at (\S+Z)/.exec(text)?.[1] ?? assert.fail(text)) > timeMs)
+      }
+      return answers
+    }
+    await primary.close()
+    wrongMs = YEARS
+    await start()
+    assert.deepEqual(await areSeenAfter(Date.now() + DAY), [true, true])
+    await primary.close()
+    wrongMs = 0
+    await start()
+    await until(async () => !(await areSeenAfter(Date.now() + DAY)).includes(true))
+    assert.deepEqual(await areSeenAfter(Date.now() - HOUR), [true, true])
   })
 
   it('an administrator confirms a leap that the node contradicts', async () => {

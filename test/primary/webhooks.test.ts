@@ -265,6 +265,29 @@ describe('webhooks', () => {
     assert.equal((await webhooks.deliveries('ci', { limit: 9 })).length, 2)
   })
 
+  it('a leap of the clock does not pause a webhook whose receiver has been failing for a moment', async () => {
+    receiver = await openReceiver()
+    const { webhooks } = await open()
+    receiver.answer = (response) => response.writeHead(500).end()
+    await webhooks.create({ name: 'ci', url: receiver.url, isEnabled: true, ...ALL })
+    await publish('early', '1.0.0')
+    const attempted = async (count: number) => {
+      await until(async () => {
+        logReader.wake()
+        return (await webhooks.deliveries('ci', { limit: 1 }))[0]?.attempts === count
+      })
+    }
+    await attempted(1)
+    const rightMs = nowMs
+    clock.mayDelete = false
+    nowMs += 100_000 * HOUR_MS
+    await attempted(2)
+    nowMs = rightMs
+    clock.mayDelete = true
+    await attempted(3)
+    assert.equal((await webhooks.get('ci')).pauseReason, undefined)
+  })
+
   it('an event whose acceptance was not noted, because the primary was killed, is sent again by the next one', async () => {
     receiver = await openReceiver()
     // This process dies for the database when the receiver has accepted the event.

@@ -116,7 +116,7 @@ export class Outbox {
       dueAt: new Date(nowMs() + retryMs(delivery.attempts, sent.retryAfterMs)).toISOString(),
     })
     if (isAccepted || !isWaiting || !webhook.isEnabled) return
-    const isOver = failingSince !== undefined && nowMs() - Date.parse(failingSince) > PATIENCE_MS
+    const isOver = failingSince !== undefined && table.isOlder(failingSince, PATIENCE_MS, nowMs())
     if (attempt.status === GONE || isOver) await onPaused(webhook, attempt.error ?? '')
   }
 

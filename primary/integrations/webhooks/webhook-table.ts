@@ -172,7 +172,7 @@ export class WebhookTable {
 
   /**
    * Records an attempt. Returns since when the webhook has been failing; undefined: it is not failing. A failed test, or an old event that
-   * is sent again, says nothing about the waiting events.
+   * is sent again, says nothing about the waiting events. A beginning in the future, from a clock that was ahead, is moved back.
    */
   async attempted(
     { id, webhook, state: before }: Delivery,
@@ -183,11 +183,16 @@ export class WebhookTable {
       `with noted as (update webhook_delivery set state = $2, due_at = $3, attempts = attempts + 1,
            sent_at = $4, took_ms = $5, status = $6, reply = $7, error = $8 where id = $1)
        update webhook set failing_since = case when $8::text is null then null when $10 <> 'waiting' then failing_since
-           else coalesce(failing_since, $4) end
+           else least(failing_since, $4) end
        where name = $9 returning failing_since`,
       [id, state, dueAt, at, tookMs, status ?? null, reply, error ?? null, webhook, before],
     )
     return rows[0]?.failing_since?.toISOString()
+  }
+
+  /** False during a leap of the clock, when things may look older than they are. */
+  isOlder(since: string, ageMs: number, nowMs: number): boolean {
+    return this.#clock?.mayDelete !== false && nowMs - Date.parse(since) > ageMs
   }
 
   /** Number of webhooks that are paused, or whose last attempt failed. */

@@ -5,6 +5,7 @@
 
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import { earliest } from '../../../protocol/kinds/dates.js'
 import { encodeAbout, encodeListing, encodeOffer, type OfferedVersion } from '../../../protocol/kinds/listing.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import type { OriginCheck } from '../../../protocol/kinds/origin.js'
@@ -151,7 +152,7 @@ export async function storeListing(
   name: string,
   { versions, created, modified, meta, tags }: ParsedListing,
   dateOffer: DateOffer,
-  { blobs, listings }: ListingParts,
+  { blobs, listings }: Pick<ListingParts, 'blobs' | 'listings'>,
 ): Promise<StoredBlob> {
   const about = { created, modified, meta, tags }
   if (
@@ -203,11 +204,14 @@ export function firstSightings(
     const listing = await reading
     const previous = await listing?.version(offer.version)
     if (!listing || !previous) return { ...offer, publishedAt: seen, seenAt: seen }
-    const { publishedAt, seenAt = publishedAt, dateLookup } = previous
+    const { dateLookup } = previous
+    // A date in the future comes from a clock that was ahead.
+    const publishedAt = earliest(previous.publishedAt, now())
+    const seenAt = earliest(previous.seenAt ?? publishedAt, now())
     const files = offer.files.map((file): UpstreamFile => {
       const listed = listing.owner(file.path)
       const joined = listed ? listed.file.publishedAt : seen
-      return joined === undefined ? file : { ...file, publishedAt: joined }
+      return joined === undefined ? file : { ...file, publishedAt: earliest(joined, now()) }
     })
     return { ...offer, files, publishedAt, dateLookup, seenAt: dateLookup === 'found' ? undefined : seenAt }
   }

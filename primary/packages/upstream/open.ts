@@ -18,6 +18,7 @@ import { SharedDocuments } from '../snapshots/documents.js'
 import { UpstreamClient, type UpstreamClientOptions } from './client.js'
 import { PostgresCredentials } from './credentials.js'
 import { type Documents, PostgresDocuments } from './documents.js'
+import { FutureSightings } from './future-sightings.js'
 import { UpstreamOrigin } from './origin.js'
 import { findRecorded, UpstreamQueries } from './queries.js'
 import { RemoteBlobs } from './remote-blobs.js'
@@ -43,6 +44,8 @@ export interface PrimaryUpstreamsParts {
   log: Logger
   life: Lifetime
 }
+
+const SIGHTINGS_MS = 2_000
 
 export async function openUpstreams(
   { data, remoteCacheBytes, maxUploadBytes, cacheMemory }: PrimarySettings,
@@ -83,6 +86,18 @@ export async function openUpstreams(
     maxFileBytes: maxUploadBytes,
   })
   blobs.fetchFrom(origin)
+  const { ledger } = storage
+  const sightings = new FutureSightings({
+    pool,
+    metadata: state,
+    ledger,
+    blobs,
+    listings,
+    formats,
+    now,
+    ending: life.ending,
+  })
+  life.regularly(() => sightings.mend(), SIGHTINGS_MS, 'dates from a clock that was ahead were not set back')
   const gateway = new UpstreamQueries({ client, formats, credentials, recorded: findRecorded(pool) })
   const absences = openAbsences(join(data, 'absences'), log, life)
   return { client, credentials, documents, listings, absences, blobs, origin, gateway }
