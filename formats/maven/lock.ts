@@ -1,16 +1,19 @@
 /**
- * Lock files of Gradle. Where they contain only coordinates, the POM determines which files a build reads: the parent POMs, the jar, and
- * Gradle's module metadata if the POM refers to it. Imported POMs (BOMs) are not followed.
+ * Lock files of Gradle. Where they contain only coordinates, the POM determines which files a build reads: the parent POMs, the
+ * imported ones (BOMs), the jar, and Gradle's module metadata if the POM refers to it.
  */
 
+import { LRUCache } from 'lru-cache'
 import { RegistryError } from '../../protocol/errors.js'
 import type { LockedVersion, LockSupport, NeededFile } from '../../protocol/lock-files/lock-file.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { child, childText } from '../text/xml.js'
+import { childText } from '../text/xml.js'
+import { effectivePom, filledIn } from './effective-pom.js'
 import { artifactAt, isSnapshot } from './layout.js'
 import { readCoordinates, readVerification } from './lock/read.js'
 import { POM_LIMIT, readProject } from './pom.js'
+import { modelOf, type PomDependency, type PomModel } from './pom-model.js'
 import { newestPath } from './snapshot.js'
 
 export const lock: LockSupport = {
@@ -24,6 +27,8 @@ export const lock: LockSupport = {
 
 /** Maven itself gives up long before this. */
 const MAX_PARENTS = 20
+/** Parents and BOMs of one version. Spring Boot imports about fifty BOMs, and many of them have parents. */
+const MAX_RELATED = 500
 /** The comment that Gradle writes into the POM of a module with metadata of its own. */
 const MODULE_MARK = 'do_not_remove: published-with-gradle-metadata'
 
@@ -34,9 +39,16 @@ interface Coordinates {
 
 interface Described {
   packaging: string
-  parent: Coordinates | undefined
+  /** Without dependencies, and with only the imports among the managed ones. */
+  model: PomModel
   hasModule: boolean
 }
+
+/** By digest, since the versions of a lock file share their parents and BOMs. The size is the number of entries. */
+const descriptions = new LRUCache<string, Described>({
+  maxSize: 20_000,
+  sizeCalculation: ({ model }) => 1 + model.properties.length + model.managed.length,
+})
 
 async function find(repository: Repository, { package: name, version, files }: LockedVersion): Promise<NeededFile[]> {
   if (files.length > 0)
@@ -47,17 +59,38 @@ async function find(repository: Repository, { package: name, version, files }: L
   const own = [pom]
   if (described?.packaging !== 'pom') own.push(await needed(repository, pathOf(at, '.jar')))
   if (described?.hasModule) own.push(await needed(repository, pathOf(at, '.module')))
-  return [...own, ...(await parents(repository, described?.parent))]
+  return [...own, ...(described ? await related(repository, described.model) : [])]
 }
 
-async function parents(repository: Repository, first: Coordinates | undefined): Promise<NeededFile[]> {
+/** The parents of a POM, and the BOMs that it or one of them imports, each with its own parents and BOMs. `seen`: their paths so far. */
+async function related(repository: Repository, first: PomModel, seen = new Set<string>()): Promise<NeededFile[]> {
   const found: NeededFile[] = []
-  for (let next = first; next && found.length < MAX_PARENTS; ) {
-    const pom = await needed(repository, pathOf(next, '.pom'))
-    found.push(pom)
-    next = (await describe(repository, pom))?.parent
+  const add = async ({ group, artifact, version }: PomDependency): Promise<PomModel | undefined> => {
+    const path = pathOf({ package: `${group}:${artifact}`, version }, '.pom')
+    // A POM that cannot be looked up counts as missing.
+    const isKnown = !path.includes('${') && seen.size < MAX_RELATED
+    const pom = isKnown ? await needed(repository, path) : { name: path, path: undefined, sums: [] }
+    if (!seen.has(path)) found.push(pom)
+    seen.add(path)
+    return isKnown ? (await describe(repository, pom))?.model : undefined
+  }
+  const lineage = [first]
+  for (const { parent, properties } of lineage) {
+    const next = parent?.version && lineage.length <= MAX_PARENTS && (await add(filledIn(parent, new Map(properties))))
+    if (next) lineage.push(next)
+  }
+  for (const bom of firstImports((await effectivePom(lineage)).managed)) {
+    if (seen.has(pathOf({ package: `${bom.group}:${bom.artifact}`, version: bom.version }, '.pom'))) continue
+    const model = await add(bom)
+    if (model) found.push(...(await related(repository, model, seen)))
   }
   return found
+}
+
+/** A child's import of a BOM replaces that of its parent. */
+function firstImports(managed: readonly PomDependency[]): PomDependency[] {
+  const imports = managed.filter(({ scope }) => scope === 'import').reverse()
+  return [...new Map(imports.map((one) => [`${one.group}:${one.artifact}`, one])).values()]
 }
 
 /** For a snapshot, the file of the newest build. */
@@ -72,15 +105,17 @@ async function describe(repository: Repository, { path = '' }: NeededFile): Prom
   try {
     const file = await repository.file(path)
     if (!file) return undefined
+    const known = descriptions.get(file.digest)
+    if (known) return known
     const bytes = await collect((await repository.open(file)).read(), POM_LIMIT)
     const project = readProject(bytes)
-    const parent = child(project, 'parent')
-    const [group, artifact, version] = ['groupId', 'artifactId', 'version'].map((field) => childText(parent, field))
-    return {
-      packaging: childText(project, 'packaging') ?? 'jar',
-      parent: group && artifact && version ? { package: `${group}:${artifact}`, version } : undefined,
-      hasModule: bytes.includes(MODULE_MARK),
-    }
+    const packaging = childText(project, 'packaging') ?? 'jar'
+    const model = modelOf(project)
+    const imports = model.managed.filter(({ scope }) => scope === 'import')
+    const hasModule = bytes.includes(MODULE_MARK)
+    const described = { packaging, model: { ...model, dependencies: [], managed: imports }, hasModule }
+    descriptions.set(file.digest, described)
+    return described
   } catch (error) {
     if (error instanceof RegistryError && error.kind === 'unavailable') return undefined
     throw error

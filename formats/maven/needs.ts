@@ -11,18 +11,15 @@ import type {
   FoundFile,
 } from '../../protocol/format/dependencies.js'
 import type { VersionDependency } from '../../protocol/format/facts.js'
-import { pace } from '../../protocol/reading/pace.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { kindOf, withValues } from './facts.js'
+import { type EffectivePom, effectivePom, filledIn } from './effective-pom.js'
+import { kindOf } from './facts.js'
 import { folderOf, isSnapshot } from './layout.js'
 import { dependenciesOfModule, MODULE_LIMIT } from './module-needs.js'
 import { readPomModel } from './pom.reader.js'
 import type { PomDependency, PomModel } from './pom-model.js'
-
-/** A POM with what it inherits. The first entry for an artifact counts. */
-type EffectivePom = Pick<PomModel, 'dependencies' | 'managed'>
 
 /** Parents and BOMs for one version. Spring Boot imports about fifty BOMs, and many of them have parents. */
 const MOST_POMS = 200
@@ -102,29 +99,14 @@ class PomResolver {
     return found
   }
 
-  /** The properties of a child also apply to what it inherits. */
   async #effective(model: PomModel): Promise<EffectivePom> {
-    const { own, parent } = model
     const lineage = [model]
     for (const one of lineage) {
       const properties = new Map(one.properties)
       const next = one.parent && (await this.#lookUp(filledIn(one.parent, properties), 'parent POM'))
       if (next && !lineage.includes(next)) lineage.push(next)
     }
-    const values = new Map(lineage.toReversed().flatMap(({ properties }) => properties))
-    const fields = { groupId: 'group', artifactId: 'artifact', version: 'version' } as const
-    for (const [name, field] of Object.entries(fields)) {
-      for (const prefix of ['project.', 'pom.']) values.set(prefix + name, own[field] || (parent?.[field] ?? ''))
-      for (const prefix of parent ? ['project.parent.', 'parent.'] : [])
-        values.set(prefix + name, parent?.[field] ?? '')
-    }
-    const effective: EffectivePom = { dependencies: [], managed: [] }
-    for (const list of ['dependencies', 'managed'] as const)
-      for (const one of lineage.flatMap((pom) => pom[list])) {
-        if (pace.isDue) await pace.rest()
-        effective[list].push(filledIn(one, values))
-      }
-    return effective
+    return effectivePom(lineage)
   }
 
   async #lookUp(wanted: PomDependency, what: string): Promise<PomModel | undefined> {
@@ -158,12 +140,6 @@ async function pomIn(
   if (!isSnapshot(version)) return repository.file(`${prefix}${artifact}-${version}.pom`)
   const files = await repository.files({ prefix, limit: 5000 })
   return files.findLast(({ path }) => path.endsWith('.pom'))
-}
-
-function filledIn(dependency: PomDependency, values: ReadonlyMap<string, string>): PomDependency {
-  const fill = (field: keyof PomDependency) => withValues(dependency[field], values)
-  const [group, artifact, version, scope] = [fill('group'), fill('artifact'), fill('version'), fill('scope')]
-  return { ...dependency, group, artifact, version, scope, optional: fill('optional') }
 }
 
 function firstOfEach(dependencies: readonly PomDependency[]): Map<string, PomDependency> {

@@ -177,6 +177,31 @@ describe('a hosted Maven repository', () => {
     assert.equal(await isListed(), true)
   })
 
+  it('a locked version needs the BOMs that its parent imports, and one with an unknown version counts as missing', async () => {
+    const { fleet, ann } = await setting()
+    const imports = (...boms: [artifact: string, version: string][]) =>
+      `<dependencyManagement><dependencies>${boms.map(([artifact, version]) => `<dependency><groupId>g</groupId><artifactId>${artifact}</artifactId><version>${version}</version><type>pom</type><scope>import</scope></dependency>`).join('')}</dependencies></dependencyManagement>`
+    const placeholder = (name: string) => `\${${name}}`
+    const parent = '<parent><groupId>g</groupId><artifactId>parent</artifactId><version>1</version></parent>'
+    for (const [artifact, more] of Object.entries({
+      parent: imports(['bom', placeholder('bom.version')]),
+      bom: imports(['inner', '1'], ['bom', '1'], ['odd', placeholder('unset')]),
+      app: `${parent}<properties><bom.version>1</bom.version></properties>`,
+    }))
+      await stores(ann, at('one', `g/${artifact}/1/${artifact}-1.pom`), pom('g', artifact, '1', more))
+    const record = fleet.ledger.state.repository('one') ?? assert.fail()
+    const repository = fleet.primary.repository(record, fleet.gate.anonymous)
+    const needed = (await maven.lock?.find(repository, { package: 'g:app', version: '1', files: [] })) ?? []
+    assert.deepEqual(needed.map(({ path }) => path?.split('/').at(-1) ?? 'missing').sort(), [
+      'app-1.jar',
+      'app-1.pom',
+      'bom-1.pom',
+      'inner-1.pom',
+      'missing',
+      'parent-1.pom',
+    ])
+  })
+
   it('accepts a deleted release again with the same files and new signatures', async () => {
     const { ann } = await setting()
     const path = (rest: string) => at('one', `g/a/1.0/a-1.0${rest}`)
