@@ -151,7 +151,7 @@ function plannedFor(parts: MappingParts, source: SourceRepository, key: string):
     public: settings.public ?? false,
     redeploy: isLocal ? settings.redeploy : undefined,
     immutable_tags: isLocal ? settings.immutableTags : undefined,
-    quota_bytes: settings.quota || undefined,
+    quota_bytes: (type !== 'virtual' && settings.quota) || undefined,
     settings: isLocal ? settings.format : settingsForAllTypes(parts, source),
     reserved_names: settings.reservedNames?.length ? settings.reservedNames : undefined,
     merged_names: settings.mergedNames?.length ? settings.mergedNames : undefined,

@@ -181,6 +181,7 @@ describe('the REST interface', () => {
     for (const changed of [{ created_at: '2020-01-01T00:00:00.000Z' }, { members: ['other'] }, { format: 'other' }])
       assert.equal(await world.status('admin', 'PATCH', `${A}/repositories/lib`, { ...read, ...changed }), 400)
     await world.ok('admin', 'POST', `${A}/repositories`, { key: 'all', format: 'files', repo_type: 'virtual' }, 201)
+    assert.equal(await world.status('admin', 'PATCH', `${A}/repositories/all`, { quota_bytes: 1 }), 400)
     const { items } = await world.ok(
       'admin',
       'POST',

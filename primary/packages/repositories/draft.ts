@@ -149,6 +149,8 @@ export function checkFields(type: RepositoryType, fields: RepositoryChanges | Re
     throw new RegistryError('invalid', 'Only a virtual repository has remote members that it can merge')
   if (type !== 'virtual' && fields.publishTo)
     throw new RegistryError('invalid', 'Only a virtual repository hands publishes to a member (publish_to)')
+  if (type === 'virtual' && typeof fields.quota === 'number')
+    throw new RegistryError('invalid', 'A virtual repository holds nothing itself: set quota_bytes on its members')
   if (type === 'virtual' && fields.maxStalenessSeconds !== undefined)
     throw new RegistryError('invalid', 'A virtual repository has no max_staleness_seconds: each member has its own')
 }
