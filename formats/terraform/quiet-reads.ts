@@ -16,7 +16,8 @@ export class QuietReads {
     for (const whole of text.split('\n')) {
       const line = whole.slice(0, LONGEST_LINE)
       if (!line.includes('path.module') || !QUIET.test(line)) continue
-      const plain = line.replace(/\$\{path\.module\}/g, '').replace(/\$\{[^}]*\}/g, '*')
+      const call = line.slice(line.search(QUIET))
+      const plain = call.replace(/\$\{path\.module\}/g, '').replace(/\$\{[^}]*\}/g, '*')
       const texts = plain.split('"').filter((_, at) => at % 2 === 1)
       this.add([...texts, line.includes('source_dir') ? '**' : ''].join('/'))
     }

@@ -5,7 +5,7 @@ import { readModuleArchive } from '../../formats/terraform/module-archive.js'
 import { inMemory } from '../support/builds.js'
 import { type Entry, tgz } from '../support/tar-writer.js'
 
-const POLICIES = 'for_each = fileset(path.module, "policies/**/*.json")'
+const POLICIES = 'resource "a" "b" { for_each = fileset(path.module, "policies/**/*.json") }'
 
 function archiveOf(ignored: string, main: string, ...more: Entry[]) {
   const rules = { name: 'top/.gitattributes', content: `${ignored} export-ignore` }
