@@ -77,8 +77,6 @@ describe('a hosted or reserved name is never resolved from an upstream', () => {
         }),
       )
       upstream.answer('/index.json', bytes(Buffer.from(JSON.stringify({ version: '3.0.0', resources }))))
-      // An address without any index is no conda channel.
-      upstream.answer('/noarch/repodata.json', bytes(Buffer.from('{"packages":{},"packages.conda":{}}')))
       upstream.answer('/config.json', bytes(Buffer.from(JSON.stringify({ dl: upstream.url, api: upstream.url }))))
       upstream.answer('/packages.json', bytes(Buffer.from('{"metadata-url":"/p/%package%","search":"/s/%query%"}')))
       // An address without any index is no conda channel.
