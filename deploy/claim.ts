@@ -2,12 +2,12 @@
  * Claims a data directory for a primary or a node: only one process may use it at a time, and its data must be of this version.
  *
  *     <data>/lock/        the lock that the kernel holds for the process (folder-lock.ts)
- *     <data>/store/lock/  the same for a store on another disk, which a copy of the data folder would share
+ *     <data>/store/lock/  the same for a primary's store, which another data folder may share by a link or a mount
  *     <data>.pid          id of the running process (a killed process leaves the file; the next start notices that it is stale)
  *     <data>/version      owner and layout of the data: 'cairn primary 1', or 'cairn restore 1' while a backup is restored
  */
 import { existsSync } from 'node:fs'
-import { access, constants, lstat, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { access, constants, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ownerOf as ownerOfPostgres, readPostmaster } from '../primary/database/postgres/postmaster.js'
 import { commandLine, isAlive } from '../primary/database/postgres/process.js'
@@ -31,6 +31,7 @@ const LOCK_FOLDER = 'lock'
 const IGNORED = ['lost+found', '.DS_Store', 'version.new', LOCK_FOLDER]
 /** Every running primary and node has this LevelDB open: also one of an earlier version, and one whose folder `lock` was removed. */
 const CATALOGUE = 'catalogue'
+const STORE = 'store'
 const IN_USE = 'data_in_use'
 
 /** Throws `unavailable` if another process uses the data, `invalid` if this program cannot use it. */
@@ -38,7 +39,11 @@ export function claim(data: string, part: PartName): Promise<Claim> {
   return claimData(
     data,
     (owner) => refuseOthers(owner, data, part),
-    async (owner) => owner === undefined && writeOwner(data, part),
+    async (owner) => {
+      if (owner !== undefined) return
+      await writeOwner(data, part)
+      if (part === 'primary') await mkdir(join(data, STORE), { mode: 0o750 })
+    },
   )
 }
 
@@ -61,13 +66,6 @@ async function seesPostgres(folder: string): Promise<boolean> {
   return postmaster !== undefined && (await ownerOfPostgres(postmaster, folder)) === 'ours'
 }
 
-/** Whether the folder `store` is a link, or another disk is mounted there. */
-async function hasStoreElsewhere(data: string): Promise<boolean> {
-  const store = join(data, 'store')
-  const found = await stat(store).catch(() => undefined)
-  return found !== undefined && (found.dev !== (await stat(data)).dev || (await lstat(store)).isSymbolicLink())
-}
-
 /** `refuse` throws for data that cannot be used. Nothing is written into such a folder, nor before the lock is taken. */
 async function claimData(
   data: string,
@@ -84,17 +82,19 @@ async function claimData(
     refuse(await ownerOf(data))
     // Commands that claim nothing do not load LevelDB.
     const { isLevelOpen, lockFolder } = await import('./folder-lock.js')
-    for (const folder of (await hasStoreElsewhere(data)) ? [data, join(data, 'store')] : [data]) {
+    const take = async (folder: string): Promise<void> => {
       const lock = await lockFolder(folder, LOCK_FOLDER)
       if (!lock) throw inUseElsewhere(folder)
       undo.push(lock.release)
     }
+    await take(data)
     if (await isLevelOpen(join(data, CATALOGUE))) throw inUseElsewhere(data)
     await writePid(pidFileOf(data), data)
     undo.push(() => rm(pidFileOf(data), { force: true }))
     const owner = await ownerOf(data)
     refuse(owner)
     await prepare?.(owner)
+    if (existsSync(join(data, STORE))) await take(join(data, STORE))
     return { release }
   } catch (error) {
     await release()

@@ -125,7 +125,7 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
   it('keeps no files on its disk but the cache', async () => {
     const stored = await readdir(join(settings.data, 'store'), { recursive: true, withFileTypes: true })
     assert.deepEqual(
-      stored.filter((entry) => entry.isFile()),
+      stored.filter((entry) => entry.isFile() && !entry.parentPath.endsWith('/lock')),
       [],
     )
   })

@@ -72,7 +72,7 @@ it('data that a process in another container uses cannot be claimed until that p
     refused('unavailable', /run this command there/),
   )
   assert.equal(await claimUnlessRunning({ data, databaseUrl: 'postgres://127.0.0.1/cairn' }), undefined)
-  await rm(join(data, 'version'))
+  for (const name of ['version', 'store']) await rm(join(data, name), { recursive: true })
   await assert.rejects(claimForRestore(data), refused('unavailable', /another container/))
   assert.equal(await readFile(pidFileOf(data), 'utf8'), `${process.pid}\n`)
   other.kill('SIGKILL')
@@ -95,11 +95,9 @@ it('data cannot be claimed while a part that has no lock, such as one of an earl
 
 it('two data folders whose stores lead to the same folder cannot be claimed together', async () => {
   const [original, copy] = [join(dir, 'original'), join(dir, 'copy')]
-  await mkdir(join(dir, 'disk'))
-  for (const data of [original, copy]) {
-    await (await claim(data, 'primary')).release()
-    await symlink(join(dir, 'disk'), join(data, 'store'))
-  }
+  await (await claim(copy, 'primary')).release()
+  await rm(join(copy, 'store'), { recursive: true })
+  await symlink(join(original, 'store'), join(copy, 'store'))
   const claimed = await claim(original, 'primary')
   await assert.rejects(claim(copy, 'primary'), refused('unavailable', /store already/))
   await claimed.release()
