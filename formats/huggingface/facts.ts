@@ -1,6 +1,8 @@
 /** What the page of a commit shows, with a warning about files that can run code. These are recognised by their names alone. */
+
 import type { VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records/packages.js'
+import { someOf } from '../../protocol/runtime/some-of.js'
 import { decodeFacts, factsOf, readmeOr, spellingOf } from '../text/facts.js'
 import { entryIn } from './entry.js'
 
@@ -32,6 +34,5 @@ export function facts(commit: Manifest): VersionFacts {
 }
 
 function naming(sentence: string, paths: readonly string[]): string[] {
-  const more = paths.length > MOST_NAMED ? ` and ${paths.length - MOST_NAMED} more` : ''
-  return paths.length === 0 ? [] : [`${sentence}: ${paths.slice(0, MOST_NAMED).join(', ')}${more}.`]
+  return paths.length === 0 ? [] : [`${sentence}: ${someOf(paths, MOST_NAMED)}.`]
 }

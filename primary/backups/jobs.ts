@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { reasonOf } from '../../protocol/doctor/examine.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { someOf } from '../../protocol/runtime/some-of.js'
 import type { BackupSettings, PrimarySettings } from '../../protocol/settings.js'
 import type { DeclaredState } from '../database/declared-state.js'
 import { connectionUrlOf } from '../database/postgres/pool.js'
@@ -254,9 +255,8 @@ export function defineVaultJobs(
 }
 
 function incomplete(id: string, count: number, names: readonly string[]): RegistryError {
-  const named = `${names.slice(0, NAMED).join(', ')}${count > NAMED ? ` and ${count - NAMED} more` : ''}`
   return new RegistryError(
     'corrupt',
-    `The backup ${id} lacks published files that the primary had lost: ${named}. Run \`cairn storage check\`, and back up again`,
+    `The backup ${id} lacks published files that the primary had lost: ${someOf(names, NAMED, count)}. Run \`cairn storage check\`, and back up again`,
   )
 }

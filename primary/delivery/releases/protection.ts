@@ -1,10 +1,11 @@
 /** What stages add to the area Protection: their row in the overview, and the approvals that wait in the inbox. */
+
 import type { GuardRow, InboxItem } from '../../../protocol/api/shapes/protection.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import { hasConditions } from '../../../protocol/resources/stage.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 import type { ProtectionQuestion } from '../../feature.js'
 import { refusedBy, type StoppedParts } from '../../protection/overview/stopped.js'
-import { someOf } from '../../protection/rules/rule-rows.js'
 import type { OpenReleases } from './open.js'
 
 interface StageGuardParts {

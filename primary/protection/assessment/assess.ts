@@ -2,6 +2,7 @@
  * The one assessment of a version, which promotion, pages and commands share. It applies blocks, advisories and their exceptions to the
  * version's components. Whatever could not be examined or decided is a gap, so that such a version is never clean.
  */
+
 import { Advisor, type AdvisorParts } from '../../../protocol/advisories/advisor.js'
 import { type Advisory, bySeverity, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
 import { distinctGaps, type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
@@ -10,6 +11,7 @@ import type { Format } from '../../../protocol/format.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 import type {
   AdvisedComponent,
   AssessedVersion,
@@ -169,8 +171,7 @@ function unsupportedIn(components: readonly AdvisedComponent[], own: string, isU
 function unidentified(components: readonly AdvisedComponent[], own: string): Gap[] {
   const paths = [...new Set(components.flatMap((one) => (one.isUncertain ? (one.path ?? one.package) : [])))]
   if (paths.length === 0) return []
-  const more = paths.length > NAMED_IN_GAP ? ` and ${paths.length - NAMED_IN_GAP} more` : ''
-  const named = `${paths.slice(0, NAMED_IN_GAP).join(', ')}${more}`
+  const named = someOf(paths, NAMED_IN_GAP)
   return [{ kind: 'uncertain', reason: `${own}: These files do not tell for sure which package they are: ${named}` }]
 }
 

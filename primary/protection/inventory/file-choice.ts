@@ -1,6 +1,8 @@
 /** Chooses which files of a version are opened. A data set may have tens of thousands, and each costs a query even when it was read before. */
+
 import type { Format } from '../../../protocol/format.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 import {
   type FiledVersion,
   type FilesOfVersion,
@@ -50,9 +52,7 @@ function chosenAmong(formats: readonly Format[], { stored, absent }: FilesOfVers
   if (stored.length <= FEW_FILES && absent.length === 0) return { files: stored, gaps: [] }
   const kinds = new FileKinds(formats)
   const missing = absent.filter((name) => kinds.suggestsPackages(name))
-  const more = missing.length > MOST_NAMED ? ` and ${missing.length - MOST_NAMED} more` : ''
-  const gaps =
-    missing.length > 0 ? [`These files are not stored here: ${missing.slice(0, MOST_NAMED).join(', ')}${more}`] : []
+  const gaps = missing.length > 0 ? [`These files are not stored here: ${someOf(missing, MOST_NAMED)}`] : []
   if (stored.length <= FEW_FILES) return { files: stored, gaps }
   const likely = new Set(stored.filter(({ name }) => kinds.suggestsPackages(name)))
   const files = [

@@ -1,10 +1,12 @@
 /** The items of the inbox that come from advisories, safeguards and the quarantine. Each is shown only to those who can act on it. */
+
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { InboxItem } from '../../../protocol/api/shapes/protection.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 import { type ReviewQueueParts, reviewQueue } from '../../packages/admission/review-queue.js'
-import { exceptFor, someOf } from '../rules/rule-rows.js'
+import { exceptFor } from '../rules/rule-rows.js'
 import type { MalwareUse } from '../who-uses/malware-in-use.js'
 import type { WhoUses } from '../who-uses/open.js'
 import { counted, repositoryPage, SAFEGUARDS_PAGE } from './guard-row.js'

@@ -1,4 +1,5 @@
 /** The REST endpoint for a sensible start. It only adds to what administrators have set, so it can be repeated when new formats come into use. */
+
 import { z } from 'zod'
 import { ADVISORY_RECIPES, type AdvisoryRecipe, OSV_ARCHIVES } from '../../../protocol/advisories/recipes.js'
 import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
@@ -13,11 +14,11 @@ import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Step } from '../../../protocol/records/changes.js'
 import { checkedExceptions, NO_SAFEGUARDS } from '../../../protocol/rules/safeguards.js'
 import { tellsDates } from '../../../protocol/rules/undated.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Advisories } from '../advisories/advisories.js'
 import { sourceUrl, updateSources } from '../advisories/sources.endpoints.js'
 import type { RuleBook } from '../rules/rule-book.js'
-import { someOf } from '../rules/rule-rows.js'
 import { counted } from './guard-row.js'
 
 export interface ProtectionStartParts {

@@ -3,6 +3,7 @@
  * record, the rules that it inherits, the safeguards, the frozen rules of a snapshot, and the panel of validators. A page that shows them
  * therefore cannot contradict a refusal. The caller decides who may see them.
  */
+
 import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
 import { RULE_KINDS, type RuleInForce, type RuleOrigin } from '../../../protocol/api/shapes/rules.js'
 import { withNestedMembers } from '../../../protocol/kinds/nested.js'
@@ -13,9 +14,10 @@ import type { SafeguardsRecord } from '../../../protocol/records/safeguards.js'
 import { byCreation, fingerprintOf, reaches, withoutInherited } from '../../../protocol/rules/inherited.js'
 import { enforcedBlocks, NO_RULES, ownBlocks } from '../../../protocol/rules/review.js'
 import { NO_SAFEGUARDS, safeguardsFor } from '../../../protocol/rules/safeguards.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { gapsOf, type RuleGapParts } from './rule-gaps.js'
-import { exceptFor, idOfOwn, REGISTRY, row, rowOfRecord, rowOfTerms, someOf } from './rule-rows.js'
+import { exceptFor, idOfOwn, REGISTRY, row, rowOfRecord, rowOfTerms } from './rule-rows.js'
 
 export interface RulesInForceParts extends RuleGapParts {
   metadata: Pick<Metadata, 'access' | 'accessAll' | 'repository' | 'repositories' | 'scope'>

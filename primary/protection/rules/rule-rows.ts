@@ -1,14 +1,14 @@
 /** Describes single rules as rows of the rules in force (in-force.ts). */
+
 import { blockedInWords } from '../../../protocol/api/shapes/rule-words.js'
 import type { RuleInForce, RuleOrigin } from '../../../protocol/api/shapes/rules.js'
 import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { RuleRecord, RuleTerms } from '../../../protocol/records/rules.js'
 import { fingerprintOf } from '../../../protocol/rules/inherited.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 
 export const REGISTRY: RuleOrigin = { kind: 'registry', key: null }
-
-const MOST_NAMED = 10
 
 export function row(kind: RuleInForce['kind'], origin: RuleOrigin, sentence: string): RuleInForce {
   return { id: null, kind, sentence, only_reports: false, origin, repositories: [], gaps: [] }
@@ -52,9 +52,4 @@ export function idOfOwn({ scope }: RepositoryRecord, rule: BlockRule | string): 
 
 export function exceptFor(exceptions: readonly string[]): string {
   return exceptions.length === 0 ? '' : `, except for ${someOf(exceptions)}`
-}
-
-export function someOf(names: readonly string[]): string {
-  const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : ''
-  return names.slice(0, MOST_NAMED).join(', ') + more
 }

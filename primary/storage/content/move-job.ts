@@ -1,9 +1,11 @@
 /** The job that moves the bytes of all files to another place while the registry is used. */
+
 import type pg from 'pg'
 import { z } from 'zod'
 import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { KeptBlob } from '../../database/feature-state.js'
 import { isShared } from '../../database/term.js'
@@ -85,10 +87,9 @@ async function lackingIn(
 }
 
 function incomplete(names: readonly string[], from: string): RegistryError {
-  const named = `${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`
   return new RegistryError(
     'corrupt',
-    `The files stay at ${placeName(from)}, because these are missing or damaged there: ${named}. Repair them with \`cairn storage check\`, or move without them with --allow-missing`,
+    `The files stay at ${placeName(from)}, because these are missing or damaged there: ${someOf(names, NAMED)}. Repair them with \`cairn storage check\`, or move without them with --allow-missing`,
   )
 }
 
