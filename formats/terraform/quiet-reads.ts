@@ -5,7 +5,7 @@
  */
 import { matches } from '../../protocol/runtime/glob.js'
 
-const QUIET = /\b(?:fileset|fileexists)\(|\bsource_dir\b|\b(?:try|can)\(.*\b(?:template)?file\w*\(/
+const QUIET = /\b(?:fileset|fileexists)\(|\bsource_dir\b|\b(?:try|can)\(.{0,200}\b(?:template)?file\w{0,20}\(/
 const [LONGEST_LINE, MOST_READS, MOST_STEPS] = [1000, 200, 10]
 
 export class QuietReads {
@@ -17,7 +17,7 @@ export class QuietReads {
       const line = whole.slice(0, LONGEST_LINE)
       if (!line.includes('path.module') || !QUIET.test(line)) continue
       const call = line.slice(line.search(QUIET))
-      const plain = call.replace(/\$\{path\.module\}/g, '').replace(/\$\{[^}]*\}/g, '*')
+      const plain = call.replace(/\$\{path\.module\}/g, '').replace(/\$\{[^}]{0,200}\}/g, '*')
       const texts = plain.split('"').filter((_, at) => at % 2 === 1)
       this.add([...texts, line.includes('source_dir') ? '**' : ''].join('/'))
     }
