@@ -125,6 +125,9 @@ async function compose(
   // Data on disk. The cache is opened first: if the disk is full, it makes room for the others.
   const cache = await Cache.open(join(settings.data, 'cache'), {
     limit: settings.cacheBytes,
+    awaitsPins: true,
+    onPinsBeyondLimit: (bytes) =>
+      log.warn({ bytes }, 'pinned files exceed the limit of the cache; enlarge it, or let sync policies pin less'),
     reverifyMs: settings.reverifySeconds * 1000,
     onDamage: (damage) => log.warn({ damage }, 'a cached blob is damaged'),
     onPackDamage: (damage) => alarm(`${damageSentence(damage)}; files that the cache has lost are fetched again`),

@@ -95,7 +95,8 @@ export class Prefetch {
     this.#learning = this.#learn(policies, requestedAt).catch(this.#options.onError)
     await this.#learning
     this.#learning = undefined
-    this.#awaitPins(false)
+    // A run that was postponed, has failed or was interrupted has not set all pins.
+    this.#awaitPins(this.#closed || (JSON.stringify(policies) !== this.#swept && policies.some(({ pin }) => pin)))
   }
 
   #awaitPins(isWaiting: boolean): void {

@@ -29,6 +29,10 @@ export interface CacheOptions extends Omit<DiskBlobsOptions, 'repair'> {
   spare?: () => number
   /** Called at the start for each damaged pack. What it has lost is fetched again, like any blob that the cache lacks. */
   onPackDamage?: (damage: PackDamage) => void
+  /** The cache begins by awaiting its pins, and enforces a lowered limit only afterwards. */
+  awaitsPins?: boolean
+  /** Called when all pins are known, if the pinned blobs alone exceed the limit. */
+  onPinsBeyondLimit?: (usedBytes: number) => void
 }
 
 /** Room for one blob. It ends with `keep` once the blob is stored, or with `release`. */
@@ -47,8 +51,8 @@ const FREE_OVERHEAD_BYTES = 1024 * 1024
 export class Cache {
   readonly disk: DiskBlobs
   readonly limit: number
-  /** While not all pins are known, no blob is evicted for another one. */
-  awaitsPins = false
+  #awaitsPins: boolean
+  readonly #onPinsBeyondLimit: CacheOptions['onPinsBeyondLimit']
   readonly #spare: () => number
   readonly #lastUses: BlobUseOrder
   readonly #onFault: (error: unknown) => void
@@ -74,6 +78,8 @@ export class Cache {
       repair: async (...damage) => this.#repair?.(...damage),
     })
     this.limit = options.limit
+    this.#awaitsPins = options.awaitsPins ?? false
+    this.#onPinsBeyondLimit = options.onPinsBeyondLimit
     this.#spare = options.spare ?? (() => spareRoom(folder))
     this.#onFault = options.onFault ?? (() => undefined)
     this.#lastUses = new BlobUseOrder(join(folder, 'recent'), this.#onFault)
@@ -102,6 +108,19 @@ export class Cache {
   /** Sets the function that replaces damaged bytes. Without one, damage is not repaired. */
   repairWith(repair: Repair): void {
     this.#repair = repair
+  }
+
+  /** While not all pins are known, no blob is evicted for another one or for the limit. */
+  get awaitsPins(): boolean {
+    return this.#awaitsPins
+  }
+
+  set awaitsPins(isWaiting: boolean) {
+    const hasEnded = this.#awaitsPins && !isWaiting
+    this.#awaitsPins = isWaiting
+    if (!hasEnded) return
+    for (const digest of this.#victims(this.#missing(0)).digests) this.#evict(digest)
+    if (this.#used > this.limit) this.#onPinsBeyondLimit?.(this.#used)
   }
 
   /** Bytes that are occupied or reserved. */
@@ -332,7 +351,7 @@ export class Cache {
       const [oldest] = this.#blobs.inOrder()
       if (oldest) this.#blobs.touch(oldest[0])
     }
-    this.#makeRoom(0)
+    if (!this.#awaitsPins) this.#makeRoom(0)
     this.makeSpace()
     await Promise.all(this.#evictions)
   }

@@ -135,6 +135,21 @@ test('the order of use survives a restart, and a lowered limit is enforced', () 
     await again.close()
   }))
 
+for (const pinned of [1, 3])
+  test(`a limit that was lowered to two blobs is enforced when the pins are known, and spares ${pinned} pinned`, () =>
+    withFolder(async (folder) => {
+      const { cache, blobs } = await filled(folder, 4, 4)
+      await cache.close()
+      const beyond: number[] = []
+      const onPinsBeyondLimit = (bytes: number) => void beyond.push(bytes)
+      const again = await Cache.open(folder, { limit: 2 * TAKEN, awaitsPins: true, onPinsBeyondLimit })
+      for (const { digest } of blobs.slice(0, pinned)) again.pin(digest)
+      again.awaitsPins = false
+      const expected = pinned === 1 ? [[true, false, false, true], []] : [[true, true, true, false], [3 * TAKEN]]
+      assert.deepEqual([held(again, blobs), beyond], expected)
+      await again.close()
+    }))
+
 test('without spare room on the disk, a new blob takes the place of old ones', () =>
   withFolder(async (folder) => {
     const { cache, blobs, disk } = await filled(folder, 100, 3)

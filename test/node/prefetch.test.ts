@@ -71,6 +71,26 @@ describe('sync policies', () => {
 })
 
 describe('pins', () => {
+  it('the cache goes on awaiting its pins after a run that was postponed or interrupted', async () => {
+    const fleet = await MemoryFleet.open()
+    const pins = { pin: () => undefined, unpin: () => undefined, awaitsPins: false }
+    let isPostponed = true
+    const prefetch = new Prefetch({
+      metadata: fleet.ledger.state,
+      blobs: fleet.blobs,
+      pins,
+      isPostponed: () => isPostponed,
+      now: () => new Date(),
+      onError: (error) => assert.fail(String(error)),
+    })
+    const policies = [{ repository: '*', mode: 'on_demand' as const, include: [], exclude: [], pin: true }]
+    await prefetch.learn(policies, undefined)
+    assert.ok(pins.awaitsPins)
+    isPostponed = false
+    await Promise.all([prefetch.learn(policies, undefined), prefetch.close()])
+    assert.ok(pins.awaitsPins)
+  })
+
   it('pins cover everything that a policy names, whether it fetches or not, and end with the policy', async () => {
     const fleet = await MemoryFleet.open()
     const record = await fleet.repository('mirror', 'generic')
