@@ -29,6 +29,7 @@ import type { SignedJson } from '../../protocol/trust/signed.js'
 import type { LeaseEntry } from '../../protocol/wire/lease.js'
 import { leaseIntervalMs } from './interval.js'
 import { changesOf, type Pending, type PendingEntry, type WithheldMark } from './pending.js'
+import type { UndeliveredCopies } from './undelivered.js'
 import { Withholding } from './withholding.js'
 
 /** Replicates accepted changes to peers before the client gets its reply, where the lease demands that. */
@@ -54,6 +55,8 @@ export interface LeasingOptions {
   /** True if the node holds the repository. */
   holds: (record: RepositoryRecord) => boolean
   copying: CopyingToPeers
+  /** A node that keeps no copies of its peers' changes needs none. */
+  undelivered?: Pick<UndeliveredCopies, 'noteDelivered' | 'mayDrop' | 'review'>
   onAlarm: (sentence: string) => void
 }
 
@@ -145,7 +148,12 @@ export class Leasing implements Ledger {
 
   /** Keeps a copy of a peer's change. `reveal` shows it once the peer has accepted it. */
   copy(entry: PendingEntry & { signed: SignedJson }): Promise<void> {
-    return this.#turn.run(() => this.#options.pending.add(entry))
+    const { pending, undelivered } = this.#options
+    return this.#turn.run(async () => {
+      await pending.add(entry)
+      // The peer may have delivered the change while it was being copied.
+      if (await pending.isInLog(entry)) undelivered?.noteDelivered(entry)
+    })
   }
 
   reveal(lease: string, number: number): Promise<void> {
@@ -165,9 +173,10 @@ export class Leasing implements Ledger {
     )
   }
 
-  /** Updates which copies are visible, since that depends on time. */
+  /** Updates which copies are visible, since that depends on time, and which undelivered ones are still kept. */
   async review(): Promise<void> {
-    const { pending } = this.#options
+    const { pending, undelivered, isComplete } = this.#options
+    if (isComplete()) await undelivered?.review()
     if (pending.entries.some((entry) => pending.isVisible(entry) !== this.#isVisible(entry))) await this.settle()
   }
 
@@ -248,14 +257,17 @@ export class Leasing implements Ledger {
   /** Removes entries that are in the log or were voided by an operator, and applies the others on top of the current rows. */
   settle(): Promise<void> {
     return this.#turn.run(async () => {
-      const { pending, onAlarm } = this.#options
+      const { pending, undelivered, onAlarm } = this.#options
       for (const entry of pending.entries) {
         const replacement = this.#replacementFor(entry)
         if (replacement) await pending.move(entry, replacement.id)
       }
       const before = [...pending.entries]
       const returned: PendingEntry[] = []
-      for (const entry of before) if (this.#isOver(entry) || (await pending.isInLog(entry))) returned.push(entry)
+      for (const entry of before) {
+        const isPast = this.#isOver(entry) || (await pending.isInLog(entry))
+        if (isPast && (await undelivered?.mayDrop(entry)) !== false) returned.push(entry)
+      }
       const voided = before.filter((entry) => !returned.includes(entry) && this.#isVoided(entry))
       await pending.drop({ returned, voided })
       await this.#layAnew(before)

@@ -1,7 +1,7 @@
 /**
  * Notices that peers keep copies of changes which this node has lost with its folder, or with a return to an older copy of it. The primary
  * takes a lease's changes in order, so a new one would overtake those copies, and they would never be delivered. Each peer is asked once
- * after a start; one that does not answer is not waited for again.
+ * after a start; one that does not answer is not waited for again, and keeps its copy for the operator (undelivered.ts).
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { LeaseRecord } from '../../protocol/records/fleet.js'

@@ -112,6 +112,11 @@ export class Pending {
     return this.rows
   }
 
+  /** The replica's rows without the pending changes. */
+  get logged(): Pick<Rows, 'get'> {
+    return this.#base ?? fail()
+  }
+
   /** True if the replica's rows were replaced since the pending changes were applied to them; `lay` applies them again. */
   get isOutdated(): boolean {
     return this.#isOld
@@ -226,7 +231,7 @@ export class Pending {
 
   /** The number of the last entry of a lease that the replica has applied, or 0. */
   async newestInLog({ scope, lease }: Pick<LeaseEntry, 'scope' | 'lease'>): Promise<number> {
-    return (await (this.#base ?? fail()).get(rowKey('returned', scope, lease)))?.number ?? 0
+    return (await this.logged.get(rowKey('returned', scope, lease)))?.number ?? 0
   }
 
   /** Removes entries that are in the log, and those that an operator voided. */

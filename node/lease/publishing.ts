@@ -25,6 +25,7 @@ import type { Pending } from './pending.js'
 import { PublishForwarder } from './publish-forwarder.js'
 import { LeaseReplication } from './replication.js'
 import { PendingReturner } from './returning.js'
+import { UndeliveredCopies } from './undelivered.js'
 
 /** Size of a form besides its file. */
 const FORM_BYTES = 33_554_432
@@ -85,6 +86,9 @@ export async function publishing(settings: NodeSettings, parts: PublishingParts)
     limits,
     onError: (error) => log.warn(errorFields(error), 'peers could not be given copies of what waits for the primary'),
   })
+  const folder = join(settings.data, 'pending', 'undelivered')
+  const undelivered = new UndeliveredCopies({ folder, pending, state, holds, onAlarm: alarm })
+  await undelivered.start()
   const leasing = new Leasing({
     node: self.node,
     pending,
@@ -95,6 +99,7 @@ export async function publishing(settings: NodeSettings, parts: PublishingParts)
       replica.current && !replica.isBorrowing && replica.isTimeKnown && replica.contradiction === undefined,
     holds,
     copying: spreading,
+    undelivered,
     onAlarm: alarm,
   })
   await leasing.start()
@@ -137,7 +142,7 @@ export async function publishing(settings: NodeSettings, parts: PublishingParts)
     },
     pass: (request, about) => passing.pass(request, about),
     get refused() {
-      return [...new Set(returning.refused.values())].slice(0, MOST_REASONS)
+      return [...new Set([...returning.refused.values(), ...undelivered.reasons])].slice(0, MOST_REASONS)
     },
     start: () => {
       returning.start()

@@ -109,7 +109,7 @@ function versionIn(step: Step): string | undefined {
   return 'version' in step ? (step.version ?? undefined) : undefined
 }
 
-function labelOf(step: Step): string {
+export function labelOf(step: Step): string {
   return `${nameIn(step)} ${versionIn(step)}`.trim()
 }
 

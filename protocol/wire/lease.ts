@@ -98,6 +98,7 @@ export const decodeEntryAsk = (bytes: Uint8Array): EntryAsk => parsed(entryAsk, 
 export const decodeBytesAsk = (bytes: Uint8Array): BytesAsk => parsed(bytesAsk, bytes) as BytesAsk
 export const decodeNewestAsk = (bytes: Uint8Array): NewestAsk => parsed(newestAsk, bytes)
 export const decodeNewestCopy = (bytes: Uint8Array): NewestCopy => parsed(newestCopy, bytes)
+export const decodeEntry = (bytes: Uint8Array): LeaseEntry => parsed(entrySchema, bytes) as LeaseEntry
 export const decodeSigned = (bytes: Uint8Array): SignedJson => parsed(signedSchema, bytes)
 /** For entries that the node itself returns. Its connection authenticates them, so they are not signed. */
 export const decodeTaken = (bytes: Uint8Array): Omit<LeaseEntry, 'lease' | 'scope' | 'files'> =>
@@ -114,7 +115,7 @@ export function signEntry(entry: LeaseEntry, key: KeyObject): SignedJson {
 /** `publicKey`: key of the node that has the lease, base64url. Throws `forbidden` unless that node signed the entry. */
 export function openEntry(entry: SignedJson, publicKey: string): LeaseEntry {
   if (publicKey !== '' && isSigned(CONTEXT, entry, Buffer.from(publicKey, 'base64url')))
-    return parsed(entrySchema, Buffer.from(entry.text)) as LeaseEntry
+    return decodeEntry(Buffer.from(entry.text))
   throw new RegistryError('forbidden', 'That was not signed by the node that has the lease')
 }
 

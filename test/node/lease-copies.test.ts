@@ -1,7 +1,7 @@
 /** Copies of what peers publish under their leases: which nodes get and show them, for how long, and that they cannot be forged. */
 import assert from 'node:assert/strict'
 import { createHash, generateKeyPairSync } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
@@ -118,6 +118,11 @@ describe('copies of what a node takes under its lease', () => {
     assert.deepEqual(await left(), ['deck/c'])
     await w.lease('ship', 'deck/', { voided, closed: { at: now, by: 'node:ship' } })
     assert.deepEqual([await left(), await w.second.packages(w.scope)], [[], ['deck/a']])
+    // Only the copy that was neither delivered nor voided is reported.
+    assert.deepEqual(
+      w.second.alarms.map((one) => /deck\/\w/.exec(one)?.[0]),
+      ['deck/c'],
+    )
   })
 
   it('a node that has lost its publishes takes no new one until the copies of its peers are delivered', async () => {
@@ -134,6 +139,59 @@ describe('copies of what a node takes under its lease', () => {
     await w.second.leasing.settle()
     await w.first.publish(w.scope, 'deck/b', 'b')
     assert.deepEqual(await w.second.packages(w.scope), ['deck/a', 'deck/b'])
+  })
+
+  for (const cause of ['a later publish has overtaken', 'the end of its lease has left behind'])
+    it(`a copy that ${cause} is kept as a file and reported, until the operator has dealt with it`, async () => {
+      await using w = await world(['ship', 'near'])
+      const made = await w.lease('ship', 'deck/', { copies: 1 })
+      for (const name of ['a', 'b', 'c']) await w.first.publish(w.scope, `deck/${name}`, `bytes of ${name}`)
+      const [a, b, c] = w.first.pending.entries
+      assert.ok(a && b && c)
+      const { at } = c
+      const returned = { id: made.id, number: c.number + 1000, at }
+      if (cause.includes('later'))
+        await w.ledger.commit({ scope: w.scope, by: 'ann', steps: [publishing('deck/d')], returned })
+      else await w.lease('ship', 'deck/', { closed: { at, by: 'node:ship' } })
+      await w.second.leasing.settle()
+      assert.equal(w.second.pending.entries.length, 0)
+      assert.match(
+        w.second.alarms[0] ?? '',
+        /ann made to deck\/a .* pending\/undelivered\/lease-ship-\d+\. .*publish it again/,
+      )
+      await w.second.close()
+      await w.second.start()
+      await w.second.leasing.review()
+      assert.deepEqual([w.second.undelivered.reasons, w.second.alarms.length], [w.second.alarms, 3])
+      const kept = join(w.dir, 'near', 'undelivered')
+      assert.equal(await readFile(join(kept, `lease-ship-${a.number}`, '1-a'), 'utf8'), 'bytes of a')
+
+      await rm(join(kept, `lease-ship-${a.number}`), { recursive: true })
+      const now = new Date(START + 1000).toISOString()
+      const voided = [{ prefix: 'deck/b', reason: 'not needed', at: now, by: 'root' }]
+      await w.lease('ship', 'deck/', { voided, closed: { at, by: 'node:ship' } })
+      await w.ledger.commit({ scope: w.scope, by: 'ann', steps: c.steps })
+      await w.second.leasing.review()
+      assert.deepEqual([w.second.undelivered.reasons, await readdir(kept)], [[], []])
+    })
+
+  it('a copy that was delivered raises no alarm, even if a later change has undone it', async () => {
+    await using w = await world(['ship', 'near'])
+    const made = await w.lease('ship', 'deck/', { copies: 1 })
+    await w.first.publish(w.scope, 'deck/a', 'a')
+    for (const version of ['', null])
+      await w.first.leasing.commit({
+        scope: w.scope,
+        by: 'ann',
+        steps: [{ kind: 'tag', package: 'deck/a', tag: 'latest', version }],
+      })
+    await Promise.all(
+      w.first.pending.entries.map(({ number, at, steps }) =>
+        w.ledger.commit({ scope: w.scope, by: 'ann', steps, returned: { id: made.id, number, at } }),
+      ),
+    )
+    await w.second.leasing.settle()
+    assert.deepEqual([w.second.pending.entries, w.second.alarms], [[], []])
   })
 
   it('a peer stops showing its copy of a publish whose author may not make it', async () => {

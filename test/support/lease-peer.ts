@@ -6,6 +6,7 @@ import { PeerCopies } from '../../node/lease/copies.js'
 import { Leasing } from '../../node/lease/leasing.js'
 import { Pending } from '../../node/lease/pending.js'
 import { LeaseReplication } from '../../node/lease/replication.js'
+import { UndeliveredCopies } from '../../node/lease/undelivered.js'
 import { BandwidthLimits } from '../../node/mesh/bandwidth-limits.js'
 import type { Mesh } from '../../node/mesh/mesh.js'
 import { RegistryError } from '../../protocol/errors.js'
@@ -27,7 +28,9 @@ export class LeasePeer {
   readonly keys = generateKeyPairSync('ed25519')
   readonly #dir: string
   readonly #world: World
+  readonly alarms: string[] = []
   pending!: Pending
+  undelivered!: UndeliveredCopies
   leasing!: Leasing
   state!: MetadataState
   bytes!: ReceivedBlobs
@@ -82,6 +85,10 @@ export class LeasePeer {
       limits,
       onError: () => undefined,
     })
+    const onAlarm = (sentence: string) => void this.alarms.push(sentence)
+    const folder = join(this.#dir, 'undelivered')
+    const undelivered = new UndeliveredCopies({ folder, pending, state, holds: () => true, onAlarm })
+    await undelivered.start()
     const leasing = new Leasing({
       node: this.name,
       pending,
@@ -90,11 +97,12 @@ export class LeasePeer {
       isComplete: () => true,
       holds: () => true,
       copying: spreading,
-      onAlarm: () => undefined,
+      undelivered,
+      onAlarm,
     })
     await leasing.start()
     new PeerCopies({ mesh, pending, leasing, metadata: state, bytes, holds: () => true, limits }).start()
-    Object.assign(this, { pending, state, bytes, leasing })
+    Object.assign(this, { pending, state, bytes, leasing, undelivered })
     this.#spreading = spreading
   }
 
