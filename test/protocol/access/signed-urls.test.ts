@@ -80,6 +80,15 @@ describe('signed URLs', () => {
     }
   })
 
+  it('a URL that was signed while the clock was ahead ends with the correction', async () => {
+    const aheadMs = 2 * 86_400_000
+    fleet.nowMs += aheadMs
+    const query = primary.queryFor({ ...ann, token: undefined }, download)
+    assert.ok(await primary.principalOf(query, download))
+    fleet.nowMs -= aheadMs
+    await assert.rejects(primary.principalOf(query, download), /has expired/)
+  })
+
   it('a signed URL ends when its token is revoked or expires', async () => {
     const { token } = ann
     assert.ok(token)
