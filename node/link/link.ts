@@ -88,6 +88,7 @@ export class PrimaryLink {
   #answers = 0
   /** The open connections on which the primary has proved its key. */
   readonly #sockets = new Set<Socket>()
+  readonly #handshakes = new Set<Socket>()
   #bytesOfClosed = 0
   readonly #listeners = new Set<() => void>()
 
@@ -106,6 +107,11 @@ export class PrimaryLink {
   /** True while a connection is open on which the primary has proved its key, whether or not it answers. */
   get isConnected(): boolean {
     return this.#sockets.size > 0
+  }
+
+  /** True while the answer to a handshake is arriving. Its sender has not proved the primary's key yet. */
+  get isHandshakeArriving(): boolean {
+    return [...this.#handshakes].some(({ bytesRead }) => bytesRead > 0)
   }
 
   /** Bytes of all replies so far. */
@@ -197,6 +203,7 @@ export class PrimaryLink {
     this.#own = this.#pool(OWN_CONNECTIONS)
     this.#writes = this.#pool(WRITE_CONNECTIONS)
     for (const socket of this.#sockets) this.#forget(socket)
+    this.#handshakes.clear()
   }
 
   async close(): Promise<void> {
@@ -206,7 +213,7 @@ export class PrimaryLink {
   #pool(connections: number): Dispatcher {
     const { pin, firstByteMs = FIRST_BYTE_MS } = this.#options
     return new Agent({
-      connect: pacedConnector(this.#watched(pinned(pin)), () => this.#answers),
+      connect: pacedConnector(this.#watched(pinned(pin, { handshakes: this.#handshakes })), () => this.#answers),
       connections,
       pipelining: 1,
       headersTimeout: firstByteMs,

@@ -14,7 +14,7 @@ import type { PrimaryLink } from '../link/link.js'
 import type { NodeRemoval } from '../membership/removal.js'
 import type { Replica } from '../replica/replica.js'
 import { LogEnd, type LogEndParts } from './log-end.js'
-import { PrimaryPresence } from './presence.js'
+import { PrimaryPresence, type WatchedLink } from './presence.js'
 import { WakeWatch, type WakeWatchParts } from './wake.js'
 
 export interface RecordGapsParts extends Pick<LogEndParts, 'ask'>, Pick<WakeWatchParts, 'wallMs'> {
@@ -24,7 +24,7 @@ export interface RecordGapsParts extends Pick<LogEndParts, 'ask'>, Pick<WakeWatc
   > & {
     state: Pick<Replica['state'], 'accessAll'>
   }
-  link: Pick<PrimaryLink, 'reachable' | 'isConnected' | 'receivedBytes' | 'onChange' | 'renewConnections'>
+  link: WatchedLink & Pick<PrimaryLink, 'onChange' | 'renewConnections'>
   lists: Pick<AdvisoryLists, 'revision' | 'table'>
   removal: Pick<NodeRemoval, 'note'>
   clock: TimerClock
@@ -46,6 +46,9 @@ interface PartialGaps {
   scopes: ReadonlySet<string>
 }
 
+/** A shorter pause may come from an overloaded machine or a slow disk, and then it repeats. */
+const LONG_SLEEP_MS = 30_000
+
 export class RecordGaps {
   readonly end: LogEnd
   readonly #parts: RecordGapsParts
@@ -58,7 +61,7 @@ export class RecordGaps {
   constructor(parts: RecordGapsParts) {
     this.#parts = parts
     this.#presence = new PrimaryPresence(parts.link, parts.clock)
-    this.#wake = new WakeWatch({ ...parts, onWake: () => this.#beginAnew() })
+    this.#wake = new WakeWatch({ ...parts, onWake: (sleptMs) => this.#noteSleep(sleptMs) })
     this.end = new LogEnd({
       ...parts,
       ask: (signal) => parts.ask(signal).finally(() => signal.aborted || this.#presence.endDoubt()),
@@ -157,6 +160,17 @@ export class RecordGaps {
     return 'this node is waiting for news from the primary'
   }
 
+  /** A short pause does not make clients wait again for a primary that has been given up, or that is being looked for already. */
+  #noteSleep(sleptMs: number): void {
+    const wasInTouch = this.#presence.isPresent && !this.#presence.isDoubting
+    if (wasInTouch || sleptMs >= LONG_SLEEP_MS) {
+      this.#beginAnew()
+      return
+    }
+    this.#presence.prolong()
+    this.end.askAfterwards()
+  }
+
   /** A node that has slept knows as little of the primary as one that starts. */
   #beginAnew(): void {
     this.#parts.link.renewConnections()
@@ -181,6 +195,7 @@ export class RecordGaps {
   async #noteFailure(error: unknown): Promise<void> {
     if (!(error instanceof RegistryError)) return
     if (error.code === NODE_REVOKED) await this.#parts.removal.note(true)
-    if (error.code === 'cut_off' && !this.#parts.link.isConnected) this.#presence.stopExpecting()
+    const { isConnected, isHandshakeArriving } = this.#parts.link
+    if (error.code === 'cut_off' && !isConnected && !isHandshakeArriving) this.#presence.stopExpecting()
   }
 }

@@ -35,6 +35,8 @@ export class LogEnd {
   #asking: Promise<void> | undefined
   /** Ends the question that is under way. */
   #question = new AbortController()
+  /** The process has paused since that question was sent. */
+  #isQuestionOld = false
 
   constructor(parts: LogEndParts) {
     this.#parts = parts
@@ -74,6 +76,13 @@ export class LogEnd {
     this.ask()
   }
 
+  /** Like `askAnew`, but a question that is under way may finish first, so that it can still show whether the primary is there. */
+  askAfterwards(): void {
+    this.forget()
+    this.#isQuestionOld = true
+    this.ask()
+  }
+
   /** Requires the newest checkpoint that the replica knows. It has just come from the primary. */
   requireHighest(): void {
     const { epoch = 0, number = 0 } = this.#parts.replica.highest ?? {}
@@ -108,10 +117,11 @@ export class LogEnd {
     const { ask, onFailure, link, clock, ending } = this.#parts
     while (!ending.aborted) {
       this.#question = new AbortController()
+      this.#isQuestionOld = false
       const signal = AbortSignal.any([ending, this.#question.signal])
       try {
         await ask(signal)
-        if (signal.aborted) continue
+        if (signal.aborted || this.#isQuestionOld) continue
         this.requireHighest()
         this.#isKnown = link.reachable
         return

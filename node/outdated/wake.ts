@@ -8,7 +8,7 @@ export interface WakeWatchParts {
   /** The time of day, since the steady clock stands still while a machine sleeps. */
   wallMs: () => number
   clock: Pick<TimerClock, 'after'>
-  onWake: () => void
+  onWake: (sleptMs: number) => void
 }
 
 const TICK_MS = 250
@@ -40,7 +40,8 @@ export class WakeWatch {
     const wallMs = this.#parts.wallMs()
     if (!before || Math.abs(wallMs - before.wallMs) < TICK_MS / 2) return
     this.#seen = { wallMs, busyMs: busyMs() }
-    if (wallMs - before.wallMs - (this.#seen.busyMs - before.busyMs) > ASLEEP_MS) this.#parts.onWake()
+    const sleptMs = wallMs - before.wallMs - (this.#seen.busyMs - before.busyMs)
+    if (sleptMs > ASLEEP_MS) this.#parts.onWake(sleptMs)
   }
 
   #tick(): void {

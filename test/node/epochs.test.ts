@@ -113,6 +113,7 @@ describe('an epoch', () => {
         link: {
           reachable,
           isConnected: reachable,
+          isHandshakeArriving: false,
           receivedBytes: 0,
           onChange: () => () => undefined,
           renewConnections: () => undefined,

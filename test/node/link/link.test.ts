@@ -1,16 +1,21 @@
 /** What a failed exchange says about whether the primary can be reached. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import type { ServerResponse } from 'node:http'
 import { createServer, type Server } from 'node:https'
+import { type AddressInfo, connect, createServer as createRelay, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, describe, it } from 'node:test'
+import { after, before, describe, it, type TestContext } from 'node:test'
+import { promisify } from 'node:util'
 import { PrimaryLink } from '../../../node/link/link.js'
 import { loadKeys } from '../../../primary/database/log/keys.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { problem } from '../../../protocol/http/status.js'
+import { pinned } from '../../../protocol/trust/pinned.js'
 import { until } from '../../support/fleet.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 describe('the link to the primary', () => {
   let dir: string
@@ -54,6 +59,82 @@ describe('the link to the primary', () => {
     assert.equal((await link.request('GET', '/refuses')).status, 401)
     assert.equal(link.reachable, true)
   })
+
+  it('leaves no connections behind when it renews them', async () => {
+    for (let i = 0; i < 5; i++) {
+      link.renewConnections()
+      await (await link.request('GET', '/')).body.dump()
+    }
+    await until(async () => (await promisify(server.getConnections.bind(server))()) <= 1)
+  })
+
+  /** A handshake whose answer the test hands on, byte by byte if it likes. */
+  async function thinLine(t: TestContext) {
+    const line = { answer: Buffer.alloc(0), near: undefined as Socket | undefined, isOpen: false }
+    const relay = createRelay((near) => {
+      const far = connect(Number(new URL(url).port), '127.0.0.1')
+      line.near = near.setNoDelay()
+      near.pipe(far)
+      far.on('data', (bytes: Buffer) => {
+        if (line.isOpen) near.write(bytes)
+        else line.answer = Buffer.concat([line.answer, bytes])
+      })
+      for (const socket of [near, far]) t.after(() => void socket.destroy())
+      for (const socket of [near, far]) socket.on('error', () => undefined)
+    })
+    await once(relay.listen(0, '127.0.0.1'), 'listening')
+    t.after(() => void relay.close())
+    return {
+      port: String((relay.address() as AddressInfo).port),
+      answered: () => until(async () => line.answer.length > 0),
+      pass: (bytes = line.answer.length) => {
+        line.near?.write(line.answer.subarray(0, bytes))
+        line.answer = line.answer.subarray(bytes)
+        line.isOpen = line.answer.length === 0
+      },
+    }
+  }
+
+  it('knows that a handshake is arriving only once bytes of it have come', async (t) => {
+    const line = await thinLine(t)
+    const far = new PrimaryLink({ url: `https://127.0.0.1:${line.port}`, pin, identity: undefined, now: Date.now })
+    t.after(() => far.close())
+    const reply = far.request('GET', '/')
+    await line.answered()
+    assert.equal(far.isHandshakeArriving, false)
+    line.pass(10)
+    await until(async () => far.isHandshakeArriving)
+    assert.equal(far.isConnected, false)
+    line.pass()
+    assert.equal(await (await reply).body.text(), 'fine')
+    assert.deepEqual([far.isHandshakeArriving, far.isConnected], [false, true])
+  })
+
+  for (const [what, seconds] of [
+    ['stays silent', 3],
+    ['trickles bytes without proving its key', 10],
+  ] as const)
+    it(`a handshake with a server that ${what} fails after ${seconds} seconds`, async (t) => {
+      const line = await thinLine(t)
+      const [clock, handshakes] = [new ManualClock(), new Set<Socket>()]
+      let failure: Error | null | undefined
+      pinned(pin, { handshakes, clock })(
+        { hostname: '127.0.0.1', protocol: 'https:', port: line.port },
+        (...[error]) => {
+          failure = error
+        },
+      )
+      await line.answered()
+      for (let second = 1; second <= seconds; second++) {
+        assert.equal(failure, undefined)
+        if (seconds > 3) {
+          line.pass(1)
+          await until(async () => [...handshakes][0]?.bytesRead === second)
+        }
+        await clock.advance(1000)
+      }
+      assert.deepEqual([failure?.name, handshakes.size], ['ConnectTimeoutError', 0])
+    })
 
   it('stays up if an exchange breaks while a body is being sent', async () => {
     await assert.rejects(link.request('PUT', '/cuts', { body: endless() }), { kind: 'unavailable', code: 'broken_off' })
