@@ -1,50 +1,72 @@
 /**
  * Tells an upstream that refuses one name from one that refuses everything, as after its token has expired. The first means that the name
  * is absent. If the second were taken for that, a virtual repository would get private names from a public upstream. Cairn therefore asks
- * again for what the upstream has served last. It cannot tell before the upstream has served anything to this process.
+ * again for what the upstream has served, without downloading it. It cannot tell for an upstream that has never served anything.
  */
 import { RegistryError } from '../../../protocol/errors.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { REFUSALS } from './reply.js'
+import type { ServedAddress, ServedAddresses } from './served-addresses.js'
 
-export interface ServedRequest {
-  subject: string
-  /** Sends the request again, and returns the status. */
-  repeat(): Promise<number>
+export interface LockoutParts {
+  served: Pick<ServedAddresses, 'of'>
+  /** Sends a request, drops the body of its reply, and returns the status. */
+  statusOf: (repository: RepositoryRecord, request: ServedAddress & { method?: 'HEAD' }) => Promise<number>
+  nowMs: () => number
 }
 
-interface ServedLately {
-  /** Newest first, each about another subject. */
-  requests: readonly ServedRequest[]
-  /** The result of the last check, which simultaneous refusals share. */
-  check?: { isLockedOut: Promise<boolean>; untilMs: number }
+/** All refusals of an upstream share a check while it runs, and for some time after its end. */
+interface LockoutCheck {
+  isLockedOut: Promise<boolean>
+  end?: { atMs: number; lastsMs: number }
 }
 
-const [UPSTREAMS, SUBJECTS, CHECK_MS] = [10_000, 3, 1000]
+const UPSTREAMS = 10_000
+/** A healthy upstream is asked seldom, and one that has failed is given its next chance soon. */
+const [ADMITTED_MS, FAILED_MS] = [10_000, 2000]
+const FIRST_BYTE = { range: 'bytes=0-0', 'accept-encoding': 'identity' }
 
 export class UpstreamLockouts {
-  readonly #served = lru<ServedLately>(UPSTREAMS)
+  readonly #parts: LockoutParts
+  readonly #checks = lru<LockoutCheck>(UPSTREAMS)
 
-  /** `upstream` identifies the repository and its address. */
-  noteServed(upstream: string, request: ServedRequest): void {
-    const others = this.#served.get(upstream)?.requests.filter(({ subject }) => subject !== request.subject) ?? []
-    this.#served.set(upstream, { requests: [request, ...others].slice(0, SUBJECTS) })
+  constructor(parts: LockoutParts) {
+    this.#parts = parts
   }
 
   /** Called for a refusal of `subject`. Throws `upstream` if the upstream also refuses what it has served before. */
-  async requireAdmitted(upstream: string, subject: string, host: string, nowMs: number): Promise<void> {
-    const served = this.#served.get(upstream)
-    const others = served?.requests.filter((one) => one.subject !== subject) ?? []
-    if (!served || others.length === 0) return
-    if (!served.check || served.check.untilMs <= nowMs)
-      served.check = { isLockedOut: areAllRefused(others), untilMs: nowMs + CHECK_MS }
-    if (!(await served.check.isLockedOut)) return
-    const sentence = `The upstream ${host} also refuses what it has served before; check the credentials of this repository`
+  async requireAdmitted(repository: RepositoryRecord, base: URL, subject: string): Promise<void> {
+    const served = await this.#parts.served.of(repository, base)
+    // An upstream may have withdrawn the only package that it has served.
+    if (served.every((one) => one.subject === subject)) return
+    if (!(await this.#check(repository, served).isLockedOut)) return
+    const sentence = `The upstream ${base.host} also refuses what it has served before; check the credentials of this repository`
     throw new RegistryError('upstream', sentence, { code: 'upstream_credentials' })
   }
-}
 
-async function areAllRefused(requests: readonly ServedRequest[]): Promise<boolean> {
-  for (const request of requests) if (!REFUSALS.has(await request.repeat())) return false
-  return true
+  #check(repository: RepositoryRecord, served: readonly ServedAddress[]): LockoutCheck {
+    const { nowMs } = this.#parts
+    const key = `${repository.scope} ${repository.upstream}`
+    const known = this.#checks.get(key)
+    if (known && (!known.end || Math.abs(nowMs() - known.end.atMs) < known.end.lastsMs)) return known
+    const check: LockoutCheck = { isLockedOut: this.#areAllRefused(repository, served) }
+    const end = (hasFailed: boolean): void => {
+      check.end = { atMs: nowMs(), lastsMs: hasFailed ? FAILED_MS : ADMITTED_MS }
+    }
+    check.isLockedOut.then(end, () => end(true))
+    this.#checks.set(key, check)
+    return check
+  }
+
+  /** Registries count no HEAD against their quotas. Only its success is believed, since signed addresses and some servers allow only GET. */
+  async #areAllRefused(repository: RepositoryRecord, served: readonly ServedAddress[]): Promise<boolean> {
+    const { statusOf } = this.#parts
+    for (const address of served) {
+      if ((await statusOf(repository, { ...address, method: 'HEAD' })) === 200) return false
+      const headers = { ...address.headers, ...FIRST_BYTE }
+      if (!REFUSALS.has(await statusOf(repository, { ...address, headers }))) return false
+    }
+    return true
+  }
 }

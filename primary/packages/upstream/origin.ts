@@ -11,13 +11,12 @@ import type { Arrival } from '../../../protocol/kinds/arrival.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import type { OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { LateFiles } from '../snapshots/late-files.js'
 import { fileUrl, urlsElsewhere } from './addresses.js'
 import { DateLookups } from './date-lookups.js'
 import { readDocument } from './document.js'
-import { type Documents, documentOf } from './documents.js'
+import { documentOf } from './documents.js'
 import { UpstreamFiles } from './files.js'
 import { UpstreamIndexSets } from './index-sets.js'
 import { checkListing, type ListingCheck } from './listing.js'
@@ -33,8 +32,6 @@ import { UnusableAnswers } from './unusable-answers.js'
 import { WholeDocuments } from './whole-documents.js'
 
 export interface UpstreamOriginParts extends UpstreamRequestsParts {
-  documents: Documents
-  metadata: Metadata
   ledger: Ledger
   /** The ledger behind admission. Default: `ledger`. */
   unjudgedLedger?: Ledger

@@ -6,6 +6,7 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import { SILENT_MS } from '../../../protocol/kinds/silence.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import type { Guard } from '../../network/guard.js'
@@ -13,11 +14,15 @@ import { baseAddress } from './addresses.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient, UpstreamReply } from './client.js'
 import type { UpstreamCredentials } from './credentials.js'
+import type { Documents } from './documents.js'
 import { UpstreamLockouts } from './lockout.js'
 import { REFUSALS, requireCredentialsAccepted } from './reply.js'
+import { ServedAddresses } from './served-addresses.js'
 import { UpstreamTokens } from './tokens.js'
 
 export interface UpstreamRequestsParts {
+  documents: Documents
+  metadata: Metadata
   client: UpstreamClient
   guard: Pick<Guard, 'names'>
   credentials: Pick<UpstreamCredentials, 'authorization' | 'headers'>
@@ -47,13 +52,25 @@ export interface RepositoryRequest {
 export class UpstreamRequests {
   readonly #parts: UpstreamRequestsParts
   readonly #tokens: UpstreamTokens
-  readonly #lockouts = new UpstreamLockouts()
+  readonly #served: ServedAddresses
+  readonly #lockouts: UpstreamLockouts
   /** The requests whose replies have not begun. `sinceMs` is by `performance.now()`. */
   readonly #unanswered = new Set<{ scope: string; subject: string; sinceMs: number }>()
 
   constructor(parts: UpstreamRequestsParts) {
     this.#parts = parts
-    this.#tokens = new UpstreamTokens(parts.client, parts.guard, () => Date.parse(parts.now()))
+    const nowMs = () => Date.parse(parts.now())
+    this.#tokens = new UpstreamTokens(parts.client, parts.guard, nowMs)
+    this.#served = new ServedAddresses({ ...parts, formatOf: (repository) => this.formatOf(repository), nowMs })
+    this.#lockouts = new UpstreamLockouts({
+      served: this.#served,
+      statusOf: async (repository, request) => {
+        const reply = await this.#getAnywhere(repository, request)
+        reply.cancel()
+        return reply.status
+      },
+      nowMs,
+    })
   }
 
   /** The address that paths are resolved below. Throws `unavailable` for a repository without an upstream. */
@@ -86,30 +103,27 @@ export class UpstreamRequests {
     }
   }
 
-  /** Only plain requests at the upstream's own address tell whether it still admits this repository. */
+  /** Only requests at the upstream's own host, with the repository's credentials, tell whether it still admits this repository. */
   async #unlessLockedOut(
     repository: RepositoryRecord,
-    request: RepositoryRequest,
+    { subject, url, headers: { accept }, body, issued }: RepositoryRequest,
     reply: UpstreamReply,
   ): Promise<UpstreamReply> {
-    const { subject, url, body, issued } = request
     const base = this.baseOf(repository)
-    const isPlain = url.origin === base.origin && url.search === '' && !body && !issued && subject !== ''
-    if (!isPlain) return reply
-    const upstream = `${repository.scope} ${base.href}`
-    const repeat = async (): Promise<number> => {
-      const again = await this.#getAnywhere(repository, { ...request, spare: false })
-      again.cancel()
-      return again.status
-    }
-    if (reply.status === 200 || reply.status === 304) this.#lockouts.noteServed(upstream, { subject, repeat })
-    if (!REFUSALS.has(reply.status)) return reply
-    try {
-      await this.#lockouts.requireAdmitted(upstream, subject, base.host, Date.parse(this.#parts.now()))
-    } catch (error) {
+    if (url.origin !== base.origin || body || issued || subject === '') return reply
+    if (REFUSALS.has(reply.status)) {
+      // The check needs a connection to the same host, and simultaneous refusals could hold all of them.
       reply.cancel()
-      throw error
+      await this.#lockouts.requireAdmitted(repository, base, subject)
     }
+    // A query may contain a signature, which is secret and expires.
+    if ((reply.status === 200 || reply.status === 304) && url.search === '')
+      await this.#served
+        .note(repository, base, { subject, url, headers: accept === undefined ? {} : { accept } })
+        .catch((error: unknown) => {
+          reply.cancel()
+          throw error
+        })
     return reply
   }
 
