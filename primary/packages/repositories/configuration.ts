@@ -15,6 +15,7 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import {
   addedEntries,
   addedWithin,
+  type EmergencyMeasure,
   raisedNumber,
   sinceLastRun,
   stricterSetting,
@@ -99,6 +100,8 @@ export function sections(parts: RepositoryConfigurationParts): ConfigurationSect
         retention: sinceLastRun(addedWithin(['keep_tags', 'keep_packages'])),
         allow_redeploy: sinceLastRun(switchedTo(false)),
         merge_remote_members: sinceLastRun(switchedTo(false)),
+        members: withdrawnEntries,
+        publish_to: withdrawnTarget,
         merged_names: withdrawnEntries,
         minimum_age_exceptions: withdrawnEntries,
         minimum_age_days: raisedNumber,
@@ -182,6 +185,12 @@ function memberCalls({ members = [], publish_to }: FieldValues, stored: FieldVal
       .map((member_key) => ({ operation: 'members.remove', params: { member_key } })),
   ]
 }
+
+/** A member that was taken out by hand stays out, so publishes cannot return to it. */
+const withdrawnTarget: EmergencyMeasure = (field, { wanted, stored, applied }, { members = [] }) =>
+  typeof wanted === 'string' && applied?.value === wanted && !keys.parse(members).includes(wanted)
+    ? { value: stored, words: `${field}: ${stored}` }
+    : undefined
 
 /** Two blocks that differ only in their reasons are the same. */
 function termsOfBlock(block: unknown): string {

@@ -244,6 +244,27 @@ users: [{username: outsider}]`,
     assert.match(await site.apply('kept.yaml', text, '--lift'), /2 updated/)
   })
 
+  it('an unchanged file puts back no member that was taken out by hand, even if it makes that repository again', async () => {
+    const text = (members: string) => `repositories:
+  - {key: sound, format: generic}
+  - {key: tainted, format: generic}
+  - {key: later, format: generic}
+  - {key: group, format: generic, repo_type: virtual, members: [${members}], publish_to: tainted}`
+    const group = async () => {
+      const { members, publish_to } = await site.get('/repositories/group')
+      return [members, publish_to]
+    }
+    await site.apply('group.yaml', text('tainted, sound'))
+    await site.api('PATCH', '/api/v1/repositories/group', { publish_to: null })
+    await site.api('DELETE', '/api/v1/repositories/group/members/tainted')
+    assert.match(await site.apply('group.yaml', text('tainted, sound')), /keeps members without tainted.*No changes/s)
+    await site.api('DELETE', '/api/v1/repositories/tainted')
+    assert.match(await site.apply('group.yaml', text('tainted, sound, later')), /1 created/)
+    assert.deepEqual(await group(), [['sound', 'later'], null])
+    await site.apply('group.yaml', text('tainted, sound, later'), '--lift')
+    assert.deepEqual(await group(), [['tainted', 'sound', 'later'], 'tainted'])
+  })
+
   it('a file undoes its own measures, and its first run opens a repository that nobody has closed', async () => {
     await site.api('POST', '/api/v1/repositories', { key: 'opened', format: 'generic' })
     const text = (isDisabled: boolean) =>
