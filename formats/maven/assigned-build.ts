@@ -24,6 +24,11 @@ export interface AssignedBuild {
   inherited?: { from: VersionRecord; files: RecordedFile[] }
 }
 
+interface BuildFile {
+  at: ArtifactPath
+  file: RecordedFile
+}
+
 const LEAST_PAUSE_MS = 1000
 /** On a slow line, an upload may take longer than the pause before its publish. A pause is therefore long from this share of the longest. */
 const LONG_SHARE = 0.1
@@ -63,23 +68,48 @@ export async function assignBuild(
   const beganMs = isImported ? Number.NEGATIVE_INFINITY : beginningOfPublish(before, sent.rest, nowMs)
   const isTakenOver = (rest: string): boolean => (before[rest] ?? 0) >= beganMs || isNeededBeside(sent.rest, rest)
   const kept = files.filter((one) => one !== there && isTakenOver(one.at.rest))
-  const copies = kept.map(({ at, file: { digest, size, root, hashes } }) => ({
-    path: pathInBuild(at, next.version),
-    digest,
-    size,
-    root,
-    hashes,
-  }))
   // A time before the beginning of the build marks a file as taken over, also if the clock has not moved since it was sent.
   const earlier = kept.map(({ at: { rest } }) => [rest, Math.min(before[rest] ?? 0, nowMs - 1)])
   return {
     at: next,
     sentAt: { ...Object.fromEntries(earlier), [sent.rest]: nowMs },
-    inherited: { from: newest, files: copies },
+    inherited: { from: newest, files: copiesIn(next.version, kept) },
   }
 }
 
-function filesOf({ files }: VersionRecord): { at: ArtifactPath; file: RecordedFile }[] {
+/**
+ * A changed POM may be all that a script sends. Returns the files that its build then takes over from the last one with a main file.
+ * undefined: a client has named the build, a later one exists, or there are no files that may be taken over.
+ */
+export async function completeLonePom(
+  repository: Repository,
+  build: VersionRecord,
+  base: string,
+): Promise<{ files: RecordedFile[]; sentAt: SendTimes } | undefined> {
+  const sentAt = readSendTimes(build.meta)
+  // A file that was sent and is missing has been deleted, and must not come back.
+  const sent = Object.keys(sentAt)
+  if (!sent.includes('.pom') || sent.some(isMainFile) || build.review?.state === 'rejected') return undefined
+  const [newest, ...earlier] = (await buildsOf(repository, build.package, base)).map(({ version }) => version)
+  const source = earlier.find((one) => filesOf(one).some(({ at }) => isMainFile(at.rest)))
+  if (newest?.version !== build.version || !source || source.review?.state === 'rejected') return undefined
+  const present = new Set([...sent, ...filesOf(build).map(({ at }) => at.rest)])
+  const kept = filesOf(source).filter(({ at }) => !present.has(at.rest) && !present.has(at.rest.replace(SIGNATURE, '')))
+  const takenOver = kept.map(({ at }) => [at.rest, Date.parse(build.publishedAt) - 1])
+  return { files: copiesIn(build.version, kept), sentAt: { ...sentAt, ...Object.fromEntries(takenOver) } }
+}
+
+function copiesIn(version: string, files: readonly BuildFile[]): RecordedFile[] {
+  return files.map(({ at, file: { digest, size, root, hashes } }) => ({
+    path: pathInBuild(at, version),
+    digest,
+    size,
+    root,
+    hashes,
+  }))
+}
+
+function filesOf({ files }: VersionRecord): BuildFile[] {
   return files.flatMap((file) => {
     const at = isAttachment(file) ? undefined : artifactAt(file.path)
     return at && !('offered' in file) ? [{ at, file }] : []

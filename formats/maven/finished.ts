@@ -11,11 +11,14 @@ import type { Step } from '../../protocol/records/changes.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { awaitsMainFile, SIGNATURE } from './announced.js'
-import { readEntry, writeEntry } from './entry.js'
+import { completeLonePom } from './assigned-build.js'
+import { readEntry, withSendTimes, writeEntry } from './entry.js'
 import { isSnapshot, packageAt, snapshotAt } from './layout.js'
 import { readNamedVersions } from './pom.reader.js'
 
 const PATIENCE_MS = 3_600_000
+/** A main file that comes after this time only begins another build, so the wait can be short. */
+const LONE_POM_MS = 300_000
 
 /** `folder`: see `metadataFolder`. A document that cannot be parsed names no versions. */
 export async function showFinishedVersions(
@@ -38,14 +41,21 @@ export async function showFinishedVersions(
   })
 }
 
-/** A snapshot build that is only a POM was interrupted, and must not displace the build before it. */
+/** A snapshot build that is only a POM was interrupted, and must not displace the build before it, unless Cairn has assigned the build. */
 export async function showOverdueSteps(repository: Repository, name: string, nowMs: number): Promise<Step[]> {
   const steps: Step[] = []
   for await (const version of repository.versions(name)) {
     const entry = readEntry(version.meta)
-    if (!entry || !awaitsMainFile({ version, entry }) || Date.parse(version.publishedAt) > nowMs - PATIENCE_MS) continue
+    if (!entry || !awaitsMainFile({ version, entry })) continue
+    const waitedMs = nowMs - Date.parse(version.publishedAt)
+    const completed = waitedMs >= LONE_POM_MS ? await completeLonePom(repository, version, entry.base) : undefined
     const isOnlyPom = version.files.every(({ path }) => path.replace(SIGNATURE, '').endsWith('.pom'))
-    if (!(isOnlyPom && isSnapshot(entry.base))) steps.push(...showSteps(version))
+    if (completed)
+      steps.push(
+        { kind: 'add', package: name, version: version.version, files: completed.files },
+        ...showSteps({ ...version, meta: withSendTimes(version.meta, completed.sentAt) }),
+      )
+    else if (waitedMs >= PATIENCE_MS && !(isOnlyPom && isSnapshot(entry.base))) steps.push(...showSteps(version))
   }
   return steps
 }

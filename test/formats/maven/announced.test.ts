@@ -64,6 +64,27 @@ describe('Maven metadata during a deploy', () => {
     assert.deepEqual(await listed('release'), ['3'])
   })
 
+  it('a changed POM that is sent alone and without a build is announced with the other files of the build before', async (t) => {
+    const { fleet, put, get, listed, upkeep } = await deployed(t)
+    const changed = (name: string) => pom('g', 'a', '9-SNAPSHOT', `<name>${name}</name>`)
+    for (const rest of ['-sources.jar', '.pom.asc']) await put(`9-SNAPSHOT/a-9-${FIRST}${rest}`)
+    let now = ''
+    t.mock.method(fleet, 'now', () => now)
+    for (const minute of ['10', '20']) {
+      now = `2026-01-01T00:${minute}:00.000Z`
+      await put('9-SNAPSHOT/a-9-SNAPSHOT.pom', changed(minute))
+    }
+    await upkeep()
+    assert.deepEqual(await listed('buildNumber', '9-SNAPSHOT/'), ['1'])
+    now = '2026-01-01T00:26:00.000Z'
+    await upkeep()
+    assert.deepEqual(await listed('buildNumber', '9-SNAPSHOT/'), ['3'])
+    assert.match(await get('9-SNAPSHOT/a-9-20260101.002000-3-sources.jar'), /-1-sources\.jar$/)
+    assert.doesNotMatch(await get('9-SNAPSHOT/a-9-20260101.002000-3.pom.asc'), /-1\.pom\.asc$/)
+    assert.equal(await get('9-SNAPSHOT/a-9-SNAPSHOT.pom'), changed('20'))
+    assert.equal(await get('9-SNAPSHOT/a-9-20260101.002000-3.jar'), 'first')
+  })
+
   it('a release that gets neither a main file nor metadata becomes the newest after an hour', async (t) => {
     const { fleet, put, listed, upkeep } = await deployed(t)
     await put('2/a-2.pom', pom('g', 'a', '2'))
