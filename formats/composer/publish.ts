@@ -7,14 +7,14 @@ import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Repository } from '../../protocol/repository.js'
 import { propertiesInPath } from '../../protocol/serving/url-forms.js'
 import { receiveBody } from '../generic/receive.js'
 import { quoted } from '../text/quoted.js'
 import { writeEntry } from './entry.js'
 import type { ComposerManifest } from './manifest.js'
 import { archivePath, isCommit, isName, isNewName, recordedVersion } from './path.js'
-import { canonicalVersion, compareVersions, isBranch } from './version.js'
+import { refuseOtherSpelling } from './spellings.js'
+import { canonicalVersion, isBranch } from './version.js'
 
 const MAX_ARCHIVE = 4 * 1024 ** 3
 
@@ -44,27 +44,13 @@ export async function publish(call: RouteCall<unknown>): Promise<Reply> {
         `${name} ${version} is here already, with other bytes; publish them as another version`,
         { code: 'version_taken' },
       )
-    if (!present && !isBranch(version)) await refuseOtherSpelling(repository, name, version)
+    if (!present && !isBranch(version)) await refuseOtherSpelling(call, name, version)
     const manifest = { package: name, version, files: [{ path, ...stored }], meta, publishedAt: target.now() }
     return { steps: [{ kind: 'publish', manifest }], isLocked: false }
   })
   return json({ name, version, url: `${call.base}/${path}` }, position ? 201 : 200, {
     'x-checksum-sha256': stored.digest,
   })
-}
-
-/** Composer compares numbers, so it could install 1.00.0 in place of 1.0.0. */
-async function refuseOtherSpelling(repository: Repository, name: string, version: string): Promise<void> {
-  try {
-    for await (const { version: other } of repository.versions(name)) {
-      if (other === version || compareVersions(other, version) !== 0) continue
-      const sentence = `${name} ${other} is here already, and Composer takes ${version} for the same version`
-      throw new RegistryError('conflict', sentence, { code: 'version_taken' })
-    }
-  } catch (error) {
-    // A package whose versions are all withheld can still get a new one.
-    if (!(error instanceof RegistryError && error.kind === 'forbidden')) throw error
-  }
 }
 
 /** What the request says about the archive. A plus belongs to a version, and never stands for a space. */

@@ -4,8 +4,10 @@ import { afterEach, beforeEach, describe, it } from 'node:test'
 import { offersIn } from '../../formats/composer/composer-metadata.reader.js'
 import { composer } from '../../formats/composer.js'
 import { approve, reject } from '../../primary/packages/admission/decisions.js'
+import type { Digest } from '../../protocol/records/files.js'
 import type { RepositoryRules } from '../../protocol/records/repositories.js'
-import { withReviews } from '../../protocol/rules/review.js'
+import { NO_RULES, withReviews } from '../../protocol/rules/review.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import { type ComposerUpstream, composerUpstream, composerZip } from '../support/composer-package.js'
 import { grant, MemoryFleet, type Send } from '../support/memory-fleet.js'
 import { bytes, status } from '../support/upstream.js'
@@ -469,6 +471,18 @@ describe('Composer repositories', () => {
     const body = composerZip({ name: 'acme/log' }, 'other')
     for (const version of ['1.1.0', '01.1.0'])
       assert.equal((await ann(`/repository/own/?version=${version}`, { method: 'PUT', body })).status, 409)
+  })
+
+  it('a leading zero does not bring back a release that was removed or is withheld', async () => {
+    for (const version of ['1.0.0', '2.01.0', '3.0.0']) await publish(version)
+    for (const version of ['1.0.0', '2.01.0'])
+      assert.ok((await ann(`/repository/own/acme/log/${version}/acme-log-${version}.zip`, { method: 'DELETE' })).ok)
+    const blocked = [{ digest: sha256(composerZip({ name: 'acme/log' }, '')) as Digest, reason: 'Bad' }]
+    await fleet.repository('own', 'composer', { rules: { ...NO_RULES, blocked } })
+    const body = composerZip({ name: 'acme/log' }, 'other')
+    for (const version of ['1.00.0', '1.0.0.000', '2.1.0', '3.0.00'])
+      assert.equal((await ann(`/repository/own/?version=${version}`, { method: 'PUT', body })).status, 409, version)
+    await publish('4.01.0', 'other')
   })
 
   it('a composer.json that PHP could not decode is refused', async () => {
