@@ -6,7 +6,7 @@ import type { TestFleet } from '../support/fleet.js'
 import { importingFleet, TestImport } from '../support/importing.js'
 import { packed } from '../support/npm-package.js'
 import { wheel } from '../support/python-package.js'
-import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
+import { type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
 import { visitorOf } from './products/visitor.js'
 
 let fleet: TestFleet
@@ -116,4 +116,30 @@ it('a package that the source lists without an index is reported, and a Python p
     assert.match(await failures(moving), /^(acme\/)?lost: The source lists it.*$/, kind)
   }
   assert.deepEqual(await statuses('static/simple/my-pkg/'), [200])
+})
+
+it('a Conan reference or revision that the source refuses or has lost is reported by its name', async () => {
+  const conans = '/cpp/v2/conans'
+  server.answer('/cpp/v1/ping', status(200, { 'x-conan-server-capabilities': 'revisions' }))
+  put(`${conans}/search`, { results: ['bare/1.0', 'lost/1.0', 'refused/1.0'] })
+  put(`${conans}/bare/1.0/_/_/revisions`, { revisions: [{ revision: 'abc', time: '2026-01-01T00:00:00Z' }] })
+  replies.set(`${conans}/refused/1.0/_/_/revisions`, 403)
+  const moving = new TestImport(fleet, 'cpp')
+  await moving.run({ address: `${server.url}cpp/`, kind: 'conan' })
+  const failed = await failures(moving)
+  assert.match(failed, /^bare\/1\.0\/_\/_\/revisions\/abc: The source lists it/m)
+  assert.match(failed, /^lost\/1\.0\/_\/_: The source lists it/m)
+  assert.match(failed, /^refused\/1\.0\/_\/_: .* 403 /m)
+})
+
+it('a package that Verdaccio does not list comes only if the option names has it', async () => {
+  put('/verdaccio/-/ping', {})
+  put('/verdaccio/-/all', { _updated: 99_999, listed: {} })
+  for (const name of ['listed', 'named', 'unnamed']) {
+    put(`/verdaccio/${name}`, { versions: { '1.0.0': { name, version: '1.0.0' } }, time: {}, 'dist-tags': {} })
+    replies.set(`/verdaccio/${name}/-/${name}-1.0.0.tgz`, packed({ name, version: '1.0.0' }))
+  }
+  const source = { address: `${server.url}verdaccio/`, kind: 'verdaccio', options: { names: 'named' } }
+  await new TestImport(fleet, 'verdaccio').run(source)
+  assert.deepEqual(await statuses('verdaccio/listed', 'verdaccio/named', 'verdaccio/unnamed'), [200, 200, 404])
 })
