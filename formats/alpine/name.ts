@@ -53,6 +53,11 @@ export function isIndexOfBranch(path: string): boolean {
   return BRANCH.test(branch) && ARCHITECTURES.includes(architecture) && file.join('/') === INDEX
 }
 
+/** The folder of a path that is named like a branch; undefined: none is. */
+export function branchIn(path: string): string | undefined {
+  return path.split('/').find((folder) => BRANCH.test(folder))
+}
+
 /** The path that the file has for another architecture of the same folder. */
 export function forArchitecture(path: string, architecture: string): string {
   const segments = path.split('/')

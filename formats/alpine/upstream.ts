@@ -10,7 +10,7 @@ import { fieldOf, readStanza, writeEntry, writeStanza } from './entry.js'
 import { indexText, signedIndex } from './index-archive.js'
 import { listBeside } from './index-sets.js'
 import { isKeyFile, KEY_SET } from './keys.js'
-import { architectureOf, directoryOf, fileName, forArchitecture, INDEX, parseFileName } from './name.js'
+import { architectureOf, branchIn, directoryOf, fileName, forArchitecture, INDEX, parseFileName } from './name.js'
 import { ApkReader, checkWhole } from './package.js'
 
 const entries: EntryShape = {
@@ -56,6 +56,9 @@ const indexSets: UpstreamIndexSupport = {
     lists: (path, document) => new Map([[path, { digest: sha256(document), size: document.length }]]),
     partOf: (path) => (isIndex(path) ? { list: listBeside(path), isText: true } : undefined),
     entries,
+    // apk installs the highest version from all folders of a branch, such as main and community.
+    audienceOf: () => ({ group: 'packages' }),
+    areSiblings: (set, other) => branchIn(set) === branchIn(other),
   },
 }
 

@@ -4,7 +4,13 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import type { MergedPart, NamedList, SignedDocument, UpstreamIndexSupport } from '../../protocol/format/index-set.js'
+import type {
+  ListAudience,
+  MergedPart,
+  NamedList,
+  SignedDocument,
+  UpstreamIndexSupport,
+} from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { pastLimit } from '../../protocol/reading/budget.js'
 import type { Digest, HashName } from '../../protocol/records/files.js'
@@ -73,6 +79,7 @@ const indexSets: UpstreamIndexSupport = {
     lists: (path, document) =>
       path.endsWith('.gpg') ? undefined : withoutRepetition(parseRelease(path, document), document),
     partOf,
+    audienceOf,
     entries: {
       end: '\n\n',
       after: '',
@@ -158,6 +165,13 @@ function signedRelease(documents: ReadonlyMap<string, Uint8Array>): SignedDocume
 function partOf(path: string): MergedPart | undefined {
   const [, folder = '', name, suffix = ''] = LIST.exec(path) ?? []
   return name === undefined ? undefined : { list: `${folder}${name}.gz`, isText: !suffix.startsWith('.diff') }
+}
+
+/** apt installs the highest version from all components of a suite. Sources and the installer's packages have names of their own. */
+function audienceOf(list: string): ListAudience {
+  const [, architecture] = /(?:^|\/)binary-(?!all\/)([^/]+)\/[^/]+$/.exec(list) ?? []
+  const group = list.endsWith('Sources.gz') ? 'sources' : list.includes('/debian-installer/') ? 'installer' : 'packages'
+  return { group, architecture }
 }
 
 /** Many upstreams list packages for every architecture with those of each one. Their separate list is of no use then. */

@@ -210,6 +210,17 @@ export interface MergeSupport {
   partOf(path: string): MergedPart | undefined
   /** How the entries of a list are found. */
   entries: EntryShape
+  /** Which clients read a list here. Default: no client chooses between its packages and those of another list. */
+  audienceOf?(list: string): ListAudience
+  /** Whether clients read two different sets as parts of one distribution, so that their lists can be in one group. Default: no. */
+  areSiblings?(set: string, other: string): boolean
+}
+
+export interface ListAudience {
+  /** A name in one list of a group hides the packages of later upstreams in all its lists. */
+  group: string
+  /** undefined: clients of every architecture read the list. */
+  architecture?: string | undefined
 }
 
 export interface MergedPart {

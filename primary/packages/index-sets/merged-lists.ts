@@ -1,6 +1,5 @@
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import { entriesOfList } from '../../../protocol/catalogue/list-entries.js'
-import { easiestForm } from '../../../protocol/catalogue/unpack-list.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type {
   EntryShape,
@@ -10,19 +9,22 @@ import type {
   StoredList,
   UpstreamSet,
 } from '../../../protocol/format/index-set.js'
-import { ignoreMissing } from '../../../protocol/kinds/checks.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { compressPiece, GZIP_HEADER, ListText, PlainText } from './list-text.js'
+import { RivalLists, type RivalNames } from './rival-lists.js'
+import { detached, isShort, isUsed, listsIn, readableForm, type UpstreamList } from './upstream-lists.js'
 import type { RecordedSet } from './upstream-sets.js'
 import { whyTooYoung, type YoungPackages, youngPackagesOf } from './young-packages.js'
 
 export interface MergedListsParts {
   scope: string
   merging: MergeSupport
+  /** Remote members, in order of priority. */
+  members: readonly SingleRepository[]
   /** Whether a package of this name was published here. */
   isOwn: (name: string) => boolean
   /** Whether a package that was published here hides this version of an upstream's package. */
@@ -59,6 +61,8 @@ interface Source {
 /** The entries of upstreams in a list. */
 interface Beginning {
   sources: Source[]
+  /** The names that earlier upstreams have in other lists. */
+  rivals: RivalNames[]
   /** Identifies the lists of the upstreams. */
   from: string
   /** Names that packages in these lists have or claim, except for those that are hidden altogether. */
@@ -70,8 +74,6 @@ interface Beginning {
   stored: { blob: StoredBlob; bytes: number; plain: PlainText } | undefined
 }
 
-/** Bytes of a list that takes little time to merge. */
-const SHORT = 1024 * 1024
 /** Text that is compressed at once. */
 const PIECE = 1024 * 1024
 /** Approximate memory for a name, in bytes. */
@@ -79,6 +81,7 @@ const NAME_BYTES = 80
 
 export class MergedLists {
   readonly #parts: MergedListsParts
+  readonly #rivals: RivalLists
   /** The lists, by their paths. */
   readonly #beginnings = new Map<string, Beginning>()
   /** They are read once, because a young package that arrives leads to new lists (open.ts). */
@@ -86,10 +89,11 @@ export class MergedLists {
 
   constructor(parts: MergedListsParts) {
     this.#parts = parts
+    this.#rivals = new RivalLists(parts)
   }
 
   get bytes(): number {
-    let names = 0
+    let names = this.#rivals.nameCount
     for (const beginning of this.#beginnings.values()) names += beginning.names.size
     return names * NAME_BYTES
   }
@@ -105,9 +109,17 @@ export class MergedLists {
     return isConcerned
   }
 
-  /** `own`: the lists of local packages in the set. */
-  async plan(own: ReadonlyMap<string, ListText>, sets: readonly RecordedSet[]): Promise<MergePlan> {
-    const found = this.#found(sets)
+  /** `own`: the lists of local packages in the set. `siblings`: other sets of upstreams, which clients read together with this one. */
+  async plan(
+    own: ReadonlyMap<string, ListText>,
+    sets: readonly RecordedSet[],
+    siblings: readonly RecordedSet[],
+  ): Promise<MergePlan> {
+    const { merging, mergesUpstreams } = this.#parts
+    const offered = sets.flatMap((set) => listsIn(set, merging))
+    const hiding = mergesUpstreams ? [] : [...offered, ...siblings.flatMap((set) => listsIn(set, merging))]
+    const found = new Map<string, UpstreamList[]>()
+    for (const one of offered) found.set(one.list, [...(found.get(one.list) ?? []), one])
     const inputs: Record<string, string> = {}
     const made: { path: string; text: ListText; beginning: Beginning | undefined }[] = []
     const replaced = new Set<string>()
@@ -119,12 +131,16 @@ export class MergedLists {
       const repeated = own.get(repeats?.(path) ?? '')
       const text = own.get(path) ?? new ListText({ separator: '', isCompressed: true, repeated })
       const providers = found.get(path) ?? []
-      const isUsed = providers.some(({ set, paths }) => paths.some((one) => set.isUsed(one)))
+      const isRead = providers.some(isUsed)
       // A long list is not made again for packages that all lists have, unless somebody wants it.
-      const isWanted = isUsed || providers.every(isShort)
+      const isWanted = isRead || providers.every(isShort)
       const isMade = providers.length !== 1 || text.ownEntries > 0 || (text.entries > 0 && isWanted)
-      if (!isMade && !isUsed) continue
-      const beginning = providers.length > 0 ? await this.#beginning(path, providers) : undefined
+      const last = providers.at(-1)
+      const rivals = last ? this.#rivals.before(last, hiding) : []
+      const isNeeded = isMade || isRead
+      // A partial mirror lacks lists that nobody needs.
+      if (!isNeeded && !(last && this.#rivals.isContested(last, rivals, own) && (await readableForm(last)))) continue
+      const beginning = last && (await this.#beginning(path, providers, rivals))
       if (!isMade && beginning?.hidden.size === 0) continue
       made.push({ path, text, beginning })
       const hidden = [...(beginning?.hidden ?? [])].sort().join()
@@ -146,27 +162,20 @@ export class MergedLists {
     }
   }
 
-  /** The upstreams' lists, by path of the list here. */
-  #found(sets: readonly RecordedSet[]): Map<string, { set: RecordedSet; paths: string[]; texts: string[] }[]> {
-    const found = new Map<string, { set: RecordedSet; paths: string[]; texts: string[] }[]>()
-    for (const set of sets)
-      for (const path of set.lists.keys()) {
-        const part = this.#parts.merging.partOf(path)
-        if (!part) continue
-        const providers = found.get(part.list) ?? []
-        found.set(part.list, providers)
-        const known = providers.find((one) => one.set === set) ?? { set, paths: [], texts: [] }
-        if (known.paths.length === 0) providers.push(known)
-        known.paths.push(path)
-        if (part.isText) known.texts.push(path)
-      }
-    return found
-  }
-
-  async #beginning(list: string, providers: readonly { set: RecordedSet; texts: string[] }[]): Promise<Beginning> {
+  async #beginning(
+    list: string,
+    providers: readonly UpstreamList[],
+    rivalLists: readonly UpstreamList[],
+  ): Promise<Beginning> {
+    const rivals: RivalNames[] = []
+    for (const one of rivalLists) {
+      const rival = await this.#rivals.namesIn(one)
+      if (rival) rivals.push(rival)
+    }
     const sources: Source[] = []
-    for (const { set, texts } of providers) {
-      const path = await readableForm(set, texts)
+    for (const provider of providers) {
+      const { set } = provider
+      const path = await readableForm(provider)
       if (path !== undefined) sources.push({ set, path })
       else
         this.#parts.onFault(
@@ -175,9 +184,10 @@ export class MergedLists {
     }
     const from = sources.map(({ set, path }) => `${set.member.record.scope} ${set.lists.get(path)?.digest}`).join()
     const known = this.#beginnings.get(list)
-    if (known?.from === from) return known
+    if (known?.from === from && known.rivals.map(sourceOf).join() === rivals.map(sourceOf).join()) return known
     const beginning = {
       sources,
+      rivals,
       from,
       names: new Set<string>(),
       hidden: new Set<string>(),
@@ -190,13 +200,21 @@ export class MergedLists {
   }
 
   /** The entries of upstreams that nothing hides. `notes`: their names are remembered. */
-  async *#visible({ sources, names, hidden }: Beginning, notes = false): AsyncGenerator<Buffer[], void, undefined> {
+  async *#visible(
+    { sources, rivals, names, hidden }: Beginning,
+    notes = false,
+  ): AsyncGenerator<Buffer[], void, undefined> {
     const { merging, isOwn, hides, merges, mergesUpstreams } = this.#parts
     const { nameOf, versionOf }: EntryShape = merging.entries
     /** Names of upstreams that come first. */
     const earlier = new Set<string>()
     for (const { set, path } of sources) {
       const own = new Set<string>()
+      const taken = [
+        earlier,
+        ...rivals.flatMap((one) => (this.#rivals.isBefore(one.member, set.member) ? one.names : [])),
+      ]
+      const isEarlier = (name: string): boolean => taken.some((some) => some.has(name))
       const isYoung = await this.#ageFilter(set.member)
       for await (const entries of entriesOfList(path, await set.open(path), merging.entries)) {
         const visible: Buffer[] = []
@@ -205,12 +223,12 @@ export class MergedLists {
           const name = nameOf(entry)
           own.add(name)
           const isMerged = merges(name)
-          const isTaken = (earlier.has(name) && !isMerged) || set.member.reserves?.(name) === true
+          const isTaken = (isEarlier(name) && !isMerged) || set.member.reserves?.(name) === true
           const isRefused = !isTaken && (isBlocked(set.member, name, versionOf(entry)) || isYoung(name, entry))
           const isHidden = isTaken || isRefused || (await hides(name, () => versionOf(entry)))
           const isClaimTaken = (claimed: string): boolean => {
             if (claimed === name) return false
-            const isOfOthers = (isOwn(claimed) || earlier.has(claimed)) && !merges(claimed)
+            const isOfOthers = (isOwn(claimed) || isEarlier(claimed)) && !merges(claimed)
             const isRemoved = isOfOthers || set.member.reserves?.(claimed) === true
             if (notes && isRemoved) hidden.add(`${name} as ${claimed}`)
             else if (notes) names.add(detached(claimed))
@@ -298,16 +316,8 @@ export class MergedLists {
   }
 }
 
-/** The form of a list that is unpacked with the least effort, if possible one that clients use. Upstreams name forms that they do not have. */
-async function readableForm(set: RecordedSet, texts: readonly string[]): Promise<string | undefined> {
-  const used = texts.filter((path) => set.isUsed(path))
-  let forms = (used.length > 0 ? used : texts).map((path) => ({ path }))
-  for (let form = easiestForm(forms); form; form = easiestForm(forms)) {
-    const { path } = form
-    if (set.isUsed(path) || (await set.open(path).catch(ignoreMissing))) return path
-    forms = forms.filter((one) => one.path !== path)
-  }
-  return undefined
+function sourceOf({ from }: RivalNames): string {
+  return from
 }
 
 /** The package stays installable by its own name, since distributions let many packages stand in for others. */
@@ -316,15 +326,6 @@ function withoutTakenClaims(shape: EntryShape, entry: Buffer, isTaken: (name: st
   const text = entry.toString('latin1')
   const kept = shape.withoutClaims(text, isTaken)
   return kept === text ? entry : Buffer.from(kept, 'latin1')
-}
-
-/** A part of a string keeps the whole string in memory, and a copy does not. */
-function detached(part: string): string {
-  return Buffer.from(part).toString()
-}
-
-function isShort({ set, texts }: { set: RecordedSet; texts: string[] }): boolean {
-  return texts.some((path) => (set.lists.get(path)?.size ?? Number.POSITIVE_INFINITY) <= SHORT)
 }
 
 /** Whether the package is refused whatever its age. */

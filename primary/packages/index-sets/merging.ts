@@ -18,7 +18,7 @@ import type { SingleRepository } from '../../../protocol/repository.js'
 import { WebPageError } from '../upstream/web-page.js'
 import type { ListText } from './list-text.js'
 import { MergedLists, type MergedListsParts, type MergePlan } from './merged-lists.js'
-import type { PackageSource } from './packages.js'
+import { type PackageSource, recordedSets } from './packages.js'
 import { type RecordedSet, readUpstreamSet } from './upstream-sets.js'
 
 export interface IndexMergingParts {
@@ -30,7 +30,7 @@ export interface IndexMergingParts {
   merging: MergeSupport
   packages: PackageSource
   merges: (name: string) => boolean
-  metadata: Pick<Metadata, 'version' | 'files'>
+  metadata: Pick<Metadata, 'version' | 'allVersions' | 'files'>
   blobs: Pick<Blobs, 'open'>
   onYoung: MergedListsParts['onYoung']
   /** Called with the reason when a member is left out. */
@@ -49,12 +49,15 @@ export class IndexMerging {
   readonly #lists: MergedLists
   /** Names of the packages that local members know. */
   readonly #known = new Set<string>()
+  /** Names of the sets that upstreams have delivered, where a set can hide packages in its siblings. */
+  readonly #upstreamSets = new Set<string>()
 
   constructor(parts: IndexMergingParts, write: (body: AsyncIterable<Uint8Array>) => Promise<StoredBlob>) {
     this.#parts = parts
-    const { record, merging, merges, packages, support, blobs, metadata, onYoung, onFault } = parts
+    const { record, members, merging, merges, packages, support, blobs, metadata, onYoung, onFault } = parts
     this.#lists = new MergedLists({
       scope: record.scope,
+      members,
       merging,
       merges,
       mergesUpstreams: record.mergesUpstreams === true,
@@ -76,6 +79,15 @@ export class IndexMerging {
 
   async start(): Promise<void> {
     for await (const name of this.#parts.packages.names()) this.#known.add(name)
+    for (const { record } of this.#hidingMembers)
+      for await (const { package: set } of recordedSets(this.#parts.metadata, record)) this.#upstreamSets.add(set)
+  }
+
+  /** To be called for each set that has changed at an upstream. Returns the sets among `recorded` in which it may hide packages. */
+  noteSet(set: string, recorded: Iterable<string>): string[] {
+    if (this.#hidingMembers.length === 0) return []
+    this.#upstreamSets.add(set)
+    return this.#siblingsAmong(recorded, set)
   }
 
   /** To be called for each package that has changed here. Returns whether that changes what upstreams add. */
@@ -153,7 +165,33 @@ export class IndexMerging {
       }
     }
     if (sets.length === 0 && own.size === 0) return undefined
-    return { ...(await this.#lists.plan(own, sets)), members: { absent, ...(leftOut.length > 0 && { leftOut }) } }
+    return {
+      ...(await this.#lists.plan(own, sets, await this.#siblingsOf(set))),
+      members: { absent, ...(leftOut.length > 0 && { leftOut }) },
+    }
+  }
+
+  /** The members whose sets can hide packages in the sibling sets of later members. */
+  get #hidingMembers(): readonly SingleRepository[] {
+    const { record, members, merging } = this.#parts
+    return merging.areSiblings && !record.mergesUpstreams ? members.slice(0, -1) : []
+  }
+
+  #siblingsAmong(sets: Iterable<string>, set: string): string[] {
+    return [...sets].filter((other) => other !== set && this.#parts.merging.areSiblings?.(set, other)).sort()
+  }
+
+  /** An upstream does not say which sets it has, so only those count that somebody has read. */
+  async #siblingsOf(set: string): Promise<RecordedSet[]> {
+    const { upstream: support, merging, metadata } = this.#parts
+    const siblings: RecordedSet[] = []
+    for (const member of this.#hidingMembers)
+      for (const other of this.#siblingsAmong(this.#upstreamSets, set)) {
+        const isRecorded = (await metadata.version(member.record.scope, other, '')) !== undefined
+        const found = isRecorded && (await readUpstreamSet(member, other, { metadata, support, merging }))
+        if (found) siblings.push(found)
+      }
+    return siblings
   }
 
   async #read(

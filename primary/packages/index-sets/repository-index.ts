@@ -178,7 +178,8 @@ export class RepositoryIndex {
 
   async #readChanged(changed: Iterable<string>, packages: Pick<PackageSource, 'versions'>): Promise<void> {
     for (const name of changed) {
-      if (isIndexSet(name)) this.#due.add(name)
+      if (isIndexSet(name))
+        for (const set of [name, ...(this.#merging?.noteSet(name, this.#recorded) ?? [])]) this.#due.add(set)
       else await this.#set(name, await packages.versions(name))
       if (!isIndexSet(name) && this.#merging?.note(name)) for (const set of this.#recorded) this.#due.add(set)
     }

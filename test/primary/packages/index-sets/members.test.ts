@@ -275,6 +275,24 @@ for (const [name, format] of Object.entries(FORMATS))
       assert.match(`${warning}`, /lacks the packages of vendor, open,/)
     })
 
+    if (name === 'alpine')
+      it('hides the names that an earlier upstream has in another folder of the branch, but not in another branch', async () => {
+        const indexOf = (folder: string) => `${folder}/x86_64/APKINDEX.tar.gz`
+        const offerIn = (folder: string, ...names: string[]) =>
+          files.set(indexOf(folder), apkIndex(names.map((one) => apkStanza({ name: one }))))
+        const namesIn = async (folder: string) =>
+          String(gunzipSync(await (await ask(indexOf(folder))).arrayBuffer())).match(/(?<=^P:)\w+/gm)
+        offerIn('/vendor/v3.22/private', 'moss')
+        for (const folder of ['v3.22/main', 'v3.22/community', 'v3.21/main']) offerIn(`/open/${folder}`, 'moss', 'fern')
+        await namesIn('v3.22/main')
+        assert.deepEqual(await namesIn('v3.22/private'), ['moss'])
+        for (const folder of ['v3.22/main', 'v3.22/community'])
+          assert.deepEqual(await namesIn(folder), ['fern'], folder)
+        assert.deepEqual(await namesIn('v3.21/main'), ['moss', 'fern'])
+        await fleet.repository('all', name, { type: 'virtual', members: ['vendor', 'open'] })
+        assert.deepEqual(await namesIn('v3.22/main'), ['fern'], 'after the index was read anew')
+      })
+
     if (name === 'debian') {
       /** Adds a list to the Release file of `vendor`, and lets the upstream deliver it. */
       const addList = (path: string, list: Buffer) => {
@@ -284,6 +302,43 @@ for (const [name, format] of Object.entries(FORMATS))
         files.set(release, Buffer.from(`${text} ${sha256(list)} ${list.length} ${path}\n`))
       }
       const sources = gzipSync('Package: reed\nVersion: 1.0\n')
+
+      /** Replaces the suite of an upstream. `lists`: the names of the packages by the folder of their list. */
+      const offerLists = (at: UpstreamName, lists: Record<string, string>, size?: number) => {
+        let release = 'SHA256:\n'
+        for (const [folder, names] of Object.entries(lists)) {
+          const path = `${folder}/${folder.endsWith('source') ? 'Sources' : 'Packages'}.gz`
+          const stanzas = names.split(' ').map((one) => `Package: ${one}\nVersion: 99\n`)
+          const list = gzipSync(`${stanzas.join('\n')}X-Padding: ${'x'.repeat(size ?? 1)}\n`, { level: 0 })
+          files.set(`/${at}/dists/stable/${path}`, list)
+          release += ` ${sha256(list)} ${list.length} ${path}\n`
+        }
+        files.set(`/${at}/${format.index}`, Buffer.from(release))
+      }
+      const namesIn = async (path: string) => {
+        assert.equal((await ask(format.index)).status, 200)
+        const list = String(gunzipSync(await (await ask(`dists/stable/${path}.gz`)).arrayBuffer()))
+        return [...list.matchAll(format.namePattern)].map(([, one]) => one).join(' ')
+      }
+
+      for (const folder of ['private/binary-amd64', 'main/binary-all', 'main/binary-arm64'])
+        it(`hides own names, and those of an earlier upstream's ${folder}, from the first reader of another list`, async () => {
+          offerLists('vendor', { [folder]: 'moss' })
+          offerLists('open', { 'contrib/binary-amd64': 'leaf moss fern', 'contrib/source': 'moss' })
+          assert.equal(await namesIn('contrib/binary-amd64/Packages'), 'fern')
+          assert.equal(await namesIn(`${folder}/Packages`), 'moss')
+          assert.equal(await namesIn('contrib/source/Sources'), 'moss')
+          await later()
+          offerLists('vendor', { [folder]: 'fern' })
+          assert.equal(await namesIn('contrib/binary-amd64/Packages'), 'moss')
+        })
+
+      it('fetches a long list before its first reader only if an earlier upstream serves its architecture', async () => {
+        offerLists('vendor', { 'private/binary-arm64': 'moss' })
+        offerLists('open', { 'contrib/binary-arm64': 'moss fern', 'contrib/binary-s390x': 'reed' }, 1024 * 1024)
+        assert.equal(await namesIn('contrib/binary-arm64/Packages'), 'fern')
+        assert.ok(!upstream.asked.some(({ path }) => path.includes('s390x')))
+      })
 
       for (const side of SIDES)
         it(`merges a list that is read at the ${side} before the Release file`, async () => {
