@@ -8,7 +8,7 @@ import { json, type Reply } from '../../protocol/http/reply.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
-import { isoTime } from '../text/time.js'
+import { plausibleTime } from '../text/time.js'
 import { jsonIndex, upstreamDocument } from './document.js'
 import { readBinary } from './entry.js'
 import {
@@ -119,7 +119,7 @@ async function oldEnough(
 ): Promise<ListedRevision[]> {
   const members = (await repository.answering?.(recipe.package)) ?? [repository]
   const upstream = members.find(({ record }) => record.type === 'remote')
-  const dated = (time: string) => ({ ...recipe, publishedAt: isoTime(time) ?? '', seenAt: undefined })
+  const dated = (time: string) => ({ ...recipe, publishedAt: plausibleTime(time) ?? '', seenAt: undefined })
   return listed.filter(({ time }) => upstream?.judge?.(dated(time)) === undefined)
 }
 

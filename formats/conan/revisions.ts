@@ -47,9 +47,11 @@ export function newestFirst(
   versions: VersionRecord[],
   revisionOf: (version: string) => string = (version) => version,
 ): ListedRevision[] {
+  // A revision whose time is a placeholder is recorded with the time when it was first seen, which must not make it the latest.
   return versions
-    .sort((a, b) => Date.parse(b.publishedAt) - Date.parse(a.publishedAt) || b.first - a.first)
-    .map(({ version, meta, publishedAt }) => ({ revision: revisionOf(version), time: readTime(meta) ?? publishedAt }))
+    .map(({ version, meta, publishedAt, first }) => ({ version, first, time: readTime(meta) ?? publishedAt }))
+    .sort((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.first - a.first)
+    .map(({ version, time }) => ({ revision: revisionOf(version), time }))
 }
 
 async function recipeRevisions(

@@ -6,7 +6,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
-import { isoTime } from '../text/time.js'
+import { isoTime, plausibleTime } from '../text/time.js'
 import { EMPTY_ENTRY, writeTime } from './entry.js'
 import { factsIn } from './facts.js'
 import { parsePath } from './path.js'
@@ -104,9 +104,8 @@ export function parseRevisions(document: Uint8Array): UpstreamListing {
 
 function revisionOffer({ revision, time }: JsonObject): OfferedVersion[] {
   if (typeof revision !== 'string' || !REVISION.test(revision)) return []
-  const publishedAt = isoTime(time)
-  const meta = publishedAt === undefined ? EMPTY_ENTRY : writeTime(String(time))
-  return [{ version: revision, publishedAt: publishedAt ?? '', files: [], meta }]
+  const meta = isoTime(time) === undefined ? EMPTY_ENTRY : writeTime(String(time))
+  return [{ version: revision, publishedAt: plausibleTime(time) ?? '', files: [], meta }]
 }
 
 function listingOf(versions: OfferedVersion[]): UpstreamListing {

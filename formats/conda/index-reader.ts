@@ -10,6 +10,7 @@ import type { PromisedHashes, UpstreamFile } from '../../protocol/records/files.
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { rowsOf } from '../text/json-tables.js'
+import { plausibleTime } from '../text/time.js'
 import { type CondaBuild, TABLES } from './entry.js'
 import { type CondaFileName, parseFileName, recordedPath } from './name.js'
 import { packShard } from './shard.js'
@@ -115,5 +116,7 @@ function promisedBy(record: JsonObject): PromisedHashes {
 function dateOf({ indexed_timestamp, timestamp }: JsonObject): string {
   const time = indexed_timestamp || timestamp
   if (typeof time !== 'number' || time <= 0) return ''
-  return new Date(Math.min(time > LAST_SECOND ? time : time * 1000, LAST_SECOND * 1000)).toISOString()
+  return (
+    plausibleTime(new Date(Math.min(time > LAST_SECOND ? time : time * 1000, LAST_SECOND * 1000)).toISOString()) ?? ''
+  )
 }

@@ -10,7 +10,7 @@ import type { OfferedVersion, PackageListing } from '../../protocol/kinds/listin
 import { pastLimit } from '../../protocol/reading/budget.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { isObject, parseJson } from '../text/json.js'
-import { isoTime } from '../text/time.js'
+import { plausibleTime } from '../text/time.js'
 import { parseModuleFile, pathOf } from './address.js'
 import { escapeCase, unescapeCase } from './escape.js'
 import { faultOfModule } from './path.js'
@@ -75,7 +75,7 @@ export async function parseList(
 
 function commitTime(info: Uint8Array): string | undefined {
   const told = parseJson(info, "The upstream's answer")
-  return isObject(told) ? isoTime(told.Time) : undefined
+  return isObject(told) ? plausibleTime(told.Time) : undefined
 }
 
 async function latest(name: string, asking: Pick<DocumentSource, 'read'>): Promise<OfferedVersion[]> {

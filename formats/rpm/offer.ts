@@ -1,5 +1,6 @@
 /** What the primary list of an upstream says about a package, in the form of a package that is published here. */
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import { plausibleTime } from '../text/time.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import { versionOf } from './version.js'
 
@@ -28,7 +29,7 @@ export function readOffer(entry: Uint8Array): (OfferedVersion & { name: string }
   return {
     name,
     version,
-    publishedAt: seconds > 0 && seconds < 2 ** 33 ? new Date(seconds * 1000).toISOString() : '',
+    publishedAt: seconds > 0 && seconds < 2 ** 33 ? (plausibleTime(new Date(seconds * 1000).toISOString()) ?? '') : '',
     files: [{ path, offered: true, ...(sha256 === undefined ? {} : { promised: { sha256 } }) }],
     meta: JSON.stringify({
       arch,

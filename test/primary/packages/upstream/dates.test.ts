@@ -5,6 +5,7 @@ import type { RepositoryRecord } from '../../../../protocol/records/repositories
 import type { SafeguardsRecord } from '../../../../protocol/records/safeguards.js'
 import { DAY_MS } from '../../../../protocol/rules/minimum-age.js'
 import { NO_SAFEGUARDS } from '../../../../protocol/rules/safeguards.js'
+import { condaOf, repodataOf } from '../../../support/conda-package.js'
 import { debOf } from '../../../support/debian-package.js'
 import { MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
@@ -478,4 +479,27 @@ it('a placeholder for the date in an index does not make a version old', async (
   serve('rope', { name: 'rope', versions, time: { '1.0.0': '0001-01-01T00:00:00Z' } })
   serve(path, 'rope')
   await assertRefused(path, FIRST_SEEN)
+})
+
+it('a Conan revision with a placeholder for its time waits, and does not become the latest', async () => {
+  await remote('conan')
+  const recipe = 'v2/conans/rope/1.0/_/_/revisions'
+  const revisions = [
+    { revision: 'r2', time: OLD },
+    { revision: 'r1', time: '1970-01-01T00:00:00Z' },
+  ]
+  serve(recipe, { revisions })
+  serve(`${recipe}/r1/files/conanfile.py`, 'recipe')
+  assert.deepEqual(JSON.parse((await get(recipe)).text), { revisions })
+  await guard()
+  await assertRefused(`${recipe}/r1/files/conanfile.py`, FIRST_SEEN)
+})
+
+it('a conda build with a placeholder for its timestamp waits', async () => {
+  await remote('conda')
+  await guard()
+  const build = condaOf({ name: 'rope', index: { timestamp: Date.UTC(1980, 0) } })
+  serve('noarch/repodata.json', repodataOf([build]))
+  serve('noarch/rope-1.0.0-0.conda', build.bytes)
+  await assertRefused('noarch/rope-1.0.0-0.conda', FIRST_SEEN)
 })
