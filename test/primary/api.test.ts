@@ -809,6 +809,7 @@ async function build({ pool }: TestDatabase) {
     formatRoute: (request) => registry.handle(request),
     handleFor: (principal, request) => registry.handleFor(principal, request),
     assess: async () => assert.fail(),
+    dependencyGaps: async () => [],
     restoreDays: 30,
     configuring: apiParts({}).configuring,
     backups: { list: async () => [], isOn: false, isLate: false, newestAt: null, refresh: async () => undefined },

@@ -11,6 +11,7 @@ import type { WhoUses } from '../who-uses/open.js'
 import { type AssessParts, assess as assessWith } from './assess.js'
 import { assessmentEndpoints } from './assessment.endpoints.js'
 import type { Assess } from './assessment.js'
+import { type DependencyGaps, dependencyGaps } from './dependency-gaps.js'
 import { listedFindings } from './listed.js'
 
 interface AssessmentFeatureParts extends ProcessParts, Pick<OpenRepositories, 'registry'> {
@@ -22,7 +23,13 @@ interface AssessmentFeatureParts extends ProcessParts, Pick<OpenRepositories, 'r
   whoUses: Pick<WhoUses, 'dependencies'>
 }
 
-function open(given: AssessmentFeatureParts): { assess: Assess; listedFindings: ListedFindings } {
+interface OpenAssessment {
+  assess: Assess
+  listedFindings: ListedFindings
+  dependencyGaps: DependencyGaps
+}
+
+function open(given: AssessmentFeatureParts): OpenAssessment {
   const { storage, gate, registry, inventory, whoUses, nowMs } = given
   const parts: AssessParts = {
     pool: storage.pool,
@@ -35,7 +42,11 @@ function open(given: AssessmentFeatureParts): { assess: Assess; listedFindings: 
     catchUp: () => Promise.all([whoUses.dependencies.catchUp(), inventory.catchUp()]),
   }
   const assess: Assess = (versions, least, options) => assessWith(parts, versions, least, options)
-  return { assess, listedFindings: listedFindings({ ...parts, assess, recorded: registry.recorded.bind(registry) }) }
+  return {
+    assess,
+    listedFindings: listedFindings({ ...parts, assess, recorded: registry.recorded.bind(registry) }),
+    dependencyGaps: dependencyGaps({ ...parts, catchUp: () => whoUses.dependencies.catchUp() }),
+  }
 }
 
 export const assessmentFeature = feature({ open, endpoints: [assessmentEndpoints] })

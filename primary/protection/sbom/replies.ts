@@ -15,6 +15,7 @@ import type { Principal } from '../../../protocol/ports.js'
 import { clientOf } from '../../../protocol/reading/reader.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { BareFilesOptions } from '../../packages/repositories/bare-files.js'
+import type { DependencyGaps } from '../assessment/dependency-gaps.js'
 import type { Inventory } from '../inventory/inventory.js'
 import {
   type AttachedSbom,
@@ -36,6 +37,7 @@ import { versionSbom } from './version.js'
 
 export interface SbomParts extends ViewParts, Pick<BareFilesOptions, 'registry' | 'handleFor'> {
   inventory: Inventory
+  dependencyGaps: DependencyGaps
   /** The version of Cairn. */
   version: string
 }
@@ -85,7 +87,7 @@ export class SbomReplies {
     const view = this.#readerView()
     const version = await this.#find(view, query)
     const sbomIn = (turn: LargeSbomTurn) =>
-      versionSbom(sbomSourceOf(this.#parts, view, this.#call.request, turn), version)
+      versionSbom(sbomSourceOf(this.#parts, view, this.#call.request, turn), version, this.#parts.dependencyGaps)
     return wholeSbomReply(this.#parts, sbomIn, kind, nameOf(version))
   }
 

@@ -8,19 +8,26 @@ import type { VersionDependency } from '../../../protocol/format/facts.js'
 import type { Format } from '../../../protocol/format.js'
 import type { PackageFile } from '../../../protocol/records/files.js'
 import type { FileRecord, Package } from '../../../protocol/records/packages.js'
+import type { DependencyGaps } from '../assessment/dependency-gaps.js'
+import { assessedVersion } from '../assessment/listed.js'
 import type { SbomSource } from './found.js'
 import { identityOf } from './identity.js'
 import { containerOf, ImageContents } from './image.js'
 import { packedContents } from './packed.js'
 import type { Sbom, SbomComponent } from './sbom.js'
 
-export async function versionSbom(source: SbomSource, version: ShownVersion): Promise<Sbom> {
+export async function versionSbom(
+  source: SbomSource,
+  version: ShownVersion,
+  dependencyGaps: DependencyGaps,
+): Promise<Sbom> {
   const { view, format } = source
   const entry = await view.repository.package(version.record.package)
   const files = await filesOfVersion(source, version)
   const { parts = [], ...subject } = componentOf(format, version, files, entry)
   const { dependencies = [] } = format.facts?.(version.record, entry) ?? {}
-  const gaps: string[] = []
+  const gaps =
+    format.images || format.isPlain ? [] : await dependencyGaps(await assessedVersion(view, version), view.principal)
   const needed = dependencies.filter(({ name }) => name !== '').map((one) => dependencyOf(format, one))
   const components = [...parts, ...needed, ...(await contentsOf(source, version, gaps))]
   return { subject, components, remarks: { at: version.record.publishedAt, gaps } }
