@@ -56,6 +56,9 @@ const COUNTS_BYTES = 200
 const AGELESS = '1970-01-01T00:00:00.000Z'
 const FOR_EVER = Number.POSITIVE_INFINITY
 
+/** The files that were judged without a licence. A file of another package, such as a parent POM, may still bring one. */
+const unlicensed = new WeakSet<RecordedFile>()
+
 export class ScreenedRepository implements SingleRepository {
   readonly key: string
   readonly record: RepositoryRecord
@@ -277,7 +280,9 @@ export class ScreenedRepository implements SingleRepository {
   /** A version that has reached the minimum age stays usable. */
   fileStamp(file: FileRecord): string | undefined {
     const stamp = this.#inner.fileStamp?.(file)
-    return stamp && this.#allowed.stampOf(file, stamp)
+    if (!stamp || !unlicensed.has(file)) return stamp && this.#allowed.stampOf(file, stamp)
+    // What an upstream has gained shows in no record here.
+    return this.#isRemote ? undefined : this.#allowed.stampOf(file, `${stamp}@${this.revision}`)
   }
 
   owner(path: string): Promise<Pick<VersionRecord, 'package' | 'version'> | undefined> {
@@ -311,6 +316,7 @@ export class ScreenedRepository implements SingleRepository {
   /** The version with the licence that one of its files names, where the upstream's listing names none. */
   async withLicence(judged: JudgedVersion, file: RecordedFile): Promise<JudgedVersion> {
     const licence = await this.#inner.licenceOf?.(file, (name) => this.reserves(name))
+    if (licence === '') unlicensed.add(file)
     return licence === undefined ? judged : { ...judged, licenceInFile: () => licence }
   }
 

@@ -42,7 +42,7 @@ describe('a block by licence in a local repository', () => {
     assert.deepEqual(await statuses('api/v1/crates/free/1.0.0/download'), [200, 200])
   })
 
-  it('refuses a Maven module whose parent, of another group and version, was deployed after it', async () => {
+  it('refuses a Maven module whose parent, of another group and version, was deployed after it was downloaded', async () => {
     await fleet.repository('own', 'maven', { rules })
     const named = (group: string, id: string, version: string) =>
       `<groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version>`
@@ -53,6 +53,8 @@ describe('a block by licence in a local repository', () => {
       'org/acme/app/1/app-1.pom',
       `<project>${named('org.acme', 'app', '1')}<parent>${parent}</parent></project>`,
     )
+    // The second download of each machine is a repeated reply.
+    for (let i = 0; i < 2; i++) assert.deepEqual(await statuses(jar), [200, 200])
     const licences = '<licenses><license><name>GPL-3.0</name></license></licenses>'
     await put('org/base/base/7/base-7.pom', `<project>${parent}<packaging>pom</packaging>${licences}</project>`)
     assert.deepEqual(await statuses(jar), [403, 403])
