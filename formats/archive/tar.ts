@@ -27,6 +27,8 @@ export interface TarLimits {
   links?: 'anywhere' | 'inside'
   /** The archive is only looked into and never unpacked: its names and links may lead anywhere, and it may hold devices. */
   isOnlyRead?: boolean
+  /** The archive must end with a block of zeros. Without it, an archive that was cut between two entries looks whole. */
+  needsEndMark?: boolean
 }
 
 export interface TarFile {
@@ -87,6 +89,7 @@ export class TarReader {
   end(): void {
     if (this.#padded > 0 || this.#filled > 0) throw brokenArchive('ends inside an entry')
     if (Object.keys(this.#extension).length > 0) throw brokenArchive('ends where an entry should be')
+    if (this.#limits.needsEndMark && !this.#ended) throw brokenArchive('ends without the mark for its end')
   }
 
   /** Returns the number of bytes consumed. */

@@ -1,6 +1,5 @@
-/** Reads composer.lock, and vendor/composer/installed.json, which has the same entries. */
+/** Reads composer.lock. */
 import { RegistryError } from '../../protocol/errors.js'
-import type { InstalledFile, InstalledItems } from '../../protocol/format/installed.js'
 import {
   emptyContent,
   type LockContent,
@@ -13,7 +12,6 @@ import type { Repository } from '../../protocol/repository.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 import { distOf } from './entry.js'
-import { licenceOf } from './facts.js'
 import { archivePath, isCommit, parseArchivePath, recordedVersion } from './path.js'
 import { canonicalVersion } from './version.js'
 
@@ -22,10 +20,6 @@ export const lock: LockSupport = {
   files: [{ name: /composer.*\.lock/, read: readLock }],
   find,
 }
-
-export const installed: readonly InstalledFile[] = [
-  { path: /(?:^|\/)composer\/installed\.json$/, bytes: 4 * 1024 * 1024, isWhole: true, read: readInstalled },
-]
 
 function readLock(text: string): LockContent {
   const content = emptyContent()
@@ -75,16 +69,7 @@ async function find(
   return path === undefined ? undefined : [{ name: path, path, sums: locked?.sums ?? [] }]
 }
 
-function* readInstalled(content: Buffer): InstalledItems {
-  const document = parseJson(content, 'It', 200_000)
-  // Composer 1 writes only the list.
-  for (const entry of entriesIn(Array.isArray(document) ? { packages: document } : document)) {
-    const version = recordedVersion(canonicalVersion(stringIn(entry.version)) ?? '', distOf(entry))
-    yield { package: stringIn(entry.name).toLowerCase(), version, licences: [licenceOf(entry) ?? ''] }
-  }
-}
-
-function entriesIn(document: unknown): JsonObject[] {
+export function entriesIn(document: unknown): JsonObject[] {
   const entries = isObject(document) ? [document.packages, document['packages-dev'] ?? []].flat() : undefined
   if (entries?.every((one): one is JsonObject => isObject(one) && typeof one.name === 'string')) return entries
   throw new RegistryError('invalid', "The lock file is not one of Composer's")

@@ -48,6 +48,8 @@ export interface UnpackOptions {
   signal: AbortSignal
   /** The unpacked size from which the ratio is limited. Default: 64 MiB. */
   ratioFrom?: number
+  /** See `TarLimits.needsEndMark`. Default: no. */
+  needsEndMark?: boolean
 }
 
 /** Throws `invalid`, and whatever the visitor throws. */
@@ -127,9 +129,9 @@ class UnpackedContent {
   }
 
   #begin(): void {
-    const { folder, name } = this.#options
+    const { name } = this.#options
     const reader = isTar(this.#sample)
-      ? tarReader(this.#visitor, folder)
+      ? tarReader(this.#visitor, this.#options)
       : isCpio(this.#sample)
         ? new CpioReader(this.#visitor, MAX_ENTRIES)
         : new SingleFile(this.#visitor, name)
@@ -139,7 +141,7 @@ class UnpackedContent {
   }
 }
 
-function tarReader(visitor: EntryVisitor, folder: string): ContentReader {
+function tarReader(visitor: EntryVisitor, { folder, needsEndMark = false }: UnpackOptions): ContentReader {
   const entryOf = (file: TarFile) => ({ ...file, path: folder + plain(file.path), isFile: true })
   return new TarReader(
     {
@@ -151,7 +153,7 @@ function tarReader(visitor: EntryVisitor, folder: string): ContentReader {
         visitor.link?.(folder + plain(path), sum, isHard)
       },
     },
-    { entries: MAX_ENTRIES, name: MAX_NAME, isOnlyRead: true },
+    { entries: MAX_ENTRIES, name: MAX_NAME, isOnlyRead: true, needsEndMark },
   )
 }
 

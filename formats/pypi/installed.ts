@@ -35,4 +35,13 @@ export const installed: readonly InstalledFile[] = [
       return [{ package: name, version, licences, supplier: field('Author') ?? field('Author-email') }]
     },
   },
+  {
+    path: /\.dist-info\/RECORD$/,
+    bytes: 1,
+    unlessListedBy: /\.dist-info\/METADATA$/,
+    read: (_content, path) => {
+      const [, name, version] = FOLDER.exec(path) ?? []
+      return name && version ? [{ package: name, version }] : []
+    },
+  },
 ]

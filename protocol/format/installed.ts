@@ -22,6 +22,8 @@ export interface InstalledPackage extends VersionKey {
   isUnpublished?: true
   /** Its file is where a distribution would install it. It is left out if the distribution has a package with a name like this. */
   mayBeOfSystem?: true
+  /** It is the archive that has its file. A version of the same format does not contain it, whatever name and version the file says. */
+  isOfArchive?: true
 }
 
 /**
@@ -51,6 +53,8 @@ export interface InstalledFile {
   readonly isWhole?: true
   /** The file installs nothing. It names the licences of packages that another file names. */
   readonly isNotice?: true
+  /** See `InstalledProgram.unlessListedBy`. */
+  readonly unlessListedBy?: RegExp
   /** Throwing reports the file as damaged. A file whose path leaves no doubt about its kind is a gap if it names no package. */
   read(content: Buffer, path: string, report: ReportGap, beforeUnpacking: BeforeUnpacking): InstalledItems
 }

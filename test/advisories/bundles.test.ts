@@ -167,6 +167,7 @@ describe('malware inside a version', () => {
     const malware = [
       osv('MAL-2026-1', affected('npm', 'bad', 'introduced:0')),
       osv('MAL-2026-2', affected('PyPI', 'snake', 'introduced:0')),
+      osv('MAL-2026-3', affected('Packagist', 'acme/worm', 'introduced:0')),
     ]
     await imported(staged.fleet, 'osv', archiveOf([...wholeEcosystems('npm', 'PyPI', 'ConanCenter'), ...malware]))
     await staged.stages('s', ['conan', 'conda', 'huggingface'], '--advisories-from critical')
@@ -262,7 +263,7 @@ describe('malware inside a version', () => {
     assert.deepEqual(await lacksCode('maven-mirror', 'g:lib', '1', 'g/lib/1/lib-1.jar'), [false, false])
   })
 
-  it('dependencies that an entry has no room for, or that a recipe computes, are gaps', async () => {
+  it('dependencies that an entry has no room for, or that a recipe computes, are gaps, also in the SBOM', async () => {
     const [module, version] = ['example.com/wide', 'v1.0.0']
     const required = Array.from({ length: 1001 }, (_, i) => `require example.com/d${i} v1.0.0\n`)
     const goMod = `module ${module}\n${required.join('')}`
@@ -271,8 +272,38 @@ describe('malware inside a version', () => {
     await upload('conan-s1', ...conanUploads(recipe))
     await uses()
     assert.match(JSON.stringify((await assessed('go-own', module, version)).gaps), /it has 1000 or more/)
+    assert.match(
+      await staged.admin.refused('sbom get conan-s1 sum 1.0'),
+      /Not all dependencies are known, because .*computes/,
+    )
     await staged.admin.run('release create computed conan-s1/sum@1.0')
     assert.match(await staged.admin.refused('release promote computed'), /conanfile\.py computes some of them/)
+  })
+
+  it("an RPM's requirements for a file and a library are gaps in who-uses", async () => {
+    const tags = [
+      [1048, [0, 0]],
+      [1049, ['/usr/bin/tool', 'libz.so.1()(64bit)']],
+      [1050, ['', '']],
+    ] as const
+    await upload('rpm-own', ['PUT', '/reed-1.0-1.noarch.rpm', rpmPackage({ name: 'reed', tags })])
+    const gaps = JSON.stringify((await uses('zlib&format=rpm')).gaps)
+    assert.match(gaps, /needs \/usr\/bin\/tool, which is not stored here/)
+    assert.match(gaps, /needs libz\.so\.1\(\)\(64bit\), which is not stored here/)
+  })
+
+  it('a packed Composer package without a version is found in another package, and is not its own content', async () => {
+    const dist = zip([{ name: 'acme-worm-0a1b2c3/composer.json', content: '{"name":"acme/worm"}' }])
+    await upload('generic-own', ['PUT', '/worm.zip', dist])
+    await upload('composer-own', [
+      'PUT',
+      '/?version=1.0.0',
+      zip([{ name: 'composer.json', content: '{"name":"acme/fern"}' }]),
+    ])
+    await uses()
+    assert.deepEqual(await foundIn('generic-own', 'worm.zip', ''), ['MAL-2026-3'])
+    const own = await staged.admin.run('sbom get composer-own acme/fern 1.0.0')
+    assert.deepEqual(JSON.parse(own).components, [])
   })
 
   it("who-uses knows a dependency that only Gradle's module file names", async () => {

@@ -8,6 +8,7 @@ import { imageBudget } from '../../primary/protection/inventory/image-budget.js'
 import { type ImageInventory, inventoryOf } from '../../primary/protection/inventory/image-inventory.js'
 import { type BlobRole, readLayer } from '../../primary/protection/inventory/layers.js'
 import { packageUrl } from '../../protocol/format/purl.js'
+import { apkOf } from '../support/apk-package.js'
 import { ar, controlOf, membersOf } from '../support/debian-package.js'
 import { gemOf } from '../support/gem.js'
 import {
@@ -32,6 +33,14 @@ const manifest = (name: string, more: object = {}): string => JSON.stringify({ n
 const POM = { 'META-INF/maven/org.acme/logs/pom.properties': 'version=2.1\n' }
 const LOGS = zipOf(POM)
 const GO = goProgram(['dep\tgo.example/text\tv0.3.0\th1:x'])
+const OBJECT = { name: 'a.o/', content: Buffer.from('\x7fELF'.padEnd(701, '\0')) }
+const INSTALLED_PHP = `<?php return array('root' => array('name' => 'acme/app', 'pretty_version' => 'dev-main'),
+  'versions' => array(
+    'acme/app' => array('pretty_version' => 'dev-main'),
+    'psr/log' =>
+      array (
+        'pretty_version' => 'v1.1.4', 'version' => '1.1.4.0'),
+    'psr/log-implementation' => array('provided' => array(0 => '1.0'))));`
 const IN_GO = ['go stdlib 1.22.3', 'go go.example/text v0.3.0']
 
 function read(blob: Buffer, role: BlobRole) {
@@ -135,6 +144,37 @@ describe('the packages inside a file', () => {
     ['a.crx', Buffer.concat([Buffer.from('Cr24\x03\0\0\0'), LOGS]), ['maven org.acme:logs 2.1']],
     ['unpacked.tgz', tgzOf(POM), ['maven org.acme:logs 2.1']],
     ['empty.whl', zipOf({ 'leaf-2.0.dist-info/METADATA': '' }), ['pypi leaf 2.0']],
+    ['bare.whl', zipOf({ 'leaf-2.0.dist-info/RECORD': '' }), ['pypi leaf 2.0']],
+    ['whole.whl', zipOf({ 'leaf-2.0.dist-info/RECORD': '', 'leaf-2.0.dist-info/METADATA': '' }), ['pypi leaf 2.0']],
+    [
+      'capital.zip',
+      zipOf({ 'node_modules/pad/Package.json': manifest('pad'), 'docs/Package.json': manifest('a') }),
+      ['npm pad 1.0.0'],
+    ],
+    ['plugin.zip', zipOf({ 'vendor/composer/installed.php': INSTALLED_PHP }), ['composer psr/log 1.1.4']],
+    [
+      'site.tgz',
+      tgzOf({
+        'vendor/composer/installed.php': INSTALLED_PHP,
+        'vendor/composer/installed.json': '[{"name":"psr/log","version":"1.1.4"}]',
+        'cache/files/psr/log/0123456789012345678901234567890123456789.zip': zipOf({
+          'composer.json': manifest('psr/log'),
+        }),
+        'package/composer.json': manifest('acme/site'),
+      }),
+      ['composer psr/log 1.1.4'],
+    ],
+    [
+      'dists.tgz',
+      tgzOf({
+        'a.zip': zipOf({ 'composer.json': manifest('Acme/A') }),
+        'b.zip': zipOf({ 'acme-b-0a1b2c3/composer.json': '{"name":"acme/b"}' }),
+      }),
+      ['composer acme/a 1.0.0', 'composer acme/b '],
+    ],
+    ['a.apk', apkOf({ name: 'leaf' }), []],
+    ['empty.tgz', tgzOf({}), []],
+    ['empty.tar', Buffer.alloc(10_240), []],
     [
       'sources.zip',
       zipOf({
@@ -238,6 +278,31 @@ describe('gaps', () => {
     ['cut.jar', LOGS.subarray(0, 60), /is damaged/],
     ['cut.war', zip([{ name: 'logs.jar', content: LOGS, stored: true }]).subarray(0, 38 + LOGS.length), /is damaged/],
     ['cut.tgz', tgzOf({ a: text }).subarray(0, 70), /is damaged/],
+    ['between.tar', tar(entriesOf({ a: text }), Buffer.alloc(0)), /ends without the mark/],
+    ['between.tgz', gzipSync(tar(entriesOf({ a: text }), Buffer.alloc(0))), /ends without the mark/],
+    ['zeros.tgz', Buffer.alloc(9000), /packed in a way/],
+    ['zeroed.tar', Buffer.concat([Buffer.alloc(4096), tar(entriesOf({ a: text }))]), /begins with zeros/],
+    ['zeroed.tgz', gzipSync(Buffer.concat([Buffer.alloc(4096), tar(entriesOf({ a: text }))])), /begins with zeros/],
+    [
+      'gnu.a',
+      ar([
+        { ...OBJECT, content: Buffer.alloc(200_001) },
+        { name: 'b.tgz/', content: tgzOf({}) },
+      ]),
+      /archive among its members/,
+    ],
+    [
+      'bsd.a',
+      ar([{ name: '#1/8', content: Buffer.concat([Buffer.from('logs.jar'), LOGS]) }]),
+      /archive among its members/,
+    ],
+    [
+      'nested.a.gz',
+      gzipSync(ar([{ name: 'b.a', content: ar([OBJECT, { name: 'c', content: LOGS }]) }])),
+      /archive among its members/,
+    ],
+    ['code.whl', zipOf({ 'leaf/__init__.py': text }), /wheel that names no package/],
+    ['vendor/composer/installed.php', text, /names no package/],
     ['old', goProgram([], 0), /Go before 1\.18/],
     ['stripped.wasm', goWasmProgram([], ''), /Go program that does not name/],
     ['rusty', rustProgram(), /cargo-auditable/],
@@ -302,6 +367,10 @@ describe('gaps', () => {
     assert.deepEqual((await inImage(files, deleting, [{ name: '.wh.b' }])).gaps, [])
   })
 
+  it('a layer needs no mark at its end, as container runtimes demand none', async () => {
+    assert.equal((await read(tar(entriesOf({ a: text }), Buffer.alloc(0)), {})).problem, undefined)
+  })
+
   it('the files that ordinary base images have are no gaps', async () => {
     const files = {
       'usr/share/man/man1/a.1.gz': gzipSync(text),
@@ -314,6 +383,7 @@ describe('gaps', () => {
       'app/node_modules/a/test/node_modules/b/package.json': '{',
       'opt/a.tar.gz.sha256': text,
       'usr/lib/libc.a': `!<arch>\n${text}`,
+      'usr/lib/libm.a': ar([{ name: '//', content: Buffer.from('hsqs_reader.o/\n') }, OBJECT, OBJECT]),
       'usr/lib/go/src/archive/zip/testdata/cut.zip': LOGS.subarray(0, 60),
       'var/lib/apt/lists/Packages.lz4': Buffer.from('04224d18', 'hex'),
     }

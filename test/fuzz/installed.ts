@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { readLayer } from '../../primary/protection/inventory/layers.js'
 import { missing, program } from '../clients/client.js'
-import { controlOf } from '../support/debian-package.js'
+import { ar, controlOf } from '../support/debian-package.js'
 import {
   assembly,
   auditableProgram,
@@ -78,6 +78,18 @@ export const INSTALLED: FuzzTarget[] = [
   file('var/lib/rpmmanifest/container-manifest-2', 'leaf\t1.0-1\t1\t1\tAcme\t2\t45\tx86_64\t2\tleaf-1.0-1.src.rpm\n'),
   file('app/packages.lock.json', '{"dependencies":{"net8.0":{"Leaf":{"resolved":"2.0.0"}}}}'),
   file('vendor/composer/installed.json', '{"packages":[{"name":"a/leaf","version":"v1.0","license":["MIT"]}]}'),
+  file(
+    'vendor/composer/installed.php',
+    "<?php return array('versions' => array('a/leaf' => array('pretty_version' => 'v1.0')));",
+  ),
+  blob('a.zip', zip([{ name: 'composer.json', content: '{"name":"a/leaf","version":"v1.0"}', stored: true }])),
+  blob(
+    'liba.a',
+    ar([
+      { name: 'a.o/', content: Buffer.from('object') },
+      { name: '#1/1', content: Buffer.concat([Buffer.from('b'), JAR]) },
+    ]),
+  ),
   file('php/.registry/leaf.reg', 'a:1:{s:7:"release";s:5:"1.0.0";}'),
   blob('a-1.0.jar', JAR, zip([{ name: 'lib/b-1.0.jar', content: JAR, stored: true }])),
   blob(

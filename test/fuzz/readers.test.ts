@@ -9,6 +9,7 @@ import { Random } from '../support/random.js'
 import { ARCHIVES } from './archives.js'
 import { DOCUMENTS } from './documents.js'
 import { EVIDENCE } from './evidence.js'
+import { GIT } from './git.js'
 import { INSTALLED } from './installed.js'
 import { LOCK_FILES } from './lock-files.js'
 import { MESSAGES } from './messages.js'
@@ -20,7 +21,16 @@ import { UPSTREAMS } from './upstreams.js'
 const REPEATS = 20_000
 
 describe(`damaged input (CAIRN_SEED=${SEED})`, () => {
-  for (const target of [...ARCHIVES, ...DOCUMENTS, ...UPSTREAMS, ...LOCK_FILES, ...INSTALLED, ...MESSAGES, ...EVIDENCE])
+  for (const target of [
+    ...ARCHIVES,
+    ...DOCUMENTS,
+    ...UPSTREAMS,
+    ...LOCK_FILES,
+    ...INSTALLED,
+    ...MESSAGES,
+    ...EVIDENCE,
+    ...GIT,
+  ])
     it(`the reader of ${target.name} returns, or refuses with a clear error`, {
       skip: target.skip ?? false,
     }, async () => {

@@ -13,15 +13,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { InstalledArchive } from '../../../protocol/format/installed.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import { type BlobReading, EntryReader, type InnerArchive } from './entries.js'
-import {
-  type ContainerKind,
-  containerIn,
-  isData,
-  isProgram,
-  isTestData,
-  type KindOfFormat,
-  sampleBytes,
-} from './file-kinds.js'
+import { type ContainerKind, containerIn, isData, isTestData, type KindOfFormat, sampleBytes } from './file-kinds.js'
 import { refuseSpent } from './image-budget.js'
 import { type LayerFile, placeOf } from './layer-files.js'
 import { BROKEN_LINK, isRenaming, type LayerLink, LinkedFiles } from './links.js'
@@ -95,12 +87,16 @@ export class ArchiveWalk {
 
   async #walk(span: ByteSpan, packing: SpanPacking, packedName: string, visitor: EntryVisitor): Promise<void> {
     const { kinds, budget, signal } = this.#reading
-    const name = posix.basename(packedName).replace(/\.(?:gz|xz|zst|bz2)$/, '')
-    let content: ContainerKind | 'program' | 'other' | undefined
+    const name = posix
+      .basename(packedName)
+      .replace(/\.(?:gz|xz|zst|bz2)$/, '')
+      .replace(/\.t(?:gz|bz2?|xz|zst)$/i, '.tar')
+    let content: ContainerKind | 'scanned' | 'other' | undefined
     const isKept = (): boolean => content !== undefined && content !== 'other' && content !== 'foreign'
     const single = (chunk: Uint8Array): void => {
       const sample = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
-      content ??= containerIn(sample) ?? kinds.containerOf(name, sample) ?? (isProgram(sample) ? 'program' : 'other')
+      const isScanned = (): boolean => kinds.scannersOf(name, sample.length, sample).length > 0
+      content ??= containerIn(sample) ?? kinds.containerOf(name, sample) ?? (isScanned() ? 'scanned' : 'other')
       budget.spend('nested bytes', chunk.length)
       if (isKept()) this.#single.append(chunk)
     }
@@ -112,7 +108,9 @@ export class ArchiveWalk {
       catchUp: () => this.#single.flush().then(() => visitor.catchUp?.()),
       single,
     }
-    await visitUnpacked(span, flushing, { packing, name, folder: '', signal, ratioFrom: RATIO_FROM })
+    // Container runtimes accept a layer without the mark at its end, and some builders leave it out.
+    const needsEndMark = this.entries.trail.length > 0
+    await visitUnpacked(span, flushing, { packing, name, folder: '', signal, ratioFrom: RATIO_FROM, needsEndMark })
     if (isKept()) await this.addFile(name, await this.#single.spanOf(0, this.#single.size))
     else if (content === 'foreign') this.entries.addArchive(name, content, span)
   }
@@ -205,6 +203,7 @@ export class ArchiveWalk {
     const walk = new ArchiveWalk(this.#reading, trail)
     try {
       await walk.#addArchive(await span(), kind, path)
+      if (path.endsWith('.whl') && walk.entries.files.length === 0) addGap('is a wheel that names no package')
     } catch (error) {
       refuseSpent(budget)
       if (!isUnreadable(error)) throw error

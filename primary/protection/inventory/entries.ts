@@ -83,7 +83,7 @@ export class EntryReader implements EntryVisitor {
     this.#reading = reading
     this.trail = trail
     this.around = trail.join('!/')
-    for (const { kind } of reading.kinds.programs)
+    for (const { kind } of [...reading.kinds.programs, ...reading.kinds.files])
       if (kind.unlessListedBy) this.#listing.set(kind.unlessListedBy, new Set())
   }
 
@@ -134,7 +134,8 @@ export class EntryReader implements EntryVisitor {
     if (!found) return
     const { format, kind } = found
     const read: ReadItems = (...tools) => kind.read(content, path, ...tools)
-    this.#waiting.push({ order: this.#order, path, format, isNotice: kind.isNotice === true, read })
+    const { isNotice = false, unlessListedBy } = kind
+    this.#waiting.push({ order: this.#order, path, format, isNotice, read, unlessListedBy })
   }
 
   part({ path, size }: Pick<ArchiveEntry, 'path' | 'size'>, bytes: Uint8Array): void {

@@ -4,8 +4,14 @@
  */
 import { isZero } from '../../../formats/archive/tar-header.js'
 import { packingOf, type SpanPacking } from '../../../formats/contents/unpacked.js'
-import type { InstalledArchive, InstalledFile, InstalledProgram } from '../../../protocol/format/installed.js'
+import type {
+  InstalledArchive,
+  InstalledFile,
+  InstalledProgram,
+  ProgramScanner,
+} from '../../../protocol/format/installed.js'
 import type { Format } from '../../../protocol/format.js'
+import { ArMemberScanner, isAr } from './ar-members.js'
 import { attachedArchives, hasPayload, isScript } from './attached-archives.js'
 
 export interface KindOfFormat<Kind> {
@@ -56,29 +62,36 @@ const LEFT_ALONE =
 const SMALLEST_ARCHIVE = 64
 const TEST_DATA = /(?:^|\/)(?:testdata|tests?|_{0,2}fixtures_{0,2})\//
 const ATTACHED: KindOfFormat<InstalledProgram> = { format: '', kind: attachedArchives }
+const AR_MEMBERS: KindOfFormat<InstalledProgram> = {
+  format: '',
+  kind: { scan: () => new ArMemberScanner((sample) => containerIn(sample) !== undefined) },
+}
+const ONLY_ZEROS: KindOfFormat<InstalledProgram> = { format: '', kind: { scan: zerosScanner } }
 
 /** The readers of all formats, by the way in which they read. */
 export class FileKinds {
   readonly programs: KindOfFormat<InstalledProgram>[] = [ATTACHED]
   readonly archives: KindOfFormat<InstalledArchive>[] = []
-  readonly #files: KindOfFormat<InstalledFile>[] = []
+  readonly files: KindOfFormat<InstalledFile>[] = []
 
   constructor(formats: readonly Format[]) {
     for (const { name: format, installed = [] } of formats)
       for (const kind of installed)
         if ('scan' in kind) this.programs.push({ format, kind })
         else if ('archive' in kind) this.archives.push({ format, kind })
-        else this.#files.push({ format, kind })
+        else this.files.push({ format, kind })
   }
 
   /** `around`: the place of the archive that has the file. */
   fileAt(path: string, around: string): KindOfFormat<InstalledFile> | undefined {
-    return this.#files.find(({ kind }) => kind.path.test(path) && kind.within?.test(around) !== false)
+    return this.files.find(({ kind }) => kind.path.test(path) && kind.within?.test(around) !== false)
   }
 
   /** The readers that need all bytes of a file that is no archive. */
   scannersOf(path: string, size: number, sample: Buffer): readonly KindOfFormat<InstalledProgram>[] {
     if (isProgram(sample)) return this.programs
+    if (isAr(sample)) return [AR_MEMBERS]
+    if (beginsLikeEmptyTar(path, sample)) return isTestData(path) ? [] : [ONLY_ZEROS]
     return isScript(sample) && size > sample.length && !isData(path) && !LEFT_ALONE.test(path) ? [ATTACHED] : []
   }
 
@@ -100,7 +113,7 @@ export class FileKinds {
     if (isData(path) || LEFT_ALONE.test(path)) return undefined
     if (FOREIGN_NAME.test(path)) return 'foreign'
     // .NET has a library with the name System.Formats.Tar.dll.
-    const mayHoldFiles = sample.length >= SMALLEST_ARCHIVE && sample.some(Boolean) && !isProgram(sample)
+    const mayHoldFiles = sample.length >= SMALLEST_ARCHIVE && !beginsLikeEmptyTar(path, sample) && !isProgram(sample)
     return containerIn(sample) ?? (mayHoldFiles && ARCHIVE_NAME.test(path) ? 'foreign' : undefined)
   }
 }
@@ -132,6 +145,24 @@ export function containerIn(sample: Buffer): ContainerKind | undefined {
   if (hex.startsWith('edabeedb') || sample.toString('latin1', 0, 21) === '!<arch>\ndebian-binary') return 'members'
   if (/^425a683\d314159265359/.test(hex)) return 'bz2'
   return packingOf(sample) ?? (isForeign(sample) ? 'foreign' : undefined)
+}
+
+function beginsLikeEmptyTar(path: string, sample: Buffer): boolean {
+  return path.slice(-4).toLowerCase() === '.tar' && isZero(sample)
+}
+
+/** An empty tar archive has nothing but zeros. */
+function zerosScanner(): ProgramScanner {
+  let isEmpty = true
+  return {
+    write(chunk) {
+      isEmpty &&= isZero(chunk)
+    },
+    end(report) {
+      if (!isEmpty) report('is damaged: it begins with zeros')
+      return []
+    },
+  }
 }
 
 function isForeign(sample: Buffer): boolean {

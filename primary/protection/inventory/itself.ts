@@ -15,6 +15,7 @@ export function withoutItself(
     if (found.format !== format.name || format.isPlain) return true
     // The repositories of distributions may record a package under the name of its file.
     if (found.digest === digest || format.purl?.isOfDistribution) return false
+    if (found.isOfArchive && found.place.split('!/').length === 2) return false
     return !names.some((own) => isSame(format, own, found))
   })
 }

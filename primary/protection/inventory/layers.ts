@@ -40,7 +40,7 @@ export interface BlobRole {
 }
 
 /** Raise it whenever a reader finds something different. Layers, images and packages are then read again. */
-const REVISION = 6
+const REVISION = 7
 
 /** Identifies the current set of layer readers. Results that another set has produced are outdated. */
 export function readersOf(formats: readonly Format[]): string {
