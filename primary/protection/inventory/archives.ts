@@ -93,10 +93,13 @@ export class ArchiveWalk {
       .replace(/\.t(?:gz|bz2?|xz|zst)$/i, '.tar')
     let content: ContainerKind | 'scanned' | 'other' | undefined
     const isKept = (): boolean => content !== undefined && content !== 'other' && content !== 'foreign'
+    const contentIn = (beginning: Buffer): typeof content => {
+      const sample = beginning.subarray(0, sampleBytes(beginning))
+      const isScanned = kinds.scannersOf(name, beginning.length, sample).length > 0
+      return containerIn(sample) ?? kinds.containerOf(name, sample) ?? (isScanned ? 'scanned' : 'other')
+    }
     const single = (chunk: Uint8Array): void => {
-      const sample = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
-      const isScanned = (): boolean => kinds.scannersOf(name, sample.length, sample).length > 0
-      content ??= containerIn(sample) ?? kinds.containerOf(name, sample) ?? (isScanned() ? 'scanned' : 'other')
+      content ??= contentIn(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length))
       budget.spend('nested bytes', chunk.length)
       if (isKept()) this.#single.append(chunk)
     }
