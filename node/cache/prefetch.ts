@@ -12,13 +12,12 @@ import { isMark } from '../../protocol/metadata/review-mark.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { Change } from '../../protocol/records/changes.js'
 import type { Digest, PackageFile, RecordedFile } from '../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
-import { matches, matchesAny } from '../../protocol/runtime/glob.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import type { NodeSyncPolicy } from '../membership/heartbeat.js'
 import { FetchQueue, type QueuedFetch } from './fetch-queue.js'
 import { SnapshotPins } from './snapshot-pins.js'
+import { assignPolicies, type PoliciesByScope, wants } from './sync-policies.js'
 
 export interface PrefetchOptions {
   metadata: Metadata
@@ -64,6 +63,7 @@ export class Prefetch {
   /** Listings that were read here, by scope and package. */
   readonly #listings = lru<true>(LISTINGS_FOLLOWED)
   #policies: NodeSyncPolicy[] = []
+  #assigned: PoliciesByScope = new Map()
   #requested = ''
   /** The policies, as JSON, for which all existing files were checked last. */
   #swept = '[]'
@@ -107,6 +107,7 @@ export class Prefetch {
     const text = JSON.stringify(policies)
     const changed = text !== this.#swept
     this.#policies = policies
+    this.#assign()
     if (this.#options.isPostponed?.()) return
     const asked = requestedAt !== undefined && requestedAt !== this.#requested
     this.#awaitPins(changed && policies.some(({ pin }) => pin))
@@ -134,6 +135,7 @@ export class Prefetch {
 
   /** Called when records were adopted from a baseline, without their changes. */
   recheck(): Promise<void> {
+    this.#assign()
     this.#keepSnapshots()
     this.#arePinsDoubtful ||= this.#pinned.size > 0
     return this.#sweep('due')
@@ -141,17 +143,18 @@ export class Prefetch {
 
   /** Handles an applied change. */
   apply(change: Change): void {
-    // The files of a snapshot arrive without changes of their own.
+    // The files of a snapshot, or of a virtual repository's new member, arrive without changes of their own.
     if (change.kind === 'repository')
-      for (const scope of this.#keepSnapshots()) this.#sweep('due', scope).catch(this.#options.onError)
+      for (const scope of new Set([...this.#assign(), ...this.#keepSnapshots()]))
+        this.#sweep('due', scope).catch(this.#options.onError)
     if (change.kind === 'listing') this.#follow(change.scope, { ...change.blob, path: change.package })
     const { scope } = change
-    const repository = this.#options.metadata.scope(scope)
-    const policy = repository && this.#policy(repository)
-    if (change.kind === 'repository' ? this.#pinned.size > 0 : policy?.pin) this.#arePinsDoubtful = true
+    const policies = this.#assigned.get(scope)
+    if (change.kind === 'repository' ? this.#pinned.size > 0 : policies?.some(({ pin }) => pin))
+      this.#arePinsDoubtful = true
     const files = filesOf(change)
     if (files.length === 0) return
-    if (!policy) {
+    if (!policies) {
       const isSet = change.kind === 'publish' && isIndexSet(change.manifest.package)
       // A set also has lists of earlier generations, after its newest ones.
       const seen = new Set<string>()
@@ -163,11 +166,11 @@ export class Prefetch {
       }
       return
     }
-    const fetches = this.#isDue(policy)
     for (const file of files) {
-      if ('offered' in file || !wants(policy, file.path)) continue
-      if (policy.pin) this.#pin(file.digest)
-      if (fetches) this.#queue.add({ file, scope: change.scope, isRequested: false })
+      if ('offered' in file) continue
+      const wanting = policies.filter((policy) => wants(policy, file.path))
+      if (wanting.some(({ pin }) => pin)) this.#pin(file.digest)
+      if (wanting.some((policy) => this.#isDue(policy))) this.#queue.add({ file, scope, isRequested: false })
     }
   }
 
@@ -196,6 +199,15 @@ export class Prefetch {
     if (this.#isFollowed(scope, listing) && this.#isStillWanted(wanted)) this.#queue.add(wanted)
   }
 
+  /** Returns the scopes that have gained a policy. */
+  #assign(): string[] {
+    const before = this.#assigned
+    this.#assigned = assignPolicies(this.#policies, this.#options.metadata)
+    return [...this.#assigned].flatMap(([scope, policies]) =>
+      policies.every((policy) => before.get(scope)?.includes(policy)) ? [] : [scope],
+    )
+  }
+
   /** Fetches the rows of new snapshots, and returns their scopes. */
   #keepSnapshots(): string[] {
     const added = this.#snapshots.update()
@@ -207,29 +219,24 @@ export class Prefetch {
   async #sweep(which: 'due' | 'all' | 'pins', onlyScope?: string): Promise<void> {
     if (this.#options.isPostponed?.()) return
     const isRequested = which === 'all'
-    for (const repository of this.#options.metadata.repositories()) {
-      if (onlyScope !== undefined && repository.scope !== onlyScope) continue
-      const policy = this.#policy(repository)
-      const isDue = policy !== undefined && policy.mode !== 'on_demand' && (isRequested || this.#isDue(policy))
-      const fetches = isDue && which !== 'pins'
-      if ((repository.type === 'virtual' && !repository.snapshot) || !policy || !(fetches || policy.pin)) continue
-      const take = async (file: RecordedFile) => {
-        if (policy.pin) this.#pin(file.digest)
+    const { metadata, blobs } = this.#options
+    for (const scope of onlyScope === undefined ? this.#assigned.keys() : [onlyScope]) {
+      const policies = this.#assigned.get(scope) ?? []
+      const due = policies.filter((policy) => policy.mode !== 'on_demand' && (isRequested || this.#isDue(policy)))
+      const [fetching, pinning] = [which === 'pins' ? [] : due, policies.filter(({ pin }) => pin)]
+      if (fetching.length === 0 && pinning.length === 0) continue
+      const take = async (file: RecordedFile, isWantedBy: (policy: NodeSyncPolicy) => boolean) => {
+        if (pinning.some(isWantedBy)) this.#pin(file.digest)
         // Blobs that are here already must not take up room in the queue.
-        if (fetches && !(await this.#options.blobs.has(file.digest)))
-          this.#queue.add({ file, scope: repository.scope, isRequested })
+        if (fetching.some(isWantedBy) && !(await blobs.has(file.digest))) this.#queue.add({ file, scope, isRequested })
       }
       // No upstream sends the listings of a snapshot again, and clients find its files only through them.
-      for await (const { key, value } of this.#options.metadata.snapshots.of(repository.scope)?.scan('listing', {}) ??
-        [])
-        await take({ ...value.blob, path: key.name })
+      for await (const { key, value } of metadata.snapshots.of(scope)?.scan('listing', {}) ?? [])
+        await take({ ...value.blob, path: key.name }, () => true)
       for (let after = ''; ; ) {
         if (this.#closed) return
-        const files = await this.#options.metadata.files(repository.scope, {
-          limit: PAGE,
-          ...(after === '' ? {} : { after }),
-        })
-        for (const file of files) if (wants(policy, file.path)) await take(file)
+        const files = await metadata.files(scope, { limit: PAGE, ...(after === '' ? {} : { after }) })
+        for (const file of files) await take(file, (policy) => wants(policy, file.path))
         after = files.at(-1)?.path ?? ''
         if (files.length < PAGE) break
       }
@@ -248,16 +255,14 @@ export class Prefetch {
     for (const digest of digests) if (this.#pinned.delete(digest)) this.#options.pins?.unpin(digest)
   }
 
-  #policy(repository: RepositoryRecord): NodeSyncPolicy | undefined {
-    return this.#policies.find((policy) => matches(policy.repository, repository.key))
-  }
-
   /** A fetch that failed within a window is retried in the next window, not after this one. */
   #isStillWanted({ scope, file, isRequested }: QueuedFetch): boolean {
     if (this.#snapshots.has(scope, file.digest)) return true
-    const repository = this.#options.metadata.scope(scope)
-    const policy = repository && this.#policy(repository)
-    return policy ? isRequested || this.#isDue(policy) : this.#isFollowed(scope, file)
+    const policies = this.#assigned.get(scope)
+    if (!policies) return this.#isFollowed(scope, file)
+    // The globs say nothing about listings, which have the name of a package in place of a path.
+    const wanting = policies.filter((policy) => wants(policy, file.path))
+    return isRequested || (wanting.length > 0 ? wanting : policies).some((policy) => this.#isDue(policy))
   }
 
   #isFollowed(scope: string, { path }: RecordedFile): boolean {
@@ -313,8 +318,4 @@ function filesOf(change: Change): PackageFile[] {
   if (change.kind === 'withdraw') return change.freed ?? []
   const files = change.kind === 'publish' ? change.manifest.files : change.kind === 'add' ? change.files : []
   return files.some(isMark) ? [] : files
-}
-
-function wants(policy: NodeSyncPolicy, path: string): boolean {
-  return (policy.include.length === 0 || matchesAny(policy.include, path)) && !matchesAny(policy.exclude, path)
 }

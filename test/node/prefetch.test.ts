@@ -1,10 +1,10 @@
 /** Sync policies, from the REST call at the primary to blobs that a node still has when the primary is gone. */
 import assert from 'node:assert/strict'
-import { after, before, describe, it } from 'node:test'
+import { after, before, describe, it, type TestContext } from 'node:test'
 import { Prefetch } from '../../node/cache/prefetch.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile } from '../../protocol/records/files.js'
 import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
 import { publish } from '../contracts/metadata.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
@@ -67,6 +67,66 @@ describe('sync policies', () => {
         await (await fetch(`${fleet.nodeUrls[0]}/repository/mirror/${path}`)).text(),
         new RegExp(`^${letter}+$`),
       )
+  })
+})
+
+describe('several sync policies', () => {
+  const policy = (repository: string, pin: boolean, ...include: string[]) => ({
+    repository,
+    mode: 'on_demand' as const,
+    include,
+    exclude: [],
+    pin,
+  })
+  const paths = ['lib/a', 'lib/b', 'lib-old/a', 'other/a']
+
+  /** `lib` and `other` are members of `inner`, which is the member of `all`. */
+  async function pinning(t: TestContext) {
+    const fleet = await MemoryFleet.open()
+    for (const key of ['lib', 'lib-old', 'other']) await fleet.repository(key, 'generic')
+    await fleet.repository('inner', 'generic', { type: 'virtual', members: ['lib', 'other'] })
+    await fleet.repository('all', 'generic', { type: 'virtual', members: ['inner'] })
+    for (const [at, place] of paths.entries()) {
+      const [key, path = ''] = place.split('/')
+      const file = { path, digest: String(at).repeat(64), root: '0'.repeat(64), size: 1, hashes: {} } as RecordedFile
+      const manifest = { package: path, version: '', files: [file], meta: '', publishedAt: fleet.now() }
+      await fleet.ledger.commit({ scope: `scope-of-${key}`, steps: [{ kind: 'publish', manifest }], by: 'ann' })
+    }
+    const pinned = new Set<string>()
+    const prefetch = new Prefetch({
+      metadata: fleet.ledger.state,
+      blobs: fleet.blobs,
+      pins: { pin: pinned.add.bind(pinned), unpin: pinned.delete.bind(pinned) },
+      now: () => new Date(),
+      onError: (error) => assert.fail(String(error)),
+    })
+    t.after(() => prefetch.close())
+    fleet.ledger.state.onChange((change) => prefetch.apply(change))
+    return { fleet, prefetch, pinned: () => paths.filter((_, at) => pinned.has(String(at).repeat(64))) }
+  }
+
+  for (const [title, policies, expected] of [
+    ['the first glob that matches wins', [policy('lib*', false), policy('*', true)], ['other/a']],
+    ['a special case wins wherever it stands', [policy('*', true), policy('lib*', false)], ['other/a']],
+    [
+      'two policies for one repository both apply',
+      [policy('lib', true, 'a'), policy('lib', true, 'b')],
+      ['lib/a', 'lib/b'],
+    ],
+    ['a policy for a virtual repository applies to its members', [policy('all', true, 'a')], ['lib/a', 'other/a']],
+    ['a member that is named keeps its own policy', [policy('all', true), policy('lib', false)], ['other/a']],
+  ] as const)
+    it(title, async (t) => {
+      const { prefetch, pinned } = await pinning(t)
+      await prefetch.learn([...policies], undefined)
+      assert.deepEqual(pinned(), expected)
+    })
+
+  it('the files of a member that joins a virtual repository later come under its policy', async (t) => {
+    const { fleet, prefetch, pinned } = await pinning(t)
+    await prefetch.learn([policy('all', true, 'a')], undefined)
+    await fleet.repository('inner', 'generic', { type: 'virtual', members: ['lib', 'other', 'lib-old'] })
+    await until(() => pinned().includes('lib-old/a'))
   })
 })
 
