@@ -11,6 +11,7 @@ import type { ServedAddress, ServedAddresses } from './served-addresses.js'
 
 export interface LockoutParts {
   served: Pick<ServedAddresses, 'of'>
+  hasCredentials: (repository: RepositoryRecord, base: URL) => Promise<boolean>
   /** Sends a request, drops the body of its reply, and returns the status. */
   statusOf: (repository: RepositoryRecord, request: ServedAddress & { method?: 'HEAD' }) => Promise<number>
   nowMs: () => number
@@ -38,8 +39,9 @@ export class UpstreamLockouts {
   /** Called for a refusal of `subject`. Throws `upstream` if the upstream also refuses what it has served before. */
   async requireAdmitted(repository: RepositoryRecord, base: URL, subject: string): Promise<void> {
     const served = await this.#parts.served.of(repository, base)
-    // An upstream may have withdrawn the only package that it has served.
-    if (served.every((one) => one.subject === subject)) return
+    if (served.length === 0) return
+    // An upstream may have withdrawn the only package that it has served. That is assumed only if no credentials can have expired.
+    if (served.every((one) => one.subject === subject) && !(await this.#parts.hasCredentials(repository, base))) return
     if (!(await this.#check(repository, served).isLockedOut)) return
     const sentence = `The upstream ${base.host} also refuses what it has served before; check the credentials of this repository`
     throw new RegistryError('upstream', sentence, { code: 'upstream_credentials' })

@@ -64,6 +64,11 @@ export class UpstreamRequests {
     this.#served = new ServedAddresses({ ...parts, formatOf: (repository) => this.formatOf(repository), nowMs })
     this.#lockouts = new UpstreamLockouts({
       served: this.#served,
+      hasCredentials: async (repository, { origin, pathname }) => {
+        const scope = sourceScope(repository)
+        const authorization = await parts.credentials.authorization(scope, origin, pathname)
+        return (authorization ?? (await parts.credentials.headers(scope, origin, pathname))) !== undefined
+      },
       statusOf: async (repository, request) => {
         const reply = await this.#getAnywhere(repository, request)
         reply.cancel()

@@ -27,11 +27,11 @@ beforeEach(async () => {
 afterEach(() => Promise.all([fleet.close(), upstream.close()]))
 
 /** Returns a function with which a primary that has just started asks the upstream for a name. */
-function startPrimary(): (name: string) => Promise<number> {
+function startPrimary(authorization?: string): (name: string) => Promise<number> {
   const requests = new UpstreamRequests({
     client: fleet.upstreams,
     guard: guard([]),
-    credentials: { authorization: async () => undefined, headers: async () => undefined },
+    credentials: { authorization: async () => authorization, headers: async () => undefined },
     documents,
     metadata: fleet.ledger.state,
     formats,
@@ -56,6 +56,13 @@ it('an upstream that has refused everything since a restart is known by what it 
   await assert.rejects(startPrimary()('secret'), LOCKED_OUT)
   vendor = { ...vendor, upstream: `${upstream.url}moved/` }
   assert.equal(await startPrimary()('secret'), 403, 'the new address has served nothing')
+})
+
+it('an upstream that refuses the only package it has served locks out only a repository with credentials', async () => {
+  await startPrimary('Bearer expires')('paid')
+  upstream.answer('/paid', status(403))
+  await assert.rejects(startPrimary('Bearer expires')('paid'), LOCKED_OUT)
+  assert.equal(await startPrimary()('paid'), 403)
 })
 
 it('an upstream that refuses everything is known by the listings that an earlier release recorded', async () => {
