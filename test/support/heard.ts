@@ -23,7 +23,11 @@ export function keepSecrets(value: unknown, isSecret = false): void {
   if (typeof value === 'string' && isSecret && value.length >= LEAST_CHARACTERS)
     appendFileSync(join(folder, `${process.pid}.secrets`), `${JSON.stringify(value)}\n`)
   if (Array.isArray(value)) for (const each of value) keepSecrets(each, isSecret)
-  // A value with a label is a fact that a plugin shows.
-  else if (typeof value === 'object' && value !== null && !('label' in value && 'value' in value))
+  else if (typeof value === 'object' && value !== null && !isFact(value))
     for (const [name, each] of Object.entries(value)) keepSecrets(each, SECRET.test(name))
+}
+
+/** Facts that a plugin shows, and the properties in an SBOM, have a `value` that is no secret. */
+function isFact(object: object): boolean {
+  return 'value' in object && ('label' in object || ('name' in object && String(object.name).startsWith('cairn:')))
 }
