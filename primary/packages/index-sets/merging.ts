@@ -200,8 +200,10 @@ export class IndexMerging {
     before: MemberNotes | undefined,
     isNeeded: boolean,
   ): Promise<RecordedSet | undefined> {
-    const { upstream: support, merging, metadata } = this.#parts
-    const whole = readUpstreamSet(member, set, { metadata, support, merging })
+    const { upstream: support, merging, metadata, members, record } = this.#parts
+    // Once a member has answered, its own record keeps the last generation whose lists were intact.
+    const isStrict = member !== members.at(-1) && !record.mergesUpstreams && !hasAnswered(member.record.scope, before)
+    const whole = readUpstreamSet(member, set, { metadata, support, merging, isStrict })
     const reading = isNeeded ? whole : unlessSilent(member, set, whole)
     const found = await (addsNothing(before, member) ? unlessLate(reading) : reading)
     if (found === AWAY) throw new RegistryError('unavailable', 'The upstream has not answered yet', { retryAfter: 2 })

@@ -13,6 +13,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { OtherListError } from '../upstream/other-list.js'
 import { WebPageError } from '../upstream/web-page.js'
 
 export interface RecordedSet extends UpstreamSet {
@@ -27,13 +28,15 @@ export interface UpstreamSetsParts {
   metadata: Pick<Metadata, 'version'>
   support: UpstreamIndexSupport
   merging: MergeSupport
+  /** A damaged list of packages is an outage, because later upstreams would get its names otherwise. Default: it is missing. */
+  isStrict?: boolean
 }
 
 /** undefined: the upstream has no such set. Throws if nothing is recorded and the upstream cannot be asked. */
 export async function readUpstreamSet(
   member: SingleRepository,
   set: string,
-  { metadata, support, merging }: UpstreamSetsParts,
+  { metadata, support, merging, isStrict = false }: UpstreamSetsParts,
 ): Promise<RecordedSet | undefined> {
   const { scope } = member.record
   const paths = support.documents(set)
@@ -71,10 +74,11 @@ export async function readUpstreamSet(
   // Some servers send a web page for every file that they lack. It is an outage only if they have the list in no other form either.
   const fetchList = (path: string) =>
     fetchForm(path).catch(async (error: unknown) => {
-      for (const other of error instanceof WebPageError ? otherForms(path, lists, merging) : [])
+      const isDamaged = isStrict && error instanceof OtherListError && isListOfFiles(support.offers, path)
+      for (const other of isDamaged || error instanceof WebPageError ? otherForms(path, lists, merging) : [])
         if (await fetchForm(other).catch(() => undefined))
           throw new RegistryError('missing', `The upstream of ${member.key} does not have ${path}`)
-      throw error
+      throw isDamaged ? unavailable(`does not have ${path} as its indexes say`) : error
     })
   const packageLists = shortestFirst(lists).filter((path) => isListOfFiles(support.offers, path))
   const hasDelivered = packageLists.some(isUsed)

@@ -7,6 +7,7 @@ import {
   type NamedList,
   type UpstreamIndexSupport,
 } from '../../../protocol/format/index-set.js'
+import { ignoreMissing } from '../../../protocol/kinds/checks.js'
 import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -25,6 +26,7 @@ import { whyUnsigned } from '../openpgp/verify.js'
 import { fileUrl } from './addresses.js'
 import { verifiedBody } from './checksums.js'
 import { readDocument } from './document.js'
+import { OtherListError } from './other-list.js'
 import type { ReplacedFiles } from './replaced-files.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
@@ -189,7 +191,7 @@ export class UpstreamIndexSets {
       const list = named.get(path)
       if (!list) continue
       const held = before.get(path)
-      const blob = held && isNamedList(list, held) ? held : await this.#list(set, path, list)
+      const blob = held && isNamedList(list, held) ? held : await this.#list(set, path, list).catch(ignoreMissing)
       if (!blob) return false
       files.push({ ...blob, path })
       const other = support.lastingPath?.(path, list.digest)
@@ -346,7 +348,7 @@ export class UpstreamIndexSets {
     return collect((await blobs.open(file, set.repository.scope)).read(), file.size).catch(() => undefined)
   }
 
-  /** undefined: the upstream does not have the list with this digest, or not any more. Throws if it sends a web page for a list of packages. */
+  /** undefined: the upstream does not have the list. Throws if it sends other bytes, or a web page for a list of packages. */
   async #list(
     { repository, support, name }: IndexSet,
     path: string,
@@ -355,6 +357,7 @@ export class UpstreamIndexSets {
     const { requests, blobs, maxFileBytes } = this.#parts
     const places = new Set([support.lastingPath?.(path, digest) ?? path, path])
     let page: RegistryError | undefined
+    let hasOtherBytes = false
     for (const place of places) {
       const url = fileUrl(requests.baseOf(repository), place)
       const reply = await requests.get(repository, { subject: name, url, headers: UNENCODED, isFile: true })
@@ -371,9 +374,11 @@ export class UpstreamIndexSets {
         return await blobs.write(body, { hashes, limit: maxFileBytes })
       } catch (error) {
         if (!(error instanceof RegistryError) || error.code !== 'upstream_mismatch') throw error
+        hasOtherBytes = true
       }
     }
     if (page && isListOfFiles(support.offers, path)) throw page
+    if (hasOtherBytes) throw new OtherListError(path)
     return undefined
   }
 

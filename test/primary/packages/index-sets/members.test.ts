@@ -333,6 +333,18 @@ for (const [name, format] of Object.entries(FORMATS))
           assert.equal(await namesIn('contrib/binary-amd64/Packages'), 'moss')
         })
 
+      it('leaves out later upstreams while one list of an earlier upstream has never arrived intact', async () => {
+        offerLists('vendor', { 'main/binary-amd64': 'reed', 'private/binary-amd64': 'moss' })
+        offerLists('open', { 'main/binary-amd64': 'moss fern' })
+        failing = { paths: /^\/vendor\/.*\/private\//, answer: bytes(Buffer.from('junk')) }
+        const [names, warning] = await listed()
+        assert.equal(names, 'leaf')
+        assert.match(`${warning}`, /lacks the packages of vendor, open,/)
+        failing = undefined
+        await untilDespiteErrors(async () => (await listed())[1] === null)
+        assert.deepEqual(await listed(), ['fern leaf reed', null])
+      })
+
       it('fetches a long list before its first reader only if an earlier upstream serves its architecture', async () => {
         offerLists('vendor', { 'private/binary-arm64': 'moss' })
         offerLists('open', { 'contrib/binary-arm64': 'moss fern', 'contrib/binary-s390x': 'reed' }, 1024 * 1024)
