@@ -409,6 +409,10 @@ describe('bills of materials', () => {
         [expected],
       )
     }
+    const withoutPom = await run('get', 'cache-maven', 'com.example:lib', '1.0')
+    assert.equal(withoutPom.code, 1)
+    assert.match(withoutPom.out, /Not all dependencies are known/)
+    assert.equal((await send('GET', '/repository/cache-maven/com/example/lib/1.0/lib-1.0.pom')).status, 200)
     assert.ok((await bill('cache-maven', 'com.example:lib', '1.0')).metadata.component.hashes)
   })
 
