@@ -61,7 +61,7 @@ function fieldsOf(text: string): Map<string, string> {
   return new Map(fields)
 }
 
-/** Of several alternatives, apt prefers the first, so the others are optional: `a (>= 1) | b, c:any [amd64]`. */
+/** apt prefers the first of several alternatives, so the others are optional: `a (>= 1) | b, c:any [amd64]`. */
 function relationsIn(value: string | undefined, kind: VersionDependencyKind): VersionDependency[] {
   return (value ?? '').split(',', KEPT_DEPENDENCIES).flatMap((choice) =>
     choice.split('|', MOST_ALTERNATIVES).flatMap((relation, at) => {

@@ -44,7 +44,7 @@ interface Described {
   hasModule: boolean
 }
 
-/** By digest, since the versions of a lock file share their parents and BOMs. The size is the number of entries. */
+/** The keys are digests, since the versions of a lock file share their parents and BOMs. The size is the number of entries. */
 const descriptions = new LRUCache<string, Described>({
   maxSize: 20_000,
   sizeCalculation: ({ model }) => 1 + model.properties.length + model.managed.length,

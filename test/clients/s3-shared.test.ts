@@ -69,7 +69,7 @@ describe('a bucket that a restored primary shares with its original', { ...s3Mis
     await rm(dir, { recursive: true, force: true })
   })
 
-  it('is refused for a trial copy, which needs an empty prefix', async () => {
+  it('a trial copy is refused unless its prefix is empty', async () => {
     const refused = await run('trial', ['backup', 'restore', 'backups', '--trial'])
     assert.match(refused.err, /A trial copy cannot share/)
     assert.equal(refused.code, 5)

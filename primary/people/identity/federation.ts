@@ -25,7 +25,7 @@ export interface FederationOptions {
   admission: (provider: string) => Admission
   /** Finds the account that a SCIM provider has created for a user who logs in through another provider. */
   provisioned?: (identity: ExternalIdentity) => Promise<string | undefined>
-  /** Is told of an account that has lost rights or sessions because its groups cannot be known. `code`: that of the refusal. */
+  /** Called for an account that has lost rights or sessions because its groups cannot be known. `code` is the refusal's. */
   onUnknownGroups?: (provider: string, user: UserRecord, code: string) => Promise<void>
   nowMs?: () => number
 }

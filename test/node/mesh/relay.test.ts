@@ -47,7 +47,7 @@ test('two nodes that cannot dial each other connect through a third one, and ser
     }
   }))
 
-test('what a relay passes on waits for its bandwidth limits, in both directions', () =>
+test('a relay keeps to its bandwidth limits in both directions', () =>
   withRig(async (rig) => {
     const counted = new Map<string, number>()
     let permission = Promise.resolve()
