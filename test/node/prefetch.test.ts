@@ -126,7 +126,7 @@ describe('several sync policies', () => {
     const { fleet, prefetch, pinned } = await pinning(t)
     await prefetch.learn([policy('all', true, 'a')], undefined)
     await fleet.repository('inner', 'generic', { type: 'virtual', members: ['lib', 'other', 'lib-old'] })
-    await until(() => pinned().includes('lib-old/a'))
+    await until(async () => pinned().includes('lib-old/a'))
   })
 })
 
