@@ -12,6 +12,7 @@ import type { Digest } from '../../protocol/records/files.js'
 import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import { encodeAsk, type LeaseEntry, signEntry } from '../../protocol/wire/lease.js'
 import { repositoryRecord } from '../contracts/metadata.js'
+import { until } from '../support/fleet.js'
 import { chunk, LeasePeer, publishing } from '../support/lease-peer.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { connectAll, newRig, type Rig } from './mesh/rig.js'
@@ -35,19 +36,23 @@ describe('copies of what a node takes under its lease', () => {
     await ledger.commit({ scope: FLEET, by: 'root', steps: [{ kind: 'repository', key: 'files', record }] })
     const dir = await mkdtemp(join(folder, 'world-'))
     const peers: LeasePeer[] = []
-    for (const name of names)
-      peers.push(await LeasePeer.open(name, await rig.join(name, claims[name]), dir, { ledger, nowMs: () => at.ms }))
+    // Without the name of their site, nodes go by round trips, which are long on a busy machine.
+    for (const name of names) {
+      const mesh = await rig.join(name, claims[name], { site: 'harbour' })
+      peers.push(await LeasePeer.open(name, mesh, dir, { ledger, nowMs: () => at.ms }))
+    }
     await connectAll(rig.meshes)
+    await until(async () => rig.meshes.every((mesh) => mesh.members().every(({ peer }) => mesh.siteOf(peer))))
     const lease = async (node: string, prefix: string, more: Partial<LeaseRecord> = {}) => {
-      const until = new Date(START + 30 * DAY).toISOString()
+      const end = new Date(START + 30 * DAY).toISOString()
       const made: LeaseRecord = {
         id: `lease-${node}`,
         node,
         scope: record.scope,
         prefixes: [prefix],
         createdAt: new Date(START).toISOString(),
-        until,
-        promised: until,
+        until: end,
+        promised: end,
         ...more,
       }
       const step = { kind: 'access', subject: 'lease', id: made.id, record: made } as const
