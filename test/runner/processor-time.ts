@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 const TICKS_PER_SECOND = 100
 
 /**
- * Processor time in seconds of this process and of all its descendants that have ended. Unlike the time on the clock it does not depend on
- * what else the machine does.
+ * Processor time in seconds of this process and of all its descendants that have ended. It leaves out the time spent waiting for a core,
+ * but a busy machine can still nearly double it, so compare only runs on an idle one.
  */
 export function processorSeconds(): number {
   // The second field is a name in parentheses, which may contain anything.
