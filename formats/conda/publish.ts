@@ -21,7 +21,7 @@ const FILE_LIMIT = 1024 ** 4
 
 export async function publish(call: UploadCall): Promise<Reply> {
   const { params, repository, request } = call
-  const target = call.target()
+  call.target()
   const named = parseFileName(params.file)
   if (!named || named.name !== (params.name ?? named.name))
     throw new RegistryError('invalid', 'Send a package as SUBDIR/NAME-VERSION-BUILD.conda or .tar.bz2')
@@ -31,8 +31,8 @@ export async function publish(call: UploadCall): Promise<Reply> {
   const { index, about } = await readPackage(named.file, bytes, request.signal)
   const subdir = checkedSubdir(call, named, index)
   const file = { path: recordedPath(named, subdir), ...stored }
-  const isNew = await addToVersion(call, { package: name, version }, file, (known) =>
-    entryWith({ index: { ...index, subdir }, about }, file, known, target.now()),
+  const isNew = await addToVersion(call, { package: name, version }, file, (known, now) =>
+    entryWith({ index: { ...index, subdir }, about }, file, known, now),
   )
   return json({ name, version, path: file.path, size: file.size, sha256: file.digest }, isNew ? 201 : 200, {
     'cache-control': 'no-store',

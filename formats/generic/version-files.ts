@@ -18,14 +18,14 @@ import { refuseOtherBytes } from './record.js'
 const ENTRY_BYTES = 2 * 1024 * 1024
 
 /** Makes the entry that the version has after the change. It runs again if another writer was faster, and may throw a refusal. */
-type NextEntry<Before> = (before: Before) => string | Promise<string>
+type NextEntry<Given extends unknown[]> = (...given: Given) => string | Promise<string>
 
 /** Returns false if the same bytes were there already. Throws `conflict` for others, unless the repository lets files be replaced. */
 export async function addToVersion(
   call: RouteCall<unknown>,
   { package: name, version }: VersionKey,
   file: RecordedFile,
-  nextEntry: NextEntry<VersionRecord | undefined>,
+  nextEntry: NextEntry<[before: VersionRecord | undefined, now: string]>,
 ): Promise<boolean> {
   const target = call.target()
   const key = { package: name, version }
@@ -34,11 +34,12 @@ export async function addToVersion(
     if (present?.digest === file.digest) return undefined
     if (present && !target.record.redeploy) throw refuseOtherBytes(present)
     const known = await call.repository.version(name, version)
-    const meta = await nextEntry(known)
+    // The first file and its version get the same date, so an import that reads only the index keeps both.
+    const now = target.now()
+    const meta = await nextEntry(known, now)
     if (meta.length > ENTRY_BYTES)
       throw pastLimit(`The description of the files of ${name} ${version}`, ENTRY_BYTES, 'bytes')
-    if (!known)
-      return { steps: [{ kind: 'publish', manifest: { ...key, files: [file], meta, publishedAt: target.now() } }] }
+    if (!known) return { steps: [{ kind: 'publish', manifest: { ...key, files: [file], meta, publishedAt: now } }] }
     return {
       steps: [
         { kind: 'add', ...key, files: [file] },
@@ -54,7 +55,7 @@ export async function removeFromVersion(
   call: RouteCall<unknown>,
   name: string,
   path: string,
-  nextEntry: NextEntry<VersionRecord>,
+  nextEntry: NextEntry<[before: VersionRecord]>,
 ): Promise<void> {
   const { repository } = call
   call.target()

@@ -20,7 +20,7 @@ export interface Publication {
   distribution: PythonDistribution
   /** The distribution first, then the files that belong to it. */
   files: RecordedFile[]
-  note: FileNote
+  note: Omit<FileNote, 'uploaded'>
   about: VersionFacts
 }
 
@@ -69,7 +69,8 @@ function stepsFor(
 ): Step[] {
   const { name, version, file } = distribution
   const before = known ? readEntry(known.meta) : { files: {} }
-  const meta = writeEntry({ ...before, files: { ...before.files, [file]: note }, ...encodeFacts(about) })
+  const notes = { ...before.files, [file]: { uploaded: now, ...note } }
+  const meta = writeEntry({ ...before, files: notes, ...encodeFacts(about) })
   if (!known) {
     const manifest = { package: name, version, files, meta, publishedAt: now }
     return [{ kind: 'publish', manifest }]

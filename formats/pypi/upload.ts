@@ -54,7 +54,6 @@ export async function upload(call: RouteCall<unknown>): Promise<Reply> {
     distribution: file.distribution,
     files: await withCompanionFiles(call, target, file, single(fields, 'attestations')),
     note: {
-      uploaded: target.now(),
       ...(needs === undefined ? {} : { requiresPython: needs }),
       ...(blake2 === undefined ? {} : { blake2 }),
     },

@@ -355,6 +355,15 @@ it('an outline does not show later publishes, which would be cached under its st
   assert.deepEqual([(await outlines.current()).claims('moss'), earlier.claims('moss')], [true, false])
 })
 
+it('a conda version has the date that the index gives its first build', async (t) => {
+  const { fleet, publish, tables } = await openChannels(t)
+  await publish(moss)
+  const { state } = fleet.ledger
+  const version = await state.version(state.repository('own')?.scope ?? '', 'moss', String(moss.record.version))
+  const listed = (await tables('own'))['packages.conda'][moss.file]
+  assert.equal(listed?.indexed_timestamp, Date.parse(version?.publishedAt ?? ''))
+})
+
 it('a conda package is refused if clients could not read its record', async (t) => {
   const { publish } = await openChannels(t)
   await assert.rejects(publish(condaOf({ name: 'moss', index: { license: '\ud800' } })), /not valid Unicode/)

@@ -62,6 +62,17 @@ it('another spelling of a Python version is refused if the version is published,
   assert.equal((await upload(wheel({ name: 'a', version: '2.0.1' }), {}, bob)).status, 201)
 })
 
+it('a Python version has the upload time of its first file, and a later file has a later one', async () => {
+  for (const one of [wheel(a1), sdist(a1)]) assert.equal((await upload(one)).status, 201)
+  const page = await ann(`${BASE}/simple/a/`, { headers: { accept: 'application/vnd.pypi.simple.v1+json' } })
+  const { files } = (await page.json()) as { files: { 'upload-time': string }[] }
+  const [first = '', second = ''] = files.map((file) => file['upload-time'])
+  const { state } = fleet.ledger
+  const version = await state.version(state.repository('hosted')?.scope ?? '', 'a', '1.0')
+  assert.equal(first, version?.publishedAt)
+  assert.ok(second > first)
+})
+
 describe('uploading Python packages: invalid requests', () => {
   const wheelOf = (contents: { name: string; content: string }[]): Upload => ({ ...wheel(a1), bytes: zip(contents) })
   const sourceOf = (contents: { name: string; content: string }[]): Upload => ({ ...sdist(a1), bytes: tgz(contents) })
