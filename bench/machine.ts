@@ -33,8 +33,8 @@ export function summary({ cores, cpu, memoryGiB, kernel, node, nginx, wrk }: Mac
 }
 
 /** The commit that is checked out. Changes to the published results do not count as changes. */
-export function commit(): string {
-  const git = (...args: string[]) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8' }).stdout?.trim() ?? ''
+export function commit(checkout = ROOT): string {
+  const git = (...args: string[]) => spawnSync('git', args, { cwd: checkout, encoding: 'utf8' }).stdout?.trim() ?? ''
   const head = git('rev-parse', '--short=8', 'HEAD')
   if (head === '') return 'no commit'
   return `commit ${head}${git('status', '--porcelain', '--', '.', ':!bench/results.txt') === '' ? '' : ' with changes'}`

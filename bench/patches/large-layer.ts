@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { tarHeader } from '../load/tar.js'
-import { filledOnce } from './inputs.js'
+import { filledOnce } from '../rig/inputs.js'
 
 const FILE_BYTES = 1_048_576
 const CHANGED_EVERY = 50

@@ -5,8 +5,8 @@
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { runs } from '../projects/project.js'
+import { emptied, filledOnce } from '../rig/inputs.js'
 import { GZIP_SOURCE, serverSource } from './go-sources.js'
-import { emptied, filledOnce } from './inputs.js'
 import { DJANGO, NUMPY, ONLY_WHEELS, packageFile } from './series.js'
 
 /** Every third night, one of the dependencies is updated. They take turns. */

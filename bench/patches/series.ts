@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { runs } from '../projects/project.js'
-import { filledOnce } from './inputs.js'
+import { filledOnce } from '../rig/inputs.js'
 
 export interface PackageSeries {
   format: 'npm' | 'pypi' | 'maven'

@@ -1,10 +1,10 @@
 /** What every measurement of patches starts with: a new primary without nodes, a tag for images, and the folder of inputs. */
 import { built } from '../../test/clients/client.js'
 import type { Context, Row } from '../bench.js'
+import { inputsFolder } from '../rig/inputs.js'
 import { Rig } from '../rig/rig.js'
 import { type CraneTag, craneTag } from './crane.js'
 import { type FarOffices, farOffices } from './far-offices.js'
-import { inputsFolder } from './inputs.js'
 
 export interface PatchSetup extends Context {
   offices: FarOffices

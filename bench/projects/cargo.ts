@@ -4,12 +4,13 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { type LockedProject, type Project, reason, runs } from './project.js'
 
-const MANIFEST = `[package]
+const PACKAGE = `[package]
 name = "tree"
 version = "1.0.0"
 edition = "2021"
 [dependencies]
-actix-web = "4"
+`
+const MANIFEST = `${PACKAGE}actix-web = "4"
 clap = { version = "4", features = ["derive"] }
 reqwest = "0.12"
 sqlx = { version = "0.8", features = ["postgres", "runtime-tokio"] }
@@ -40,9 +41,17 @@ async function lock(folder: string): Promise<LockedProject | { missing: string }
   }
 }
 
-async function writeProject(folder: string): Promise<void> {
+/** The index that Cargo is configured to use, which it reveals only by using it. */
+export async function configuredIndex(folder: string): Promise<string> {
+  await writeProject(folder, `${PACKAGE}itoa = "1"\n`)
+  const home = await newHome(folder)
+  await runs('cargo', ['generate-lockfile'], { cwd: folder, env: environment(home) })
+  return indexUsed(home)
+}
+
+async function writeProject(folder: string, manifest = MANIFEST): Promise<void> {
   await mkdir(join(folder, 'src'), { recursive: true })
-  await writeFile(join(folder, 'Cargo.toml'), MANIFEST)
+  await writeFile(join(folder, 'Cargo.toml'), manifest)
   await writeFile(join(folder, 'src', 'main.rs'), 'fn main() {}\n')
 }
 

@@ -38,7 +38,7 @@ async function lock(folder: string): Promise<LockedProject | { missing: string }
 }
 
 /** The index that pip is configured to use, or its default. */
-async function indexUrl(cwd: string): Promise<string> {
+export async function indexUrl(cwd: string): Promise<string> {
   const asked = await runs('pip', ['config', 'get', 'global.index-url'], { cwd }).catch(() => '')
   return (process.env.PIP_INDEX_URL ?? asked.trim()) || (await runs('python3', ['-c', DEFAULT_INDEX], { cwd })).trim()
 }

@@ -3,6 +3,7 @@
  * that it started.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { passOnPriority } from './proc.js'
 import type { Rig } from './rig.js'
 
 export interface RigProcess {
@@ -47,6 +48,7 @@ export async function start(
     killGroup(pid)
   }
   rig.onClose(() => stop())
+  await passOnPriority(pid)
   return { pid, ended, lastWords: words, stop }
 }
 

@@ -1,9 +1,11 @@
-"""`delay.py ONE OTHER MILLISECONDS` creates two TUN devices, and passes each packet from one to the other after that time.
+"""`delay.py ONE OTHER MILLISECONDS LOSS` creates two TUN devices, and passes each packet from one to the other after that time.
 
+LOSS is the share of packets that it drops at random, from 0 to 1.
 It does the work of netem, which not every kernel has. It is written in Python because Node cannot call ioctl.
 """
 import fcntl
 import os
+import random
 import select
 import struct
 import sys
@@ -20,14 +22,16 @@ def create(name: str) -> int:
     return device
 
 
-def relay(one: int, other: int, seconds: float) -> None:
+def relay(one: int, other: int, seconds: float, loss: float) -> None:
     queue: deque[tuple[float, int, bytes]] = deque()
     while True:
         timeout = max(0, queue[0][0] - time.monotonic()) if queue else None
         for source in select.select([one, other], [], [], timeout)[0]:
             with suppress(BlockingIOError):
                 while True:
-                    queue.append((time.monotonic() + seconds, other if source == one else one, os.read(source, 2048)))
+                    packet = os.read(source, 2048)
+                    if random.random() >= loss:
+                        queue.append((time.monotonic() + seconds, other if source == one else one, packet))
         while queue and queue[0][0] <= time.monotonic():
             _, target, packet = queue.popleft()
             # A device that is not up yet refuses the packet.
@@ -37,4 +41,4 @@ def relay(one: int, other: int, seconds: float) -> None:
         time.sleep(0.001)
 
 
-relay(create(sys.argv[1]), create(sys.argv[2]), float(sys.argv[3]) / 1000)
+relay(create(sys.argv[1]), create(sys.argv[2]), float(sys.argv[3]) / 1000, float(sys.argv[4]))

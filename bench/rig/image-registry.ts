@@ -24,7 +24,11 @@ const PUSHED = 'Wed, 01 Jan 2020 00:00:00 GMT'
 
 /** An image with layers of these sizes. `blobs`: its configuration and its layers. */
 export function randomImage(layerBytes: readonly number[]): { manifest: Buffer; blobs: Buffer[] } {
-  const layers = layerBytes.map((size, i) => tgz([{ path: `layer-${i}`, content: randomBytes(size) }], 0))
+  return imageOf(layerBytes.map((size, i) => tgz([{ path: `layer-${i}`, content: randomBytes(size) }], 0)))
+}
+
+/** Takes layers that are compressed with gzip. */
+export function imageOf(layers: readonly Buffer[]): { manifest: Buffer; blobs: Buffer[] } {
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch
   const rootfs = { type: 'layers', diff_ids: layers.map((layer) => digestOf(gunzipSync(layer))) }
   const config = Buffer.from(JSON.stringify({ architecture, os: 'linux', rootfs }))

@@ -43,6 +43,7 @@ export interface HostPlan {
 }
 
 const run = promisify(execFile)
+const NAMES_TRIED = 10
 
 /** Hosts on one switch. Returns the reason as `missing` if namespaces are not available. */
 export function network(
@@ -63,10 +64,8 @@ export async function withSpaces<T>(
   build: (spaces: Spaces) => Promise<T>,
 ): Promise<T | { missing: string }> {
   if (process.getuid?.() !== 0) return { missing: 'network namespaces need root' }
-  const number = randomInt(1, 200)
-  const space = `cairn-${number}`
   try {
-    await newSpace(rig, space)
+    const { space, number } = await unusedSpace(rig)
     await newBridge(space, 'side')
     // This process is on the unshaped network as well.
     const own = `cs${number}`
@@ -77,6 +76,20 @@ export async function withSpaces<T>(
     return await build({ rig, space, number })
   } catch (error) {
     return { missing: `network namespaces cannot be made here (${(error as Error).message.split('\n')[0]})` }
+  }
+}
+
+/** Creating a namespace fails if another bench has one of that name. */
+async function unusedSpace(rig: Pick<Rig, 'onClose'>): Promise<Omit<Spaces, 'rig'>> {
+  for (let attempt = 1; ; attempt++) {
+    const number = randomInt(1, 200)
+    const space = `cairn-${number}`
+    try {
+      await newSpace(rig, space)
+      return { space, number }
+    } catch (error) {
+      if (attempt === NAMES_TRIED) throw error
+    }
   }
 }
 

@@ -22,6 +22,8 @@ export interface OfficeOptions {
   /** The site and region of each node. */
   locations?: readonly NodeLocation[]
   env?: NodeJS.ProcessEnv
+  /** The path of the program `cairn`. Default: that of this checkout. */
+  program?: string
 }
 
 export interface OfficeProcess {
@@ -57,7 +59,7 @@ const READY_MS = 120_000
 
 export async function office(
   rig: Rig,
-  { nodes, hosts = [], locations = [], env = {} }: OfficeOptions,
+  { nodes, hosts = [], locations = [], env = {}, program = PROGRAM }: OfficeOptions,
 ): Promise<Office> {
   const dir = join(await rig.directory(), 'data')
   rig.onClose(() => killFamily(dir))
@@ -67,7 +69,7 @@ export async function office(
   const run = async (name: string, port: number, host: NetworkHost | undefined, args: readonly string[]) => {
     const data = join(dir, name)
     const own = ['--data', data, '--port', String(port), '--host', host ? '0.0.0.0' : '127.0.0.1']
-    const [command = '', ...rest] = [...(host?.prefix ?? []), process.execPath, PROGRAM, ...args, ...own]
+    const [command = '', ...rest] = [...(host?.prefix ?? []), process.execPath, program, ...args, ...own]
     const child = await start(rig, command, rest, { env: environment })
     const url = `http://${host?.side ?? '127.0.0.1'}:${port}`
     await untilReady(child, [`${url}/ready`], READY_MS, hosts.length > 0 ? 200 : undefined)

@@ -85,6 +85,11 @@ export async function withPriority<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
+/** Lets a process in a new session keep the priority with which the bench was started. */
+export async function passOnPriority(pid: number): Promise<void> {
+  if (getPriority() !== 0) await writeFile(`/proc/${pid}/autogroup`, String(getPriority())).catch(() => undefined)
+}
+
 /** Where Linux groups processes by session, only the group's priority counts. */
 async function setNice(pid: number, nice: number): Promise<void> {
   await writeFile(`/proc/${pid}/autogroup`, String(nice)).catch(() => undefined)

@@ -1,6 +1,6 @@
 /**
- * Verdaccio from npm, installed once into .build/rivals. It stores packages on disk, has no upstreams and no web interface, logs only fatal
- * errors, and lets anyone publish, so that it has no credentials to check.
+ * Verdaccio from npm, installed once into .build/rivals. It stores packages on disk, has no web interface, logs only fatal errors, and lets
+ * anyone publish, so that it has no credentials to check.
  */
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -8,6 +8,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { packageRoot } from '../../deploy/root.js'
 import type { RigProcess } from './child.js'
+import type { NetworkHost } from './network.js'
 import { freePort } from './ports.js'
 import type { Rig } from './rig.js'
 import { serve } from './served.js'
@@ -18,12 +19,22 @@ export interface Verdaccio {
   process: RigProcess
 }
 
+/** Makes Verdaccio a cache of an upstream, on a simulated host. */
+export interface VerdaccioCache {
+  host: NetworkHost
+  upstream: string
+  /** The PEM file of the upstream's certificate authority. */
+  authority: string
+  ttlSeconds: number
+}
+
 const INSTALL_MS = 180_000
 
 /** `missing` gives the reason if Verdaccio is not available. */
 export async function startVerdaccio(
   rig: Rig,
   say: (sentence: string) => void,
+  cache?: VerdaccioCache,
 ): Promise<Verdaccio | { missing: string }> {
   const version = newestFor(Number(process.versions.node.split('.')[0]))
   const home = join(packageRoot(), '.build', 'rivals', `verdaccio-${version}`)
@@ -37,14 +48,16 @@ export async function startVerdaccio(
   }
   const dir = await rig.directory()
   const config = join(dir, 'config.yaml')
-  await writeFile(config, configuration(dir))
+  await writeFile(config, configuration(dir, cache))
   const port = await freePort()
-  const url = `http://127.0.0.1:${port}`
-  const args = [program, '--config', config, '--listen', `127.0.0.1:${port}`]
+  const url = `http://${cache?.host.side ?? '127.0.0.1'}:${port}`
+  const own = [process.execPath, program, '--config', config, '--listen', new URL(url).host]
+  const [command = '', ...args] = [...(cache?.host.prefix ?? []), ...own]
+  const env = cache ? { PATH: process.env.PATH, NODE_EXTRA_CA_CERTS: cache.authority } : process.env
   return {
     url,
     version,
-    process: await serve(rig, { command: process.execPath, args, ready: `${url}/-/ping`, deadlineMs: 30_000 }),
+    process: await serve(rig, { command, args, env, ready: `${url}/-/ping`, deadlineMs: 30_000 }),
   }
 }
 
@@ -73,13 +86,14 @@ async function install(home: string, version: string): Promise<string | undefine
   return code === 0 ? undefined : (words.trim().split('\n')[0] ?? '') || String(code)
 }
 
-function configuration(dir: string): string {
+function configuration(dir: string, cache: VerdaccioCache | undefined): string {
+  const uplinks = cache ? { upstream: { url: cache.upstream, maxage: `${cache.ttlSeconds}s` } } : {}
   return `storage: ${dir}/storage
 auth:
   htpasswd: { file: ${dir}/htpasswd }
-uplinks: {}
+uplinks: ${JSON.stringify(uplinks)}
 packages:
-  '**': { access: $all, publish: $all, unpublish: $all }
+  '**': { access: $all, publish: $all, unpublish: $all${cache ? ', proxy: upstream' : ''} }
 max_body_size: 1000mb
 publish: { allow_offline: true }
 server: { keepAliveTimeout: 60 }

@@ -1,8 +1,8 @@
-/** The folder with what the benches of patches download and build. CAIRN_BENCH_INPUTS names one that is kept for the next run. */
+/** The folder with what benches download and build. CAIRN_BENCH_INPUTS names one that is kept for the next run. */
 import { existsSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import type { Rig } from '../rig/rig.js'
+import type { Rig } from './rig.js'
 
 export async function inputsFolder(rig: Rig): Promise<string> {
   return resolve(process.env.CAIRN_BENCH_INPUTS || (await rig.directory()))
