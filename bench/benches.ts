@@ -22,6 +22,7 @@ import { rss } from './rows/memory.js'
 import { meshSwarm } from './rows/mesh-swarm.js'
 import { mirror } from './rows/mirror.js'
 import { model, modelFanout } from './rows/model.js'
+import { farOffice } from './rows/office.js'
 import { offline } from './rows/offline.js'
 import { packument } from './rows/packument.js'
 import { patchBytes, patchMemory, patchTimes } from './rows/patches.js'
@@ -60,6 +61,7 @@ export const benches: readonly Bench[] = [
   modelFanout,
   startAndIdle,
   upstreams,
+  farOffice,
   installs,
   indexSets,
   indexSetMemory,
