@@ -2,6 +2,7 @@
  * Repositories for apk and apko. Packages lie at {folder}/{architecture}/{name}-{version}.apk, where the folder is usually a branch with a
  * section, such as v3.22/main. The primary writes a signed APKINDEX.tar.gz beside them. The ADB files of apk 3 are left out.
  */
+
 import { read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
 import { advisories, purl } from './alpine/advisories.js'
@@ -20,6 +21,7 @@ import { upstream } from './alpine/upstream.js'
 import { admits, compareVersions } from './alpine/version.js'
 import { mergedByFile } from './generic/version-files.js'
 import { filesBeside } from './text/beside.js'
+import { suitsByPath } from './text/platform.js'
 
 const INDEX = /APKINDEX(?:\.tar)?\.gz/
 
@@ -52,6 +54,7 @@ export const alpine: Format = {
     licence: (meta) => firstFields(meta).L || undefined,
   },
   facts,
+  suits: suitsByPath(/(?:^|\/)(\w{1,32})\/[^/]{1,255}\.apk$/),
   dependencies: async () => (await import('./alpine/needs.js')).readDependencies,
   places,
   merging: mergedByFile('stanzas'),

@@ -2,6 +2,7 @@
  * Channels for conda, mamba and pixi. A repository is one channel, and a version has a file for each build and platform ("subdir"). Every
  * machine renders the indexes itself, from the outline of the repository, so they follow each publish at once and obey all rules and rights.
  */
+
 import { sendWhole } from '../protocol/format/bare-file.js'
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
@@ -15,6 +16,7 @@ import { upstream } from './conda/upstream.js'
 import { admitsVersion, compareVersions } from './conda/version.js'
 import { redirectIfLate } from './conda/waiting.js'
 import { mergedByFile } from './generic/version-files.js'
+import { suitsByPath } from './text/platform.js'
 
 const INDEX = {
   lists: true,
@@ -62,6 +64,7 @@ export const conda: Format = {
     repackaging,
   },
   facts,
+  suits: suitsByPath(/\/([a-z]{1,16}-\w{1,16})\/[^/]{1,255}$/),
   places,
   merging: mergedByFile(),
   upstream,

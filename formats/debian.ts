@@ -23,6 +23,7 @@ import { packageBeside, upstream } from './debian/upstream.js'
 import { compareVersions } from './debian/version.js'
 import { listing } from './generic/listing.js'
 import { mergedByFile } from './generic/version-files.js'
+import { suitsByPath } from './text/platform.js'
 
 const INDEX = /(?:dists|by-hash)\/.+|(?:In)?Release|Release\.gpg|(?:Packages|Sources)(?:\.[a-z0-9]+)?|key\.(?:asc|gpg)/
 
@@ -68,6 +69,7 @@ export const debian: Format = {
   indexSets,
   grammar: { name: canonicalName, path: packagePath, compare: compareVersions, mentioned: packageBeside },
   facts,
+  suits: suitsByPath(/_([a-z0-9-]{1,32})\.[du]?deb$/),
   dependencies: async () => (await import('./debian/needs.js')).readDependencies,
   places,
   merging: mergedByFile('artifacts'),

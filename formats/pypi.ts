@@ -29,6 +29,7 @@ import { upstream } from './pypi/upstream.js'
 import { compareTexts } from './pypi/version.js'
 import { unyank, yank } from './pypi/yank.js'
 import { storedLicence } from './text/facts.js'
+import { suitsByPath } from './text/platform.js'
 
 /** Access is always checked for the project, wherever its name is in the path, because its files are below that name. */
 const OF_PROJECT = { subject: ({ name = '' }: Record<string, string>) => normalName(name) }
@@ -84,6 +85,7 @@ export const pypi: Format = {
     roleOf: (path) => (/\.(?:metadata|provenance)$/.test(path) ? 'description' : undefined),
   },
   facts,
+  suits: suitsByPath(/-([\w.]{1,200})\.whl(?:\.metadata)?$/),
   dependencies: async () => (await import('./pypi/needs.js')).readDependencies,
   places,
   merging: mergedByFile('files'),

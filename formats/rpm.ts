@@ -21,6 +21,7 @@ import { get, getIndex, remove } from './rpm/serve.js'
 import { upstream } from './rpm/upstream.js'
 import { compareVersions } from './rpm/version.js'
 import { filesBeside } from './text/beside.js'
+import { suitsByPath } from './text/platform.js'
 
 /** A package can have any path, which need not tell its name. */
 const OF_FILE = { package: ({ path = '' }: Record<string, string>) => parseFileName(path)?.name }
@@ -59,6 +60,7 @@ export const rpm: Format = {
   signatures: async () => (await import('./rpm/signatures.js')).signatures,
   clients,
   facts,
+  suits: suitsByPath(/\.(\w{1,32})\.rpm$/),
   dependencies: async () => (await import('./rpm/needs.js')).readDependencies,
   installed,
   purl,

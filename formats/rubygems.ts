@@ -24,6 +24,7 @@ import { upstream } from './rubygems/upstream.js'
 import { compareVersions } from './rubygems/version.js'
 import { gemIn, readVersions } from './rubygems/versions-json.js'
 import { yank } from './rubygems/yank.js'
+import { suitsByPath } from './text/platform.js'
 
 /** Access is always checked for the gem's name, wherever it is in the path. */
 /** A gem may be called `versions`, like the list of all gems, which needs more rights. */
@@ -84,6 +85,7 @@ export const rubygems: Format = {
     licence: (meta) => readEntry(meta).licenses?.join(' OR '),
   },
   facts,
+  suits: suitsByPath(/-\d[\w.]{0,64}-([a-z][\w-]{0,64})\.gem$/),
   installed,
   advisories: { ecosystems: ['RubyGems'] },
   purl: {

@@ -3,6 +3,7 @@
  * registry below /v1/providers/, and the provider network mirror below /providers/. Neither client can publish, so archives are sent by PUT
  * to their paths. Clients send their token only for JSON documents, so these name all other files by signed addresses.
  */
+
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
 import { json } from '../protocol/http/reply.js'
@@ -24,6 +25,7 @@ import { fileAt, MODULE, PROVIDER, uploadedPath } from './terraform/name.js'
 import { KEY_TYPE, merging, putArchive, removeArchive } from './terraform/publish.js'
 import { readModuleVersions, readProvider, readProviderVersions, readSums, sendArchive } from './terraform/registry.js'
 import { upstream } from './terraform/upstream.js'
+import { suitsByPath } from './text/platform.js'
 import { compareSemver } from './text/semver.js'
 
 const subject: RouteOptions['subject'] = ({ module = '', name = module }) => name.toLowerCase()
@@ -70,6 +72,7 @@ export const terraform: Format = {
     roleOf: (path) => (path.endsWith('.json') ? 'pointer' : undefined),
   },
   facts,
+  suits: suitsByPath(/\/terraform-provider-[^/]{1,255}_([a-z]{1,16}_[a-z0-9]{1,16})\.zip$/),
   dependencies: async () => unreadDependencies,
   lock,
 

@@ -41,6 +41,7 @@ import { openCaches } from '../protocol/serving/caches.js'
 import { Registry } from '../protocol/serving/registry.js'
 import type { NodeSettings, RunningPart } from '../protocol/settings.js'
 import type { Keyring } from '../protocol/trust/certificate.js'
+import { shortageSentence } from '../protocol/wire/sync-policy.js'
 import { openAdvisories } from './advisories.js'
 import { NodeBlobs } from './cache/blobs.js'
 import { Prefetch } from './cache/prefetch.js'
@@ -419,7 +420,9 @@ async function compose(
     passes: (scope, digest) => registry.passes(scope, digest),
     pins: cache,
     onLastPin: (pinned) => log.warn({ pinned }, 'sync policies pin too many files; further files can be evicted'),
-    fits: (size) => cache.fits(size),
+    formats,
+    room: cache,
+    onShortage: (shortage) => log.warn(shortage, shortageSentence(shortage)),
     isPostponed: () => replica.isBorrowing,
     now: () => new Date(),
     onError: (error) => log.warn(errorFields(error), 'a blob could not be fetched ahead; it is tried again'),
@@ -452,6 +455,7 @@ async function compose(
     mesh,
     pending,
     publishes,
+    prefetch,
     engine,
     gaps,
     guard,

@@ -21,6 +21,7 @@ import type { IndexSetSupport, SigningKeyType } from './format/index-set.js'
 import type { InstalledArchive, InstalledFile, InstalledProgram } from './format/installed.js'
 import type { Inventory } from './format/inventory.js'
 import type { ExportLayout } from './format/layout.js'
+import type { WantedPlatform } from './format/platform.js'
 import type { PromotionSupport } from './format/promotion.js'
 import type { ProvenanceSupport } from './format/provenance.js'
 import type { PackageUrlRules } from './format/purl.js'
@@ -171,6 +172,8 @@ export interface Format {
    * place. A pure function that never throws. Default: the platforms in its facts.
    */
   places?(version: Manifest): readonly string[]
+  /** False for a file that is only for other platforms. Sync policies leave it out. Default: every file suits every platform. */
+  suits?(path: string, platform: WantedPlatform): boolean
   /** For ecosystems in which one version withdraws others: tells which of a package's versions are withdrawn in that way. Default: none. */
   retractions?(versions: readonly Manifest[]): (version: string) => boolean
   /** What goes with a version to another repository. Default: its own record. */

@@ -78,6 +78,7 @@ const FIELDS = {
   restoredWith: callable.optional(),
   retainable: callable.optional(),
   places: callable.optional(),
+  suits: callable.optional(),
   dependencies: callable.optional(),
   retractions: callable.optional(),
   promotion: having({ relations: callable, notes: callable, check: callable }).partial().optional(),

@@ -1,6 +1,8 @@
 /** What an image consists of, and which manifests only describe another one, so that rules can judge an image as a whole. */
+
 import type { Composition, VersionLinks } from '../../protocol/format/composition.js'
 import type { Manifest } from '../../protocol/records/packages.js'
+import { suitsPlatform } from '../text/platform.js'
 import { withoutAnnotations } from './annotations.js'
 import { type OciEntry, readEntry } from './entry.js'
 import { IMAGE_CONFIG, INDEXES } from './manifest.js'
@@ -10,14 +12,14 @@ import { listedSubject } from './upstream.js'
 const FILE_SYSTEM = /^application\/vnd\.(?:oci\.image|docker)\./
 const NO_LINKS: VersionLinks = { contains: [], uses: [], subject: undefined, isUsable: true }
 
-export const composition: Composition = { linksOf, subjectOf }
+export const composition: Composition = { linksOf, subjectOf, suits: suitsPlatform }
 
 function linksOf({ version, meta }: Manifest): VersionLinks {
   const entry = entryIn(meta)
   if (!entry) return NO_LINKS
-  const { mediaType, references, subject = listedSubject(version) } = entry
+  const { mediaType, references, about, platformOf, subject = listedSubject(version) } = entry
   const [contains, uses] = INDEXES.includes(mediaType) ? [references, []] : [[], references]
-  return { contains, uses, subject, isUsable: canRun(entry) }
+  return { contains, uses, subject, isUsable: canRun(entry), platforms: about?.platforms, platformOf }
 }
 
 function entryIn(meta: string): OciEntry | undefined {

@@ -20,6 +20,8 @@ export interface OciEntry {
   annotations?: Record<string, string>
   /** The digests of the blobs and manifests that it refers to. Records from older versions of Cairn lack foreign layers. */
   references: string[]
+  /** For an index: the platforms of its images, by their digests. Records from older versions of Cairn lack it. */
+  platformOf?: Record<string, string>
   /** Set if it has the configuration of an image, although its `artifactType` names something else. */
   hasImageConfig?: true
   /** Facts about the image (facts.ts). Records from older versions of Cairn lack it. */
@@ -32,6 +34,7 @@ export function entryOf(manifest: ParsedManifest, size: number, config?: JsonObj
   // A client cannot push such a manifest, but an upstream may have one. It is served, and the upstream lists its referrers.
   const { artifactType, annotations }: Partial<ParsedManifest> = listingRefusal(manifest) ? {} : manifest
   const isImage = IMAGE_CONFIG.test(blobs[0]?.mediaType ?? '')
+  const platforms = manifests.flatMap(({ digest, platform }) => (platform === undefined ? [] : [[digest, platform]]))
   const entry: OciEntry = {
     mediaType,
     size,
@@ -39,6 +42,7 @@ export function entryOf(manifest: ParsedManifest, size: number, config?: JsonObj
     ...(subject === undefined ? {} : { subject: subject.digest }),
     ...(subject === undefined || annotations === undefined ? {} : { annotations }),
     references: [...new Set([...blobs, ...foreign, ...manifests].map(({ digest }) => digest))],
+    ...(platforms.length > 0 ? { platformOf: Object.fromEntries(platforms) } : {}),
     ...(isImage && !IMAGE_CONFIG.test(artifactType ?? '') ? { hasImageConfig: true } : {}),
     ...encodeFacts(factsOfManifest(manifest, config)),
   }

@@ -12,6 +12,8 @@ export interface QueuedFetch {
   isRequested: boolean
   /** It is an upstream's listing of the package that `file.path` names. */
   isListing?: boolean
+  /** Set if a sync policy wants it. What a run has found waits for all other blobs. */
+  origin?: 'change' | 'run'
 }
 
 export interface FetchQueueOptions {
@@ -20,6 +22,8 @@ export interface FetchQueueOptions {
   isStillWanted: (wanted: QueuedFetch) => boolean
   /** Called when there may be room for blobs that the queue did not accept. */
   onRoom: () => void
+  /** Called after the last blob of a run was tried. */
+  onRunFetched?: () => void
   /** Receives the first error of each round. */
   onError: (error: unknown) => void
   clock: Pick<TimerClock, 'after'>
@@ -27,13 +31,15 @@ export interface FetchQueueOptions {
   limit?: number
 }
 
-const LIMIT = 100_000
+export const QUEUE_LIMIT = 100_000
 const FIRST_WAIT_MS = 1000
 const LONGEST_WAIT_MS = 300_000
 
 export class FetchQueue {
   readonly #options: FetchQueueOptions
-  readonly #queue: QueuedFetch[] = []
+  #queue: QueuedFetch[] = []
+  #ofRun: QueuedFetch[] = []
+  #waitingBytes = 0
   readonly #failed = new Map<string, QueuedFetch>()
   #isShort = false
   #waitMs = FIRST_WAIT_MS
@@ -47,13 +53,36 @@ export class FetchQueue {
 
   /** Number of blobs that are still to be fetched. */
   get waiting(): number {
-    return this.#queue.length + this.#failed.size
+    return this.#queue.length + this.#ofRun.length + this.#failed.size
+  }
+
+  /** Size of the blobs that wait for their turn. */
+  get waitingBytes(): number {
+    return this.#waitingBytes
+  }
+
+  /** True while blobs of a run wait for their turn. */
+  get hasRun(): boolean {
+    return this.#ofRun.length > 0
+  }
+
+  /** Forgets the waiting blobs of this origin, including those that have failed. */
+  drop(origin: 'change' | 'run'): void {
+    const staying = [...this.#queue, ...this.#ofRun].filter((wanted) => wanted.origin !== origin)
+    ;[this.#queue, this.#ofRun, this.#waitingBytes] = [[], [], 0]
+    for (const wanted of staying) this.#push(wanted)
+    for (const [name, wanted] of this.#failed) if (wanted.origin === origin) this.#failed.delete(name)
+  }
+
+  /** Resolves when no blob waits for its turn. */
+  async idle(): Promise<void> {
+    await this.#running
   }
 
   add(wanted: QueuedFetch): void {
     if (this.#closed || this.#failed.has(nameOf(wanted))) return
-    const { limit = LIMIT } = this.#options
-    if (this.waiting < limit) this.#queue.push(wanted)
+    const { limit = QUEUE_LIMIT } = this.#options
+    if (this.waiting < limit) this.#push(wanted)
     else this.#isShort = true
     this.#start()
   }
@@ -61,22 +90,37 @@ export class FetchQueue {
   async close(): Promise<void> {
     this.#closed = true
     this.#cancelRetry?.()
-    this.#queue.length = 0
+    this.#queue = []
+    this.#ofRun = []
     await this.#running
   }
 
+  #push(wanted: QueuedFetch): void {
+    const lane = wanted.origin === 'run' ? this.#ofRun : this.#queue
+    lane.push(wanted)
+    this.#waitingBytes += wanted.file.size
+  }
+
+  #shift(): QueuedFetch | undefined {
+    const next = this.#queue.shift() ?? this.#ofRun.shift()
+    this.#waitingBytes -= next?.file.size ?? 0
+    return next
+  }
+
   #start(): void {
-    if (this.#queue.length > 0) this.#running ??= this.#run()
+    if (this.#queue.length > 0 || this.hasRun) this.#running ??= this.#run()
   }
 
   async #run(): Promise<void> {
-    for (let next = this.#queue.shift(); next; next = this.#queue.shift())
+    for (let next = this.#shift(); next; next = this.#shift())
       try {
         await this.#options.fetch(next)
         this.#waitMs = FIRST_WAIT_MS
       } catch (error) {
         if (this.#failed.size === 0 && !this.#closed) this.#options.onError(error)
         this.#failed.set(nameOf(next), next)
+      } finally {
+        if (next.origin === 'run' && !this.hasRun) this.#options.onRunFetched?.()
       }
     this.#running = undefined
     if (this.#failed.size > 0 || this.#isShort) this.#retryLater()
@@ -86,7 +130,7 @@ export class FetchQueue {
     if (this.#closed || this.#cancelRetry) return
     this.#cancelRetry = this.#options.clock.after(this.#waitMs, () => {
       this.#cancelRetry = undefined
-      for (const wanted of this.#failed.values()) if (this.#options.isStillWanted(wanted)) this.#queue.push(wanted)
+      for (const wanted of this.#failed.values()) if (this.#options.isStillWanted(wanted)) this.#push(wanted)
       this.#failed.clear()
       this.#start()
       if (this.#isShort) this.#options.onRoom()

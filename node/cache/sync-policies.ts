@@ -7,17 +7,17 @@ import { withNestedMembers } from '../../protocol/kinds/nested.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { matches, matchesAny } from '../../protocol/runtime/glob.js'
-import type { NodeSyncPolicy } from '../membership/heartbeat.js'
+import type { SyncPolicy } from '../../protocol/wire/sync-policy.js'
 
 /** The policies of each repository that has any, by its scope. */
-export type PoliciesByScope = ReadonlyMap<string, readonly NodeSyncPolicy[]>
+type PoliciesByScope = ReadonlyMap<string, readonly SyncPolicy[]>
 
 export function assignPolicies(
-  policies: readonly NodeSyncPolicy[],
+  policies: readonly SyncPolicy[],
   metadata: Pick<Metadata, 'repositories' | 'repository'>,
 ): PoliciesByScope {
-  const assigned = new Map<string, NodeSyncPolicy[]>()
-  const add = (record: RepositoryRecord, some: readonly NodeSyncPolicy[]): void => {
+  const assigned = new Map<string, SyncPolicy[]>()
+  const add = (record: RepositoryRecord, some: readonly SyncPolicy[]): void => {
     if (some.length > 0 && hasFiles(record))
       assigned.set(record.scope, [...new Set([...(assigned.get(record.scope) ?? []), ...some])])
   }
@@ -34,11 +34,18 @@ export function assignPolicies(
   return assigned
 }
 
-export function wants(policy: NodeSyncPolicy, path: string): boolean {
+export function wants(policy: SyncPolicy, path: string): boolean {
   return (policy.include.length === 0 || matchesAny(policy.include, path)) && !matchesAny(policy.exclude, path)
 }
 
-function winningGlob(policies: readonly NodeSyncPolicy[], key: string): string | undefined {
+export function isWindowOpen({ mode, window = '' }: SyncPolicy, now: Date): boolean {
+  const [, from, to] = /^(\d\d:\d\d)-(\d\d:\d\d)$/.exec(window) ?? []
+  if (mode !== 'scheduled' || from === undefined || to === undefined) return false
+  const time = now.toISOString().slice(11, 16)
+  return from <= to ? time >= from && time < to : time >= from || time < to
+}
+
+function winningGlob(policies: readonly SyncPolicy[], key: string): string | undefined {
   let winner: string | undefined
   for (const { repository } of policies)
     if (matches(repository, key) && (winner === undefined || matches(winner, repository))) winner = repository

@@ -20,6 +20,7 @@ import { Periodic } from '../../protocol/runtime/periodic.js'
 import { CAPABILITY } from '../../protocol/wire/capability.js'
 import { NODE_REVOKED } from '../../protocol/wire/identity.js'
 import type { RecentTraffic } from '../../protocol/wire/node-traffic.js'
+import { type SyncShortage, syncPolicySchema } from '../../protocol/wire/sync-policy.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import type { PrimaryLink } from '../link/link.js'
@@ -37,16 +38,7 @@ const replySchema = z.object({
   ),
   /** Names this list of peers. The primary leaves the list out if the node sends its tag. Older primaries have no tags. */
   peersTag: z.string().max(64).optional(),
-  policies: z.array(
-    z.object({
-      repository: z.string(),
-      mode: z.enum(['on_demand', 'scheduled', 'eager']),
-      include: z.array(z.string()),
-      exclude: z.array(z.string()),
-      pin: z.boolean().optional(),
-      window: z.string().optional(),
-    }),
-  ),
+  policies: z.array(syncPolicySchema),
   repositories: z.array(z.string()),
   syncRequestedAt: z.string().optional(),
   /** Interval until the next heartbeat; older primaries do not send one. */
@@ -58,7 +50,6 @@ const replySchema = z.object({
 })
 const shortReplySchema = replySchema.partial({ peers: true })
 export type HeartbeatReply = z.infer<typeof replySchema>
-export type NodeSyncPolicy = HeartbeatReply['policies'][number]
 
 export interface NodeStatus {
   position: Position
@@ -78,6 +69,7 @@ export interface NodeStatus {
   contradiction?: Contradiction | undefined
   cosignature?: string | undefined
   refusesWrites?: boolean | undefined
+  syncShortage?: SyncShortage | undefined
 }
 
 export interface HeartbeatOptions {

@@ -92,6 +92,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       url,
       urls: parts.urls,
       cache: { used: cache.used, limit: cache.limit },
+      syncShortage: prefetch.shortage,
       peers: mesh.members().length,
       version,
       site: settings.site,

@@ -3,6 +3,8 @@
 import type { AppOptions } from '../../protocol/app/app.js'
 import { BORROWING } from '../../protocol/doctor/node-health.js'
 import type { ChosenEngine } from '../../protocol/http/engine/choice.js'
+import { shortageSentence } from '../../protocol/wire/sync-policy.js'
+import type { Prefetch } from '../cache/prefetch.js'
 import type { Pending } from '../lease/pending.js'
 import type { Publishing } from '../lease/publishing.js'
 import type { PrimaryLink } from '../link/link.js'
@@ -25,6 +27,7 @@ export interface NodeHealthParts {
   mesh: Mesh
   pending: Pending
   publishes: Publishing
+  prefetch: Pick<Prefetch, 'shortage'>
   engine: ChosenEngine
   gaps: RecordGaps
   guard: Pick<OutdatedGuard, 'passesOn' | 'decided'>
@@ -59,6 +62,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       alarm: replica.contradiction?.sentence ?? null,
       disk: replica.refusal ?? null,
       stopped: Object.keys(replica.stopped).map((scope) => state.scope(scope)?.key ?? scope),
+      sync_warning: parts.prefetch.shortage ? shortageSentence(parts.prefetch.shortage) : null,
       pending: pending.waiting,
       copies: pending.copied,
       refused: publishes.refused,

@@ -16,6 +16,7 @@ import { deadline } from '../../protocol/runtime/deadline.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { pinned } from '../../protocol/trust/pinned.js'
 import { CAPABILITY, capabilityOf } from '../../protocol/wire/capability.js'
+import { SHORTAGE_REMEDY, shortageSentence } from '../../protocol/wire/sync-policy.js'
 import { fleetAddress } from './address.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
@@ -37,7 +38,9 @@ const NAME_THE_MACHINE = 'Set CAIRN_FLEET_URL to the name under which nodes reac
 export async function checkNodes({ nodes: members, version }: MemberParts): Promise<Diagnosis[]> {
   const nodes = await members.list()
   const online = nodes.filter(({ state }) => state === 'online').length
-  const problems = nodes.flatMap((node) => [problemOf(node, online) ?? [], upgradeOf(node, version) ?? []].flat())
+  const problems = nodes.flatMap((node) =>
+    [problemOf(node, online) ?? [], shortageOf(node) ?? [], upgradeOf(node, version) ?? []].flat(),
+  )
   return orOk(problems, online === 0 ? 'No node has joined to stay' : `Nodes online and up to date: ${online}`)
 }
 
@@ -99,6 +102,15 @@ function problemOf(node: NodeView, online: number): Diagnosis | undefined {
       page,
     )
   return undefined
+}
+
+function shortageOf({ id, name, state, heartbeat }: NodeView): Diagnosis | undefined {
+  if (state !== 'online' || !heartbeat?.syncShortage) return undefined
+  return warning(
+    `Node ${name || id}: ${shortageSentence(heartbeat.syncShortage)}`,
+    SHORTAGE_REMEDY,
+    `/admin/nodes/${id}`,
+  )
 }
 
 /** A node that is offline here may still serve its office, so the rules that it ignores are named for it too. */

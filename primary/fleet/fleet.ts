@@ -48,11 +48,13 @@ import type { IndexProgress } from '../../protocol/serving/index-progress.js'
 import { peerIdOf } from '../../protocol/trust/peer-id.js'
 import type { AddressBook } from '../../protocol/wire/address-book.js'
 import { MAX_QUESTIONS_BYTES } from '../../protocol/wire/borrowed-rows.js'
+import { capabilityOf } from '../../protocol/wire/capability.js'
 import { decodeHoldings, MAX_ANSWER_BYTES } from '../../protocol/wire/holdings.js'
 import { type LockQuestion, lockReportShape, MAX_REPORT_BYTES } from '../../protocol/wire/lock-survey.js'
 import { baseAskShape, patchAskShape } from '../../protocol/wire/patch.js'
 import { decodeRangeAsk } from '../../protocol/wire/range.js'
 import { decodeBundleAsk, decodePieceAnswer } from '../../protocol/wire/swarm.js'
+import { policyFor } from '../../protocol/wire/sync-policy.js'
 import { MOST_WANTED_LEAVES } from '../../protocol/wire/wanted.js'
 import { withheldReply } from '../../protocol/wire/withheld.js'
 import type { BaselinePublisher } from '../database/log/baselines.js'
@@ -303,13 +305,15 @@ export class Fleet {
     if (cosignature !== undefined) witnesses.receive(node, cosignature)
     await members.heartbeat(node, told, { remote: request.remote })
     const peers = await members.peers(node.id, status)
+    const { policies, syncRequestedAt } = await members.syncOrders(node.id)
     const peersTag = sha256(JSON.stringify(peers)).slice(0, 32)
     return json({
       peers: peersTag === knownTag ? undefined : peers,
       peersTag,
       logNumber: status.position.number < metadata.head.number ? metadata.head.number : undefined,
       everyMs: members.pauseMs(status),
-      ...(await members.syncOrders(node.id)),
+      policies: policies.map((policy) => policyFor(capabilityOf(status), policy)),
+      syncRequestedAt,
       repositories: node.repositories,
       cosign: witnesses.proposal(node),
     })

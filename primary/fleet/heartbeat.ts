@@ -6,6 +6,7 @@ import { LONGEST_REFUSED_NAME, STOPPING } from '../../protocol/observe/refusal-t
 import { TRAFFIC_SOURCES } from '../../protocol/observe/traffic.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
 import { recentTrafficSchema } from '../../protocol/wire/node-traffic.js'
+import { type SyncPolicy, syncShortageSchema } from '../../protocol/wire/sync-policy.js'
 
 export interface FleetMembers {
   redeem(secret: string, node: { name: string; peer: string; publicKey: string }): Promise<NodeRecord>
@@ -34,6 +35,8 @@ export const heartbeatSchema = z.object({
   /** All public URLs of the node. Older nodes send none. */
   urls: z.array(z.string().max(256)).max(32).optional().catch(undefined),
   cache: z.object({ used: z.number().nonnegative(), limit: z.number().nonnegative() }),
+  /** Set while the node's sync policies want more than its cache holds. Older nodes do not tell. */
+  syncShortage: syncShortageSchema.optional().catch(undefined),
   peers: z.number().int().nonnegative(),
   version: z.string().max(64),
   /** What the node can do. Read it with `capabilityOf` (wire/capability.ts). */
@@ -127,16 +130,4 @@ export interface SyncOrders {
   policies: SyncPolicy[]
   /** When an administrator last asked the node to apply its sync policies at once. ISO 8601. */
   syncRequestedAt: string | undefined
-}
-
-export interface SyncPolicy {
-  /** Glob over repository keys. */
-  repository: string
-  mode: 'on_demand' | 'scheduled' | 'eager'
-  include: string[]
-  exclude: string[]
-  /** Keeps the matching files from being evicted. */
-  pin?: boolean | undefined
-  /** 'HH:MM-HH:MM' in UTC, for `scheduled`. */
-  window?: string | undefined
 }

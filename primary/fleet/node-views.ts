@@ -1,10 +1,12 @@
 /** The nodes of the fleet as administrators see them: joined, expected and removed ones, with their last heartbeats. */
+
 import type pg from 'pg'
 import type { Metadata } from '../../protocol/ports.js'
 import type { Position } from '../../protocol/records/changes.js'
 import { capabilityOf } from '../../protocol/wire/capability.js'
-import type { Heartbeat, SyncPolicy } from './heartbeat.js'
-import { type RuleRecords, type UnenforcedRule, unenforcedRules } from './unenforced.js'
+import type { SyncPolicy } from '../../protocol/wire/sync-policy.js'
+import type { Heartbeat } from './heartbeat.js'
+import { type RuleRecords, type UnenforcedRule, unenforcedPolicies, unenforcedRules } from './unenforced.js'
 
 /** `key`: not a node, but a join key for ephemeral nodes. */
 export type NodeState = 'pending' | 'online' | 'offline' | 'revoked' | 'key'
@@ -96,6 +98,7 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
   const state = stateOf(row, record !== undefined, online)
   const replacedBy = state === 'offline' ? successorOf(row) : undefined
   const repositories = record?.repositories ?? row.repositories
+  const policies = JSON.parse(row.policies ?? '[]') as SyncPolicy[]
   const mayServe = heartbeat !== undefined && state !== 'revoked' && replacedBy === undefined
   return {
     id: row.id,
@@ -104,7 +107,7 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
     replacedBy,
     repositories,
     witness: record?.witness === true,
-    policies: JSON.parse(row.policies ?? '[]') as SyncPolicy[],
+    policies,
     createdAt: row.created_at.toISOString(),
     heardAt: row.at?.toISOString(),
     heartbeat,
@@ -112,7 +115,12 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
     lag: heartbeat && missingChanges(heartbeat.position, head),
     syncRequestedAt: row.sync_requested_at?.toISOString(),
     alarm: alarms.get(row.id),
-    unenforced: mayServe ? unenforcedRules(capabilityOf(heartbeat), repositories, metadata) : [],
+    unenforced: mayServe
+      ? [
+          ...unenforcedRules(capabilityOf(heartbeat), repositories, metadata),
+          ...unenforcedPolicies(capabilityOf(heartbeat), policies),
+        ]
+      : [],
     ephemeral: row.ephemeral
       ? { used: row.used, uses: row.uses ?? undefined, expiresAt: row.expires_at.toISOString() }
       : undefined,

@@ -7,8 +7,10 @@ import { API } from '../../protocol/api/reads.js'
 import { whereaboutsShape } from '../../protocol/api/shapes/mesh.js'
 import { joinTokenShape, nodeList, nodeShape, status } from '../../protocol/api/shapes/nodes.js'
 import { time } from '../../protocol/api/shapes.js'
+import { PLATFORM_ARCHITECTURES, PLATFORM_PATTERN } from '../../protocol/format/platform.js'
 import { capabilityOf } from '../../protocol/wire/capability.js'
 import type { RecentTraffic } from '../../protocol/wire/node-traffic.js'
+import { shortageSentence } from '../../protocol/wire/sync-policy.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
 import type { Whereabouts } from './whereabouts.js'
@@ -19,13 +21,22 @@ const nodeName = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._ -]{0,62}$/, 'must be 1 to 63 letters, digits, ".", "_", "-" and spaces')
 const pathGlobs = z.array(z.string().min(1).max(512)).max(100)
+const platform = z
+  .string()
+  .regex(PLATFORM_PATTERN, `must be like linux/amd64 or amd64, with one of ${PLATFORM_ARCHITECTURES.join(', ')}`)
 
 const policyShape = z
   .strictObject({
     repository: glob,
     mode: z.enum(['on_demand', 'scheduled', 'eager']),
-    include: pathGlobs.default([]),
+    include: pathGlobs.default([]).meta({ description: 'Globs over the paths of files, or over `image:tag`' }),
     exclude: pathGlobs.default([]),
+    newest: z.int().min(1).max(1000).optional().meta({ description: 'Only this many versions of each package' }),
+    platforms: z
+      .array(platform)
+      .max(32)
+      .optional()
+      .meta({ description: 'Leaves out what is only for other platforms' }),
     pin: z.boolean().optional().meta({ description: 'Files that match the policy are never evicted from the cache' }),
     window: z
       .string()
@@ -191,6 +202,7 @@ export function nodeJson(node: NodeView): z.input<typeof nodeShape> {
     capability: heartbeat ? capabilityOf(heartbeat) : null,
     cannot_enforce: node.unenforced.map(({ what }) => what),
     sync_requested_at: node.syncRequestedAt ?? null,
+    sync_warning: heartbeat?.syncShortage ? shortageSentence(heartbeat.syncShortage) : null,
     alarm: node.alarm ?? null,
     join_key: node.ephemeral
       ? { used: node.ephemeral.used, uses: node.ephemeral.uses ?? null, expires_at: node.ephemeral.expiresAt }

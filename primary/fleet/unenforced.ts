@@ -1,10 +1,12 @@
 /** The rules that are in use, and that a node is too old to enforce (protocol/wire/capability.ts). */
+
 import { isWithinLimits } from '../../protocol/access/rule.js'
 import type { GuardRow } from '../../protocol/api/shapes/protection.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { BlockRule, RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { RuleTerms } from '../../protocol/records/rules.js'
 import { reaches } from '../../protocol/rules/inherited.js'
+import { isSelective, SELECTIVE_SINCE, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
 
 export type RuleRecords = Pick<Metadata, 'access' | 'accessAll' | 'repositories'>
 
@@ -67,6 +69,11 @@ export function unenforcedRules(capability: number, limits: string[], records: R
     const repositories = served.filter(usedIn(records)).map(({ key }) => key)
     return repositories.length === 0 ? [] : [{ what, guards, repositories }]
   })
+}
+
+export function unenforcedPolicies(capability: number, policies: readonly SyncPolicy[]): UnenforcedRule[] {
+  if (capability >= SELECTIVE_SINCE || !policies.some(isSelective)) return []
+  return [{ what: 'sync policies that choose by version, tag or platform', guards: [], repositories: [] }]
 }
 
 function everywhereIf(isUsed: boolean): () => boolean {

@@ -128,6 +128,19 @@ export class Cache {
     return this.#used
   }
 
+  /** The bytes that blobs can occupy at most, by the limit and by the disk. */
+  get capacity(): number {
+    return this.#used - this.#missing(0)
+  }
+
+  /** The bytes that pinned blobs occupy, as far as they count. */
+  pinnedBytes(counts: (digest: Digest) => boolean): number {
+    let bytes = 0
+    for (const digest of this.#pins.digests())
+      if (this.has(digest) && counts(digest)) bytes += bytesOnDisk(this.#blobs.sizeOf(digest) ?? 0)
+    return bytes
+  }
+
   /** Number of blobs evicted since the start. */
   get evicted(): number {
     return this.#evicted
@@ -148,7 +161,7 @@ export class Cache {
   /** Returns undefined if the blob is not here. Throws `corrupt` if it is damaged beyond repair; it has then left the cache. */
   async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes | undefined> {
     if (!this.has(file.digest)) return undefined
-    this.#touch(file.digest)
+    this.touch(file.digest)
     return this.#readers.during(file.digest, async () => {
       try {
         return this.#readers.guarded(file.digest, await this.disk.open(file, scope))
@@ -165,7 +178,7 @@ export class Cache {
   ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     if (!this.has(file.digest)) return undefined
     const bytes = this.disk.ready(file, scope)
-    if (bytes) this.#touch(file.digest)
+    if (bytes) this.touch(file.digest)
     return bytes?.whole ? bytes : bytes && this.#readers.guarded(file.digest, bytes)
   }
 
@@ -262,6 +275,11 @@ export class Cache {
     await this.#evicting.get(digest)
   }
 
+  /** Makes the blob the last one to be evicted. */
+  touch(digest: Digest): void {
+    if (this.#blobs.touch(digest)) this.#changed = true
+  }
+
   /** Prevents the blob from being evicted. Pins are counted, may precede the blob, and do not survive a restart. */
   pin(digest: Digest): void {
     this.#pins.hold(digest)
@@ -334,10 +352,6 @@ export class Cache {
     this.#evicting.set(digest, deletion)
   }
 
-  #touch(digest: Digest): void {
-    if (this.#blobs.touch(digest)) this.#changed = true
-  }
-
   /** Loads the blobs on disk in the order of last use, unknown ones after the others, and evicts what exceeds the limit. */
   async #load(): Promise<void> {
     for await (const { digest, size } of this.disk.list())
@@ -368,6 +382,6 @@ function unsynced(): Promise<void> {
   return Promise.resolve()
 }
 
-function bytesOnDisk(size: number): number {
+export function bytesOnDisk(size: number): number {
   return size + leafCount(size) * HASH_BYTES
 }

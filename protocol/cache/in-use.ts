@@ -9,6 +9,10 @@ export class InUse {
     return this.#counts.has(digest)
   }
 
+  digests(): Iterable<Digest> {
+    return this.#counts.keys()
+  }
+
   hold(digest: Digest): void {
     this.#counts.set(digest, (this.#counts.get(digest) ?? 0) + 1)
   }

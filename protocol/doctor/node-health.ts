@@ -1,5 +1,7 @@
 /** The doctor's checks of what a node tells everybody at /health. They need no credentials, and work with nodes of earlier versions. */
+
 import { z } from 'zod'
+import { SHORTAGE_REMEDY } from '../wire/sync-policy.js'
 import { type DoctorChecks, failure, ok, orOk, warning } from './examine.js'
 import { checkClock } from './machine.js'
 
@@ -10,6 +12,7 @@ const healthShape = z.object({
   alarm: z.string().nullish(),
   disk: z.string().nullish(),
   outdated: z.string().nullish(),
+  sync_warning: z.string().nullish(),
   stopped: z.array(z.string()).default([]),
   refused: z.array(z.string()).default([]),
   pending: z.number().default(0),
@@ -37,6 +40,7 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
     clock: () =>
       skew === undefined || (isCutOff && skew === 0) ? [] : checkClock(skew * 1000, 'this node and the primary'),
     nodes: () => [ok(`Connected peers: ${peers}`)],
+    cache: () => (rest.sync_warning ? [warning(rest.sync_warning, SHORTAGE_REMEDY)] : []),
     consistency: () => {
       const problems = [
         ...(alarm ? [failure(alarm, CONTRADICTION)] : []),

@@ -1,5 +1,7 @@
 /** For ecosystems whose versions consist of other records, as an image consists of platforms and layers. Rules then judge the whole. */
+
 import type { Manifest } from '../records/packages.js'
+import type { WantedPlatform } from './platform.js'
 
 export interface Composition {
   /** Reads the entry of a version. It never throws. */
@@ -11,6 +13,8 @@ export interface Composition {
    * its first file. Default: the parts have no names.
    */
   treeOf?(version: Manifest): NamedPart[]
+  /** Whether a platform that the links name is the wanted one. Default: all are. */
+  suits?(named: string, platform: WantedPlatform): boolean
 }
 
 export interface NamedPart {
@@ -26,6 +30,10 @@ export interface VersionLinks {
   contains: readonly string[]
   /** The parts that it consists of, such as layers. */
   uses: readonly string[]
+  /** The platforms that it runs on, in the format's words. Default: all. */
+  platforms?: readonly string[] | undefined
+  /** The platforms of the versions that it contains, which may not tell them by themselves. */
+  platformOf?: Readonly<Record<string, string>> | undefined
   /** The version whose parts it has inherited, as a commit has those of the one before it. */
   parent?: string | undefined
   /** The version that it says something about, as a signature does. */

@@ -8,8 +8,9 @@
  *     denies in every spelling of a name. They send no number, but are the first to report `traffic.toClients`
  *  3: 0.2.0: a node that is behind, as after its start, does not answer by outdated rights and rules
  *  4: 0.2.0: corrections of the signed time (log/signed-time.ts); `clockMs` in heartbeats
+ *  5: 0.2.0: sync policies with `newest`, `platforms` and globs over tags (sync-policy.ts)
  */
-export const CAPABILITY = 4
+export const CAPABILITY = 5
 
 export function capabilityOf(heartbeat: {
   capability?: number | undefined

@@ -1,7 +1,9 @@
 /** Sync policies, from the REST call at the primary to blobs that a node still has when the primary is gone. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it, type TestContext } from 'node:test'
 import { Prefetch } from '../../node/cache/prefetch.js'
+import { nodeShape } from '../../protocol/api/shapes/nodes.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { Digest, RecordedFile } from '../../protocol/records/files.js'
@@ -22,7 +24,7 @@ describe('sync policies', () => {
   const give = (policy: object) => fleet.api('PATCH', `/api/v1/edge-nodes/${id}`, { sync_policies: [policy] })
 
   before(async () => {
-    fleet = await testFleet({ nodes: 1 })
+    fleet = await testFleet({ nodes: 1, node: { cacheBytes: 100_000 } })
     const list = (await fleet.api('GET', '/api/v1/edge-nodes')) as { items: { id: string }[] }
     id = list.items[0]?.id ?? ''
     await fleet.api('POST', '/api/v1/repositories', {
@@ -54,6 +56,17 @@ describe('sync policies', () => {
     await give({ repository: 'mirror', mode: 'scheduled', include: ['secret/**'], exclude: [], window: '00:00-00:00' })
     await fleet.api('POST', `/api/v1/edge-nodes/${id}/sync`)
     await until(async () => (await metric('cairn_cache_used_bytes')) >= 24_000)
+  })
+
+  it('policies that exceed the cache are reported by both doctors and at REST', async () => {
+    const warnings = async (url: string | undefined): Promise<string> =>
+      (await fetch(`${url}/api/v1/doctor`, { headers: { authorization: fleet.admin } })).text()
+    const shown = async () => nodeShape.parse(await fleet.api('GET', `/api/v1/edge-nodes/${id}`)).sync_warning
+    await give({ repository: 'mirror', mode: 'eager' })
+    await put('large/d.bin', 'd'.repeat(200_000))
+    await until(async () => (await shown()) !== null)
+    assert.match(await warnings(fleet.primaryUrl), /"warning","text":"Node node-1: The sync policies ask for about 2/)
+    assert.match(await warnings(fleet.nodeUrls[0]), /"warning","text":"The sync policies ask for about 2/)
   })
 
   it('prefetched files are served when the primary is gone', async () => {

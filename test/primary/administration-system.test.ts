@@ -84,6 +84,12 @@ describe('the system administration pages', () => {
     assert.match((await admin.get(path)).text, /<strong>lib\*<\/strong> immediately, and never evicts them/)
     assert.equal((await admin.post(path, { do: 'sync' })).status, 303)
     assert.equal((await admin.post(path, { do: 'drop', of: 'lib*' })).status, 303)
+    assert.equal((await admin.post(path, { ...policy, mode: 'eager', newest: '3', platforms: 'amd64' })).status, 303)
+    const { text: left } = await admin.get(path)
+    assert.match(left, /@acme.*in the window 01:00-03:00.*only the newest 3 versions of each package, for amd64/s)
+    assert.doesNotMatch(left, /never evicts them/)
+    for (const [, of = ''] of left.matchAll(/name="of" value="(lib[^"]+)"/g)) await admin.post(path, { do: 'drop', of })
+    assert.match((await admin.get(path)).text, /No policies/)
     const edit = { do: 'edit', name: 'attic', repositories: 'lib* far' }
     assert.match((await admin.post(path, edit)).text, /There is no repository far/)
     assert.equal((await admin.post(path, { ...edit, anyway: 'yes' })).status, 303)

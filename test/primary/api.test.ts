@@ -297,6 +297,8 @@ describe('the REST interface', () => {
       [{ repository: 'lib', mode: 'scheduled' }],
       [{ repository: 'lib', mode: 'now' }],
       [{ ...policy, window: '25:00-26:00' }],
+      [{ ...policy, newest: 0 }],
+      [{ ...policy, platforms: ['x86_64'] }],
     ])
       assert.equal(await world.status('admin', 'PATCH', `${A}/edge-nodes/${made.id}`, { sync_policies }), 400)
     assert.equal(await world.status('admin', 'POST', `${A}/edge-nodes/${made.id}/sync`), 404, 'it never joined')

@@ -10,7 +10,7 @@ import { ago, type LivePart, listing, live, numbers, pager, properties, row, tab
 import { bytes, count } from '../../units.js'
 import { anywayBox, demandExisting } from '../existing-names.js'
 import { type AdminPage, adminPath, type LiveContext, type PageContext } from '../page.js'
-import { policyForm, policyIn, policyList, policySentence, setPolicy } from './sync-policies.js'
+import { dropPolicy, policyForm, policyIn, policyList, policySentence, savePolicy } from './sync-policies.js'
 import { trafficSection } from './traffic.js'
 
 type Node = z.output<typeof nodeShape>
@@ -97,12 +97,12 @@ ${context.administers && changes(known, context)}`,
     create: async (submission) => {
       const [id, policy] = [submission.params.name ?? '', policyIn(submission.form)]
       await demandExisting(submission, 'repository', [policy.repository])
-      await setPolicy(submission.rest, id, policy.repository, policy)
+      await savePolicy(submission.rest, id, policy)
       return { redirect: adminPath`/nodes/${id}`, notice: `Saved the policy for ${policy.repository}.` }
     },
     drop: async ({ rest, params: { name = '' }, of }) => {
-      await setPolicy(rest, name, of)
-      return { redirect: adminPath`/nodes/${name}`, notice: `Removed the policy for ${of}.` }
+      const repository = await dropPolicy(rest, name, of)
+      return { redirect: adminPath`/nodes/${name}`, notice: `Removed the policy for ${repository}.` }
     },
     sync: async ({ rest, params: { name = '' } }) => {
       await rest.send('POST', api`/edge-nodes/${name}/sync`)
@@ -130,7 +130,7 @@ function summary({ items, next }: z.output<typeof nodeList>): Content {
 }
 
 /** Empty for a node that needs no attention. */
-function troubleOf({ status, lag, is_loading, alarm, cannot_enforce }: Node): string {
+function troubleOf({ status, lag, is_loading, alarm, cannot_enforce, sync_warning }: Node): string {
   if (status !== 'online' && status !== 'offline') return ''
   const states = [
     status === 'offline' && 'offline',
@@ -138,7 +138,12 @@ function troubleOf({ status, lag, is_loading, alarm, cannot_enforce }: Node): st
     is_loading && 'still loading its records',
   ].filter(Boolean)
   const unenforced = cannot_enforce.length > 0 && `needs an upgrade to enforce ${cannot_enforce.join('; ')}`
-  return [states.length > 0 && `is ${states.join(' and ')}`, unenforced, alarm && `reports: ${alarm}`]
+  return [
+    states.length > 0 && `is ${states.join(' and ')}`,
+    unenforced,
+    sync_warning && 'has too small a cache for its sync policies',
+    alarm && `reports: ${alarm}`,
+  ]
     .filter(Boolean)
     .join(', and ')
 }
@@ -159,6 +164,8 @@ function nodePart(known: Node, { nowMs }: LiveContext): LivePart {
       known.cannot_enforce.length > 0 &&
         html`<p class="problem">Until it is upgraded, this node cannot enforce ${known.cannot_enforce.join('; ')}.</p>`,
       known.alarm !== null && html`<p class="problem" role="alert">${known.alarm}</p>`,
+      known.sync_warning !== null &&
+        html`<p class="problem">${known.sync_warning}. Enlarge the cache, or narrow the policies.</p>`,
       known.is_loading === true &&
         html`<p class="notice" role="status">This node has not loaded all records yet, so it cannot serve without the primary.</p>`,
       properties(

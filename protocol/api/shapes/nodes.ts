@@ -22,6 +22,8 @@ export const nodeShape = z
         mode: z.string(),
         include: z.array(z.string()),
         exclude: z.array(z.string()),
+        newest: z.number().optional(),
+        platforms: z.array(z.string()).optional(),
         pin: z.boolean().optional(),
         window: z.string().optional(),
       }),
@@ -73,6 +75,11 @@ export const nodeShape = z
       .default([])
       .meta({ description: 'The rules that are in use, and that the node cannot enforce until it is upgraded' }),
     sync_requested_at: time.nullable(),
+    sync_warning: z
+      .string()
+      .nullable()
+      .default(null)
+      .meta({ description: 'Set while the sync policies want more than the cache holds' }),
     alarm: z
       .string()
       .nullable()

@@ -39,7 +39,7 @@ const NO_CONFIGURATION = {
 
 /** Everything comes before what it needs. */
 const example = (url: string, mailPort: number, dir: string) => `
-nodes: [{name: office, repositories: ["npm-*"], sync_policies: [{repository: npm-own, mode: eager}]}]
+nodes: [{name: office, repositories: ["npm-*"], sync_policies: [{repository: npm-own, mode: eager, newest: 3, platforms: [amd64]}]}]
 stages:
   - {name: live, after: dev, repositories: [npm-live], approvals: 1, approvers: team, validators: [gate]}
   - {name: dev, repositories: [npm-own]}

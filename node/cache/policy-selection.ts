@@ -1,0 +1,93 @@
+/** Which files of one repository a sync policy wants, and how new each one is. What versions and platforms are comes from the format. */
+import { newestFirst } from '../../protocol/catalogue/newest.js'
+import { isIndexSet } from '../../protocol/format/index-set.js'
+import { wantedPlatform } from '../../protocol/format/platform.js'
+import type { Format } from '../../protocol/format.js'
+import type { Metadata } from '../../protocol/ports.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
+import { lru } from '../../protocol/runtime/lru.js'
+import { isSelective, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
+import { chooseComposed, type NeededRecords, recordKey } from './composed-versions.js'
+import { wants } from './sync-policies.js'
+
+/** The files of a package are nearly always listed one after the other. */
+const REMEMBERED_PACKAGES = 16
+
+export class PolicySelection {
+  readonly policy: SyncPolicy
+  /** The policy chooses among versions that consist of parts, so a file cannot be judged without the rest of its package. */
+  readonly needsPackage: boolean
+  /** `note` must see all files before `timeOf` is right. */
+  readonly countsVersions: boolean
+  readonly #metadata: Pick<Metadata, 'versions' | 'tags'>
+  readonly #scope: string
+  readonly #format: Format | undefined
+  /** For each package, its newest versions so far. */
+  readonly #newest = new Map<string, { label: string; ms: number }[]>()
+  readonly #composed = lru<NeededRecords>(REMEMBERED_PACKAGES)
+
+  constructor(
+    policy: SyncPolicy,
+    metadata: Pick<Metadata, 'versions' | 'tags'>,
+    scope: string,
+    format: Format | undefined,
+  ) {
+    this.policy = policy
+    this.#metadata = metadata
+    this.#scope = scope
+    this.#format = format
+    const isComposed = format?.parts?.composition !== undefined
+    this.needsPackage = isComposed && isSelective(policy)
+    this.countsVersions = !isComposed && policy.newest !== undefined
+  }
+
+  /** Counts the file's version among those of its package. */
+  note(file: FileRecord): void {
+    if (!this.countsVersions || !this.#isOfVersion(file) || !this.#matches(file)) return
+    const known = this.#newest.get(file.package) ?? []
+    if (known.some(({ label }) => label === file.version)) return
+    const all = [...known, { label: file.version, ms: publishedMs(file) }].sort((a, b) => a.ms - b.ms)
+    this.#newest.set(file.package, newestFirst(all, this.#format?.grammar).slice(0, this.policy.newest).reverse())
+  }
+
+  /** Judges a file that `note` has seen. Not for selections that need the package. */
+  takes(file: FileRecord): boolean {
+    if (!this.#matches(file)) return false
+    if (!this.countsVersions || !this.#isOfVersion(file)) return true
+    return this.#newest.get(file.package)?.some(({ label }) => label === file.version) === true
+  }
+
+  /** In milliseconds since 1970; undefined: the policy does not want the file. A layer is as new as the newest image that has it. */
+  async timeOf(file: FileRecord): Promise<number | undefined> {
+    if (!this.needsPackage && !this.takes(file)) return undefined
+    const format = this.#format
+    if (!format?.parts?.composition) return publishedMs(file)
+    const name = format.parts.packageOf(file.package)
+    const needed =
+      this.#composed.get(name) ??
+      (await chooseComposed({ metadata: this.#metadata, scope: this.#scope, format, name }, this.policy))
+    this.#composed.set(name, needed)
+    const ms = needed.get(recordKey(file.package !== name, file.version))
+    return this.needsPackage ? ms : (ms ?? publishedMs(file))
+  }
+
+  /** Makes `timeOf` read the package again. */
+  forget(name: string): void {
+    this.#composed.delete(name)
+  }
+
+  #matches({ path }: FileRecord): boolean {
+    const { platforms = [] } = this.policy
+    const suits = (platform: string): boolean => this.#format?.suits?.(path, wantedPlatform(platform)) ?? true
+    return wants(this.policy, path) && (platforms.length === 0 || platforms.some(suits))
+  }
+
+  /** Clients need indexes and lists whichever versions they install. */
+  #isOfVersion(file: FileRecord): boolean {
+    return file.version !== '' && !isIndexSet(file.package) && this.#format?.isVersion?.(file) !== false
+  }
+}
+
+function publishedMs({ addedAt, publishedAt }: FileRecord): number {
+  return Date.parse(addedAt ?? publishedAt) || 0
+}
