@@ -2,7 +2,7 @@
 import type { Row } from '../bench.js'
 import type { Office } from '../rig/office.js'
 import { get } from '../rig/rest.js'
-import { pause } from '../rig/until.js'
+import { pause, until } from '../rig/until.js'
 import { plainBody, recordingOf } from './replay/recording.js'
 import type { OfficeSetup } from './setup.js'
 import { bytesOnceQuiet } from './traffic.js'
@@ -39,14 +39,21 @@ export async function listingRows({ replay, network }: OfficeSetup, fleet: Offic
   await pause(REVALIDATION_MS)
   const before = await bytesOnceQuiet(line)
   upstream.made.delete(path)
-  const { body, ms } = await get(url, { 'cache-control': 'no-cache' })
-  if (!(latest in (JSON.parse(String(body)) as ListedVersions).versions))
-    throw new Error(`the node does not list ${NAME} ${latest}`)
+  const startedAt = performance.now()
+  let size = 0
+  // Cairn serves the stored listing while a slow upstream or line has not delivered the new one.
+  const isListed = async (): Promise<boolean> => {
+    const { body } = await get(url, { 'cache-control': 'no-cache' })
+    size = body.length
+    return latest in (JSON.parse(String(body)) as ListedVersions).versions
+  }
+  await until(isListed, { what: `the node listing ${NAME} ${latest}`, deadlineMs: 120_000, everyMs: 2000 })
+  const ms = performance.now() - startedAt
   const bytes = (await bytesOnceQuiet(line)) - before
   return [
     {
-      what: `a listing of ${(body.length / 1e6).toFixed(1)} MB has gained a version: bytes over the line ÷ its uncompressed size`,
-      value: bytes / body.length,
+      what: `a listing of ${(size / 1e6).toFixed(1)} MB has gained a version: bytes over the line ÷ its uncompressed size`,
+      value: bytes / size,
       unit: 'x',
       must: { be: 'at most', value: 0.02 },
       raw: { 'line kB': [bytes / 1000], 'line kB for the first request': [(before - atStart) / 1000], ms: [ms] },

@@ -41,4 +41,7 @@ def relay(one: int, other: int, seconds: float, loss: float) -> None:
         time.sleep(0.001)
 
 
+# A relay that waits for a processor adds jitter, which makes TCP leave its slow start early.
+with suppress(PermissionError):
+    os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
 relay(create(sys.argv[1]), create(sys.argv[2]), float(sys.argv[3]) / 1000, float(sys.argv[4]))
