@@ -45,12 +45,13 @@ function timeRows(
   ]
 }
 
-function byteRows(name: string, { situation, node, direct, upstream }: SituationFigures): Measured[] {
+function byteRows(name: string, { situation, node, direct, bystanderBytes, upstream }: SituationFigures): Measured[] {
   const { title, bytes } = LIMITS[situation]
   if (bytes === undefined) return []
   const raw = {
     'line MB': [node.bytes / 1e6],
     'direct MB': [direct.bytes / 1e6],
+    "the other office's line, MB": [bystanderBytes / 1e6],
     'from the upstream to the primary, MB': [upstream.bytes / 1e6],
     'requests to the upstream': [upstream.requests],
     'confirmations by the upstream': [upstream.confirmations],

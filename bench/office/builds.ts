@@ -17,12 +17,13 @@ export async function builds(setup: OfficeSetup, clients: readonly BuildClient[]
     situations: SITUATIONS.filter((situation) => situation === 'new' || chosen.includes(situation)),
     hasVerdaccio: chosen.includes('verdaccio'),
   }
+  const projects = (process.env.OFFICE_PROJECTS || (setup.quick ? '1' : '1,2')).split(',')
   const rows = new Map<string, Row[]>(clients.map(({ name }) => [name, []]))
   const add = ({ name }: BuildClient, more: Row[]): void =>
     void rows.get(name)?.push(...more.map((row) => ({ ...row, section: `${name}, ${setup.conditions}` })))
   const jobs: BuildJob[] = []
   for (const client of clients)
-    for (const project of client.projects.slice(0, setup.quick ? 1 : 2)) {
+    for (const project of client.projects.filter((_, at) => projects.includes(String(at + 1)))) {
       const job = client.program.command
         ? await buildJob(setup, client, project).catch(reason)
         : { missing: `${client.program.name} is not installed` }

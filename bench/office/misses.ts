@@ -1,10 +1,10 @@
 /** Single requests at a node for a list or a file of under 10 kB that the primary has stored. */
 import { createHash, randomBytes } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
 import type { Measured, Row } from '../bench.js'
 import { tgz } from '../load/tar.js'
 import type { Office, OfficeProcess } from '../rig/office.js'
 import { get } from '../rig/rest.js'
-import { pause } from '../rig/until.js'
 import { median } from '../statistics.js'
 import { recordingOf } from './replay/recording.js'
 import type { ReplayedUpstream } from './replay/replay.js'
@@ -36,7 +36,7 @@ export async function missRows(setup: OfficeSetup, fleet: Office): Promise<Row[]
   }
   const quietSeconds = setup.full ? 600 : 30
   setup.say(`${quietSeconds} quiet seconds`)
-  await pause(quietSeconds * 1000)
+  await setTimeout(quietSeconds * 1000, undefined, { signal: setup.signal })
   // Each kind has a node of its own, since the first request ends the quiet.
   for (const [at, kind] of KINDS.entries())
     rows.push(rowOf(setup, `a ${kind} after ${quietSeconds} quiet seconds`, [await miss(fleet.nodes[at], kind)]))

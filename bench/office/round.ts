@@ -25,6 +25,8 @@ export interface SituationFigures {
   situation: Situation
   node: { seconds: number; bytes: number }
   direct: { seconds: number; bytes: number }
+  /** The bytes on the line of the office that did not build. */
+  bystanderBytes: number
   verdaccioSeconds?: number
   /** What the primary asked during the build through the node. */
   upstream: UpstreamCounts
@@ -62,6 +64,7 @@ export function round(setup: OfficeSetup, jobs: readonly BuildJob[], plan: Round
         try {
           one.figures.push(await measure(setup, fleet, one, situation))
         } catch (error) {
+          setup.signal.throwIfAborted()
           one.failure = `${situation}: ${reason(error).missing}`
           setup.say(`${one.job.name}, ${one.failure}`)
         }
@@ -88,12 +91,14 @@ async function measure(
   const { counts } = job.upstream
   const variant = situation === 'added' ? job.added : job.plain
   const direct = await directBuild(setup, job, variant)
-  const hasExpired = situation === 'new' || (await untilExpired(running))
+  const hasExpired = situation === 'new' || (await untilExpired(running, setup.signal))
   const at = situation === 'other' ? 1 : 0
   const { line } = setup.network.offices[at]
-  const [before, bytesBefore] = [{ ...counts }, await bytesOn(line)]
+  const bystander = setup.network.offices[at === 0 ? 1 : 0].line
+  const [before, bytesBefore, bystanderBefore] = [{ ...counts }, await bytesOn(line), await bytesOn(bystander)]
   const { seconds } = sameAs(direct, await build(setup, job, variant, mirrorAt(fleet.nodes[at], job)))
   const node = { seconds, bytes: (await bytesOnceQuiet(line)) - bytesBefore }
+  const bystanderBytes = (await bytesOn(bystander)) - bystanderBefore
   // Another office's build leaves this office's Verdaccio as empty as it is in the first situation.
   const rival =
     verdaccio && situation !== 'other' ? sameAs(direct, await build(setup, job, variant, verdaccio)) : undefined
@@ -112,7 +117,15 @@ async function measure(
       `direct ${(direct.bytes / 1e6).toFixed(2)} MB; upstream asked ${upstream.requests} times, and ` +
       `${upstream.confirmations} to confirm${flaw ? `; ${flaw}` : ''}`,
   )
-  return { situation, node, direct, upstream, ...(rival && { verdaccioSeconds: rival.seconds }), ...(flaw && { flaw }) }
+  return {
+    situation,
+    node,
+    direct,
+    bystanderBytes,
+    upstream,
+    ...(rival && { verdaccioSeconds: rival.seconds }),
+    ...(flaw && { flaw }),
+  }
 }
 
 /** Repeats the build if it had to wait for the real registry. */
@@ -131,9 +144,10 @@ async function directBuild(
 }
 
 /** Waits until whatever the last build, or the primary after it, has learned from the upstream is too old. Returns false if it gives up. */
-async function untilExpired({ job, builtAt }: RunningJob): Promise<boolean> {
+async function untilExpired({ job, builtAt }: RunningJob, signal: AbortSignal): Promise<boolean> {
   const limit = performance.now() + LONGEST_WAIT_MS
   while (performance.now() < limit) {
+    signal.throwIfAborted()
     const left = Math.max(builtAt, job.upstream.lastAskedAt) + EXPIRY_MS - performance.now()
     if (left <= 0) return true
     await pause(Math.min(left, 1000))

@@ -18,6 +18,8 @@ export interface OfficeSetup extends Context {
   roundTripMs: number
   /** Names the line, and the program if it is another checkout's. */
   conditions: string
+  /** Is aborted when the bench has been interrupted. */
+  signal: AbortSignal
 }
 
 const { OFFICE_ROUND_TRIP_MS, OFFICE_LOSS_PERCENT, OFFICE_CHECKOUT } = process.env
@@ -37,7 +39,9 @@ export async function officeSetup(context: Context): Promise<OfficeSetup | { mis
     ...(lossPercent > 0 ? [`${lossPercent} % lost`] : []),
     ...(OFFICE_CHECKOUT ? [`the program of ${commit(OFFICE_CHECKOUT)}`] : []),
   ].join(', ')
-  return { ...context, network, replay, inputs, program, roundTripMs, conditions }
+  const closed = new AbortController()
+  context.rig.onClose(async () => closed.abort())
+  return { ...context, network, replay, inputs, program, roundTripMs, conditions, signal: closed.signal }
 }
 
 /** A checkout builds its program when it is run after a change. */
@@ -66,9 +70,10 @@ export function withFleet<T>(
 }
 
 /** Gives `work` a rig that is closed afterwards, or when the bench is interrupted. */
-export async function withRig<T>(context: Context, work: (rig: Rig) => Promise<T>): Promise<T> {
+export async function withRig<T>(setup: OfficeSetup, work: (rig: Rig) => Promise<T>): Promise<T> {
+  setup.signal.throwIfAborted()
   const rig = new Rig()
-  context.rig.onClose(() => rig.close())
+  setup.rig.onClose(() => rig.close())
   try {
     return await work(rig)
   } finally {

@@ -31,6 +31,7 @@ async function run(context: Context): Promise<Row[]> {
   if (probes.length > 0)
     await withFleet(setup, { nodes: 2 }, async (fleet) => {
       for (const [name, measure] of probes) {
+        setup.signal.throwIfAborted()
         context.say(name)
         const found = await measure(setup, fleet).catch((error): Row[] => [
           { what: name, skipped: reason(error).missing },
