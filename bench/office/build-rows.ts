@@ -17,6 +17,7 @@ export function buildRows(outcome: JobOutcome, requestsWithoutGuesses: number | 
   return [
     ...figures.flatMap((one) => timeRows(outcome, one)),
     ...figures.flatMap((one) => byteRows(job.name, one)),
+    ...(first && figures.some(({ situation }) => situation === 'other') ? [bystanderRow(job.name, first)] : []),
     ...(first && requestsWithoutGuesses ? [requestRow(job.name, first, requestsWithoutGuesses)] : []),
     ...(failure === undefined ? [] : [{ what: job.name, skipped: `the build failed in the situation ${failure}` }]),
   ]
@@ -45,19 +46,29 @@ function timeRows(
   ]
 }
 
-function byteRows(name: string, { situation, node, direct, bystanderBytes, upstream }: SituationFigures): Measured[] {
+function byteRows(name: string, { situation, node, direct, upstream }: SituationFigures): Measured[] {
   const { title, bytes } = LIMITS[situation]
   if (bytes === undefined) return []
   const raw = {
     'line MB': [node.bytes / 1e6],
     'direct MB': [direct.bytes / 1e6],
-    "the other office's line, MB": [bystanderBytes / 1e6],
     'from the upstream to the primary, MB': [upstream.bytes / 1e6],
     'requests to the upstream': [upstream.requests],
     'confirmations by the upstream': [upstream.confirmations],
   }
   const what = `${name}, ${title}: bytes over the line ÷ the client's own`
   return [{ what, value: node.bytes / direct.bytes, unit: 'x', must: { be: 'at most', value: bytes }, raw, notes: [] }]
+}
+
+/** What reaches the other office this early is missing from the bytes of its own build. */
+function bystanderRow(name: string, { direct, bystanderBytes }: SituationFigures): Measured {
+  return {
+    what: `${name}, ${LIMITS.new.title}: bytes over the line of the office that does not build ÷ the client's own`,
+    value: bystanderBytes / direct.bytes,
+    unit: 'x',
+    raw: { 'line MB': [bystanderBytes / 1e6] },
+    notes: [],
+  }
 }
 
 function requestRow(name: string, { upstream }: SituationFigures, without: number): Measured {
