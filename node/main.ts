@@ -51,6 +51,7 @@ import { publishing } from './lease/publishing.js'
 import { LinkBytes } from './link/bytes.js'
 import { forward } from './link/forward.js'
 import { LinkIndexProgress } from './link/index-progress.js'
+import { SiteArrivals } from './link/site-arrivals.js'
 import { ADDRESSES_DUE_MS, KeptAddresses } from './membership/kept-addresses.js'
 import { KeptDownloads } from './membership/kept-downloads.js'
 import { OwnIdentity } from './membership/own-identity.js'
@@ -334,6 +335,15 @@ async function compose(
   const absences = openAbsences(join(settings.data, 'absences'), log, life)
   const caches = await openCaches(settings, life, settings.cacheBytes / 5)
   const listings = new ListingCache(caches.memory.listings)
+  const siteArrivals = new SiteArrivals({
+    mesh,
+    limits,
+    covers: ({ repositories }, scope) => covers(repositories, scope) && !isStale(scope),
+    open: (scope) => {
+      const record = state.scope(scope)
+      return record?.type === 'remote' && holds(record) ? registry.repository(record, gate.anonymous) : undefined
+    },
+  })
   const registry: Registry = new Registry({
     advisories,
     publicUrls: settings.publicUrls,
@@ -360,7 +370,9 @@ async function compose(
       onArrived: (bytes) => {
         relayed.fromUpstreams += bytes
       },
-      thinRate: patches.thinRate,
+      patches,
+      site: siteArrivals,
+      ending: life.ending,
       absences,
       listings,
       onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
@@ -440,7 +452,20 @@ async function compose(
     life,
   })
 
-  gauges(metrics, { replica, mesh, link, cache, blobs, primary, patches, pending, scrubber, ...logSources })
+  gauges(metrics, {
+    replica,
+    mesh,
+    link,
+    cache,
+    blobs,
+    primary,
+    patches,
+    pending,
+    scrubber,
+    relayed,
+    siteArrivals,
+    ...logSources,
+  })
   observePart(metrics, settings.data, { version, fleet: self.fleet, name: self.name })
 
   // Port for clients
@@ -507,10 +532,10 @@ async function compose(
   observeDownloads(metrics, served)
   const counters = () => ({
     toClients: served.bytes,
-    toPeers: blobs.served + patches.supply.counts.toPeers,
+    toPeers: blobs.served + patches.supply.counts.toPeers + siteArrivals.counts.toPeers,
     fromPrimary: primary.received + relayed.fromPrimary + patches.supply.counts.fromPrimary,
     fromUpstreams: relayed.fromUpstreams,
-    fromPeers: blobs.received + patches.supply.counts.fromPeers,
+    fromPeers: blobs.received + patches.supply.counts.fromPeers + siteArrivals.counts.fromPeers,
     rebuilt: patches.patching.counts.rebuiltBytes,
     patches: patches.patching.counts.patchBytes,
   })

@@ -16,10 +16,12 @@ import type { Position } from '../../protocol/records/changes.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import { handedOver } from './handed-over.js'
+import type { ArrivingAsk } from '../../protocol/wire/arriving.js'
+import { ArrivingFile, type ArrivingFileParts } from './arriving-file.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'
 
-export interface LinkOriginParts {
+export interface LinkOriginParts
+  extends Pick<ArrivingFileParts, 'site' | 'received' | 'crossedLine' | 'now' | 'ending'> {
   link: Pick<PrimaryLink, 'request' | 'reachable'>
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
   /**
@@ -36,12 +38,8 @@ export interface LinkOriginParts {
   ) => Promise<Digest>
   /** Called with a new file once `take` has begun to store it. */
   onStoring?: (scope: string, path: string, arrival: Arrival) => void
-  /** The bytes per second of the line, if it is thin and this file should be recorded before it crosses. */
-  thinRate?: (scope: string, path: string) => Promise<number | undefined>
-  /** Resolves when the node's bandwidth limits let so many further bytes pass. */
-  throttle?: (bytes: number) => Promise<void>
-  /** Called with the number of bytes whenever some have arrived from an upstream. */
-  onArrived?: (bytes: number) => void
+  /** Describes the line if it is thin and this file should be recorded before it crosses. */
+  thinLine: (scope: string, path: string) => Promise<ArrivingFileParts['thinLine']>
 }
 
 const RECORD_MS = 10_000
@@ -98,9 +96,24 @@ export class LinkOrigin implements RepositoryOrigin {
     { scope }: RepositoryRecord,
     { path, held, mustRevalidate }: OriginFileRequest,
   ): Promise<Arrival | UpstreamFreshness | undefined> {
-    const rate = await this.#parts.thinRate?.(scope, path)
-    const asked = { scope, path, ...demand(mustRevalidate), ...(rate ? { rate: String(rate) } : {}) }
-    const reply = await this.#get(`arriving?${new URLSearchParams(asked)}`)
+    const file = new ArrivingFile({
+      ...this.#parts,
+      scope,
+      path,
+      isReplacement: held !== undefined,
+      thinLine: await this.#parts.thinLine(scope, path),
+      request: (ask, signal) => {
+        const asked = { scope, path, ...demand(mustRevalidate && ask.tag === undefined), ...textsOf(ask) }
+        return this.#get(`arriving?${new URLSearchParams(asked)}`, signal)
+      },
+      record: async (reply) => {
+        if (reply) return reply.body.dump().then(() => this.#recorded(scope, path, digestIn(reply)))
+        return held ? undefined : this.#parts.recorded(scope, path, 0)
+      },
+      // With its path, the file would be read from this very arrival.
+      open: ({ digest, size, root, hashes }) => this.#parts.open({ digest, size, root, hashes }, scope),
+    })
+    const reply = await file.begin()
     if (reply.status === 404) {
       await reply.body.dump()
       return undefined
@@ -112,18 +125,15 @@ export class LinkOrigin implements RepositoryOrigin {
       const age = Number(reply.headers.age ?? Number.NaN)
       return { stale: reply.headers.warning !== undefined, ...(Number.isSafeInteger(age) ? { ageSeconds: age } : {}) }
     }
-    const length = Number(reply.headers['content-length'])
-    const size = Number.isSafeInteger(length) ? length : undefined
+    const { size, tag } = file
     const modifiedMs = Date.parse(String(reply.headers['last-modified']))
     const arrival: Arrival = new Arrival({
       size,
       upstreamAt: Number.isNaN(modifiedMs) ? '' : new Date(modifiedMs).toISOString(),
-      body: handedOver(this.#throttled(reply.body), {
-        record: async () => (held ? undefined : this.#parts.recorded(scope, path, 0)),
-        // With its path, the file would be read from this very arrival.
-        open: ({ digest, size, root, hashes }) => this.#parts.open({ digest, size, root, hashes }, scope),
-        now: Date.now,
-      }),
+      tag,
+      body: file.body(reply),
+      part: (range) => file.part(range),
+      onAwaited: (isAwaited) => file.setAwaited(isAwaited),
       take: async (body, onWriting) => {
         const digest = await this.#parts.take(body, size, (read) => {
           onWriting?.(read)
@@ -134,14 +144,6 @@ export class LinkOrigin implements RepositoryOrigin {
       open: (file) => this.#parts.open(file, scope),
     })
     return arrival
-  }
-
-  async *#throttled(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const chunk of body) {
-      this.#parts.onArrived?.(chunk.length)
-      await this.#parts.throttle?.(chunk.length)
-      yield chunk
-    }
   }
 
   /** The primary commits the record before it sends the last bytes. */
@@ -162,8 +164,8 @@ export class LinkOrigin implements RepositoryOrigin {
     throw new RegistryError('unavailable', 'What the upstream offers has not reached this node yet', { retryAfter: 2 })
   }
 
-  async #get(target: string): Promise<LinkReply> {
-    const reply = await this.#parts.link.request('GET', `/fleet/v1/${target}`)
+  async #get(target: string, signal?: AbortSignal): Promise<LinkReply> {
+    const reply = await this.#parts.link.request('GET', `/fleet/v1/${target}`, signal && { signal })
     if (reply.status < 400 || reply.status === 404) return reply
     throw refusal(reply, await limited(reply.body, MAX_ANSWER))
   }
@@ -171,6 +173,12 @@ export class LinkOrigin implements RepositoryOrigin {
 
 function demand(mustRevalidate: boolean | undefined): { anew?: string } {
   return mustRevalidate ? { anew: '' } : {}
+}
+
+function textsOf(ask: ArrivingAsk): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(ask).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])),
+  )
 }
 
 /** Digest of the file in the primary's record; older primaries do not send it. */

@@ -11,6 +11,7 @@ const [PATCH_START_MS, PATCH_BYTES_PER_MS] = [250, 14_000]
 const [SLOWER, GRACE_MS] = [2, 3000]
 /** Patches then count as this slow for a while. A really thin line still gets them, since its bytes matter more than a busy moment. */
 const [BUSY_BYTES_PER_MS, BUSY_MS] = [4000, 60_000]
+const ASSUMED_BYTES_PER_MS = 2500
 
 export class LineSpeed {
   /** Beats when a piece has been measured. */
@@ -47,6 +48,17 @@ export class LineSpeed {
 
   isSlowerThanPatch(bytes: number): boolean {
     return this.msFor(bytes) > this.#patchMs(bytes)
+  }
+
+  /**
+   * The bytes per second, and the size from which a patch is faster. A line that was not measured yet is taken for a thin one. undefined: the
+   * line is faster at any size.
+   */
+  get thin(): { rate: number; patchedBytes: number } | undefined {
+    const msPerByte = this.msFor(1) || 1 / ASSUMED_BYTES_PER_MS
+    const savedMs = msPerByte - (this.#patchMs(1) - PATCH_START_MS)
+    if (savedMs <= 0) return undefined
+    return { rate: Math.ceil(1000 / msPerByte), patchedBytes: Math.min(2 ** 40, Math.ceil(PATCH_START_MS / savedMs)) }
   }
 
   #limitedMs(bytes: number): number {

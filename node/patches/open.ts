@@ -2,13 +2,13 @@
 import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { KeptPatches } from '../../protocol/deltas/kept-patches.js'
-import { hasLargeNeighbour, similarFiles } from '../../protocol/deltas/similar-files.js'
+import { LEAST_PATCHED_BYTES, largeNeighbours, similarFiles } from '../../protocol/deltas/similar-files.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { NodeSettings } from '../../protocol/settings.js'
-import { ASSUMED_BYTES } from '../../protocol/wire/patch.js'
+import type { ArrivingAsk } from '../../protocol/wire/arriving.js'
 import type { Neighbours } from '../mesh/neighbours.js'
 import { bytesPerSecond } from '../mesh/rate-limiter.js'
 import type { Replica } from '../replica/replica.js'
@@ -19,8 +19,8 @@ import { Patching, type PatchingParts } from './patching.js'
 export interface NodePatches {
   supply: PatchSupply
   patching: Patching
-  /** The bytes per second of the line, if an upstream's file should be recorded first: for a patch, or to share it in the site. */
-  thinRate: (scope: string, path: string) => Promise<number | undefined>
+  /** Describes the line if an upstream's file should be recorded first: for a patch, or to share it in the site. */
+  thinLine: (scope: string, path: string) => Promise<Pick<ArrivingAsk, 'rate' | 'least'> | undefined>
 }
 
 export interface NodePatchesParts extends Omit<PatchSupplyParts, 'kept'>, Pick<PatchingParts, 'isCached' | 'open'> {
@@ -51,14 +51,14 @@ export function openPatches(
     onFailure: (error, { digest }) =>
       log.warn({ digest, ...errorFields(error) }, 'a patch failed; the rest of the blob is fetched whole'),
   })
-  const thinRate: NodePatches['thinRate'] = async (scope, path) => {
-    if (!patches || replica.isBorrowing || !line.isSlowerThanPatch(ASSUMED_BYTES)) return undefined
-    const sharesLine = mesh.members().some(({ peer }) => mesh.near(peer))
-    return sharesLine || (await hasLargeNeighbour(replica.state, scope, path))
-      ? Math.ceil(1000 / line.msFor(1))
-      : undefined
+  const thinLine: NodePatches['thinLine'] = async (scope, path) => {
+    const { thin } = line
+    if (!patches || replica.isBorrowing || !thin) return undefined
+    if (mesh.members().some(({ peer }) => mesh.near(peer))) return { rate: thin.rate, least: LEAST_PATCHED_BYTES }
+    const hasBase = (await largeNeighbours(replica.state, scope, path)).some(({ digest }) => parts.isCached(digest))
+    return hasBase ? { rate: thin.rate, least: Math.max(LEAST_PATCHED_BYTES, thin.patchedBytes) } : undefined
   }
-  return { supply, patching, thinRate }
+  return { supply, patching, thinLine }
 }
 
 /** A node that borrows its records would have to read them over the line. */

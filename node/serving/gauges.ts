@@ -6,6 +6,7 @@ import type { NodeBlobs } from '../cache/blobs.js'
 import type { Pending } from '../lease/pending.js'
 import type { LinkBytes } from '../link/bytes.js'
 import type { PrimaryLink } from '../link/link.js'
+import type { SiteArrivals } from '../link/site-arrivals.js'
 import type { Mesh } from '../mesh/mesh.js'
 import type { NodePatches } from '../patches/open.js'
 import type { LogRepairer } from '../replica/log-repair.js'
@@ -21,6 +22,8 @@ export interface Gauged {
   /** Source of blobs that come from the primary. */
   primary: LinkBytes
   patches: NodePatches
+  relayed: { fromUpstreams: number }
+  siteArrivals: Pick<SiteArrivals, 'counts'>
   pending: Pending
   scrubber: Scrubber
   repairer: LogRepairer
@@ -61,9 +64,22 @@ export function gauges(metrics: Metrics, parts: Gauged): void {
   metrics.gauge('cairn_peers', 'Connected peers.', () => mesh.peers().length)
   metrics.gauge('cairn_peer_offences_total', 'What peers did that no honest one does.', () => mesh.reputation.offences)
   metrics.gauge('cairn_peers_refused', 'Peers that are refused for it now.', () => mesh.reputation.banned)
-  metrics.gauge('cairn_peer_received_bytes_total', 'Bytes of pieces that peers sent.', () => blobs.received)
-  metrics.gauge('cairn_peer_sent_bytes_total', 'Bytes of pieces that peers were sent.', () => blobs.served)
+  metrics.gauge(
+    'cairn_peer_received_bytes_total',
+    'Bytes of pieces that peers sent.',
+    () => blobs.received + parts.siteArrivals.counts.fromPeers,
+  )
+  metrics.gauge(
+    'cairn_peer_sent_bytes_total',
+    'Bytes of pieces that peers were sent.',
+    () => blobs.served + parts.siteArrivals.counts.toPeers,
+  )
   metrics.gauge('cairn_primary_received_bytes_total', 'Bytes of blobs that the primary sent.', () => primary.received)
+  metrics.gauge(
+    'cairn_arriving_received_bytes_total',
+    'Bytes that the primary passed on while they came from an upstream.',
+    () => parts.relayed.fromUpstreams,
+  )
   const { counts } = parts.patches.patching
   metrics.gauge('cairn_patch_rebuilt_bytes_total', 'Bytes of blobs that patches gave.', () => counts.rebuiltBytes)
   metrics.gauge('cairn_patch_received_bytes_total', 'Bytes of those patches.', () => counts.patchBytes)

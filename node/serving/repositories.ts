@@ -7,10 +7,12 @@ import { type HostedParts, HostedRepository } from '../../protocol/kinds/hosted.
 import type { ListingCache } from '../../protocol/kinds/listings.js'
 import { RecordedRepository } from '../../protocol/kinds/recorded.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
+import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { RegistryOptions } from '../../protocol/serving/registry.js'
 import type { NodeBlobs } from '../cache/blobs.js'
 import type { PrimaryLink } from '../link/link.js'
 import { LinkOrigin, type LinkOriginParts } from '../link/origin.js'
+import type { NodePatches } from '../patches/open.js'
 import type { Replica } from '../replica/replica.js'
 
 /** Time for which a missing file is remembered. The primary remembers it for longer. */
@@ -18,7 +20,7 @@ const ABSENT_MS = 5_000
 /** Longest wait for the primary, which answers sooner, if necessary with what it has cached. */
 const PATIENCE_MS = 4_000
 
-export interface NodeRepositoriesParts {
+export interface NodeRepositoriesParts extends Pick<LinkOriginParts, 'site' | 'ending'> {
   replica: Replica
   link: PrimaryLink
   blobs: NodeBlobs
@@ -26,9 +28,9 @@ export interface NodeRepositoriesParts {
   absences: Absences
   listings: ListingCache
   onListingRead: (scope: string, name: string) => void
-  /** See `LinkOriginParts`. */
+  /** Called with the number of bytes whenever some have arrived from an upstream. */
   onArrived: (bytes: number) => void
-  thinRate: NonNullable<LinkOriginParts['thinRate']>
+  patches: NodePatches
 }
 
 export function openRepositories({
@@ -40,7 +42,9 @@ export function openRepositories({
   listings,
   onListingRead,
   onArrived,
-  thinRate,
+  patches,
+  site,
+  ending,
 }: NodeRepositoriesParts): Pick<RegistryOptions, 'open' | 'buildIndexes'> {
   const { state } = replica
   const licences = new FileLicences(archiveReader())
@@ -50,10 +54,16 @@ export function openRepositories({
     recorded: (scope, path, timeoutMs, digest) => replica.recorded(scope, path, timeoutMs, digest),
     open: (file, scope) => blobs.open(file, scope),
     take: (body, size, onWriting) => blobs.take(body, size, onWriting),
-    throttle: (bytes) => blobs.throttle(bytes),
+    received: (bytes) => {
+      onArrived(bytes)
+      return blobs.throttle(bytes)
+    },
     onStoring: (scope, path, arrival) => blobs.arrivals.add(scope, path, arrival),
-    onArrived,
-    thinRate,
+    thinLine: patches.thinLine,
+    crossedLine: (bytes, sinceMs) => patches.patching.crossedLine(bytes, sinceMs),
+    now: patientClock.now,
+    site,
+    ending,
   })
   const open: RegistryOptions['open'] = (record) => {
     const format = formats.find(({ name }) => name === record.format)

@@ -18,8 +18,7 @@
  *     GET  leaves/{digest}?scope                           -> 32 bytes for each 64 KiB
  *     GET  listing?scope&package&reference&anew            -> {known, stale, age, epoch, number}: recorded at that position of the log
  *     GET  indexes?scope                                   -> {listed, epoch, number}: waits for the index sets that are due
- *     GET  arriving?scope&path&anew&rate                   -> bytes that are arriving from an upstream; 204: recorded already, with Age,
- *                                                             and Warning if it may be old; 404: there is no such file; 403: wire/withheld.ts
+ *     GET  arriving?scope&path&…                              bytes that are arriving from an upstream: wire/arriving.ts
  *     PUT, POST leases/…                                      lease-returns.ts
  *     PUT  pieces/{digest}?scope, a piece with its proof   -> 204; 404: not requested, or wrong
  *     PUT  holdings/{id}?site, digests                     -> 204; 404: no survey waits for it

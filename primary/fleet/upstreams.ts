@@ -1,20 +1,16 @@
 /** Lets nodes read remote repositories: they ask for an upstream's listing, and for files that are still arriving from there. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { LEAST_PATCHED_BYTES } from '../../protocol/deltas/similar-files.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { ageHeaders } from '../../protocol/http/age.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import type { Arrival } from '../../protocol/kinds/arrival.js'
 import { UNANSWERED } from '../../protocol/kinds/silence.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { Repository } from '../../protocol/repository.js'
-import { lastModifiedHeader } from '../../protocol/serving/file-reply.js'
-import { ASSUMED_BYTES } from '../../protocol/wire/patch.js'
+import { decodeArrivingAsk } from '../../protocol/wire/arriving.js'
+import { arrivingAnswer } from './arriving.js'
 import type { ScopeFilter } from './blobs.js'
 
 export interface FleetUpstreamsParts {
@@ -27,8 +23,6 @@ export interface FleetUpstreamsParts {
 
 /** Longest wait for an upstream. It is shorter than the time after which a node considers the primary unreachable. */
 const UPSTREAM_MS = 20_000
-/** Longest wait for a record, and the same as a share of the time that the whole file would need on the node's line. */
-const [RECORD_MS, RECORD_SHARE] = [5000, 0.2]
 
 export class FleetUpstreams {
   readonly #parts: FleetUpstreamsParts
@@ -71,16 +65,15 @@ export class FleetUpstreams {
   async arriving(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
     const repository = this.#remote(query, sees)
     const path = query.get('path') ?? ''
-    const { found, file } = await withinUpstreamTimeout(openArrival(repository, path, Number(query.get('rate'))))
-    if (file) return empty(204, { etag: `"${file.digest}"`, ...ageHeaders(repository.freshness?.(path)) })
-    if (!found) throw new RegistryError('missing', `There is no ${path}`)
-    const { size } = found
-    const read: Bytes['read'] = (range, signal) => found.read(range, signal)
-    return {
-      status: 200,
-      headers: { 'content-type': 'application/octet-stream', ...lastModifiedHeader(found) },
-      body: size === undefined ? read() : { size, source: 'upstream', read },
+    const ask = decodeArrivingAsk(query)
+    const find = async (): Promise<Reply | FileRecord> => {
+      const found = await repository.fileOrArrival?.(path)
+      if (!found) throw new RegistryError('missing', `There is no ${path}`)
+      return 'digest' in found ? found : arrivingAnswer(found, ask)
     }
+    const answer = await withinUpstreamTimeout(find())
+    if (!('digest' in answer)) return answer
+    return empty(204, { etag: `"${answer.digest}"`, ...ageHeaders(repository.freshness?.(path)) })
   }
 
   #remote(query: URLSearchParams, sees: ScopeFilter): Repository {
@@ -92,28 +85,6 @@ export class FleetUpstreams {
     }
     throw new RegistryError('missing', 'There is no such remote repository, or this node may not hold it')
   }
-}
-
-async function openArrival(
-  repository: Repository,
-  path: string,
-  rate: number,
-): Promise<{ found?: Arrival; file?: FileRecord | undefined }> {
-  const found = await repository.fileOrArrival?.(path)
-  if (!found) return {}
-  return 'digest' in found
-    ? { file: found }
-    : { found, file: (await found.begun()) ?? (await recordedSoon(found, rate)) }
-}
-
-/**
- * A node behind a thin line names its `rate`, in bytes per second. A large file is then worth a short wait: once it is recorded, it can travel
- * as a patch, and once for the whole site.
- */
-async function recordedSoon({ size = ASSUMED_BYTES, done }: Arrival, rate: number): Promise<FileRecord | undefined> {
-  if (!(rate > 0) || size < LEAST_PATCHED_BYTES) return undefined
-  const waitMs = Math.min(RECORD_MS, (1000 * RECORD_SHARE * size) / rate)
-  return Promise.race([done, sleep(waitMs, undefined, { ref: false })])
 }
 
 /** Throws `unavailable` when the time is up. The work goes on, and a request that is repeated finds it further along. */

@@ -38,14 +38,14 @@ export async function similarFiles(file: FileRecord, parts: SimilarFilesParts): 
   return sortedBy(byTime, unlikeness)
 }
 
-/** A quick guess for a file that has no record yet: whether a large one with such a path is recorded. */
-export async function hasLargeNeighbour(
+/** A quick guess for a file that has no record yet: the large ones with such a path. */
+export async function largeNeighbours(
   metadata: Pick<Metadata, 'files'>,
   scope: string,
   path: string,
-): Promise<boolean> {
+): Promise<FileRecord[]> {
   const files = await metadata.files(scope, { prefix: beforeVersion({ path, version: '' }), limit: GLANCE })
-  return files.some((other) => other.size >= LEAST_PATCHED_BYTES && other.path !== path)
+  return files.filter((other) => other.size >= LEAST_PATCHED_BYTES && other.path !== path)
 }
 
 async function neighbours(file: FileRecord, { metadata, scope }: SimilarFilesParts): Promise<FileRecord[]> {

@@ -1,11 +1,14 @@
 /**
  * A file that is arriving from an origin: it is received once and read by many clients meanwhile. The last 64 KiB are sent only after the
- * bytes have been verified and their record is committed, so no client ever gets a complete but wrong file. If the bytes are wrong, all
- * readers end with the error. Readers that cannot keep up continue from the disk.
+ * bytes have been verified and their record is committed, so no reader of the whole gets a complete but wrong file. If the bytes are wrong,
+ * all readers end with the error. Readers that cannot keep up continue from the disk, and a range far ahead is passed on to the origin.
  */
+import { randomUUID } from 'node:crypto'
 import { rangeWithin } from '../blobs/disk-bytes.js'
 import type { Bytes, ReadWritten, WriteOptions } from '../blobs/store.js'
+import type { ByteRange } from '../http/range.js'
 import type { FileRecord } from '../records/packages.js'
+import { isInterruption } from './resumed.js'
 
 export interface ArrivalParts {
   /** Number of bytes, if the origin announced it. */
@@ -17,20 +20,34 @@ export interface ArrivalParts {
   /** Reads the body to its end, stores and verifies it, and resolves once its record is committed. */
   take: (body: AsyncIterable<Uint8Array>, onWriting: WriteOptions['onWriting']) => Promise<FileRecord>
   open: (file: FileRecord) => Promise<Bytes>
+  /** Equal only for arrivals of the same bytes at a path. Default: a random text. */
+  tag?: string | undefined
+  /** Fetches a range of the same bytes from the origin. undefined: that is not possible. */
+  part?: ((range: ByteRange) => AsyncIterable<Uint8Array> | undefined) | undefined
+  /** Called when the file has had no reader for a moment, and when it has one again. */
+  onAwaited?: (isAwaited: boolean) => void
 }
 
 const HELD_BACK = 64 * 1024
 /** Number of bytes kept in memory for readers. Those further behind read what the store has written, or else wait for the end. */
 const WINDOW = 4 * 1024 * 1024
 const CHUNK = 256 * 1024
+/** A range that begins within so many bytes after the newest one is not worth a request of its own. */
+const WITHIN_REACH = 256 * 1024
+/** A file counts as awaited for this long without a reader, which bridges the pause between a client's requests. */
+const LINGER_MS = 1000
 
 export class Arrival {
   readonly size: number | undefined
   /** '': the origin announced no date. */
   readonly upstreamAt: string
-  /** Rejects when the bytes were wrong or did not arrive. */
+  readonly tag: string
+  /** Rejects when the bytes were wrong or did not arrive. It only observes: a caller that needs the file waits for `whole`. */
   readonly done: Promise<FileRecord>
   readonly #open: ArrivalParts['open']
+  readonly #part: ArrivalParts['part']
+  readonly #onAwaited: ArrivalParts['onAwaited']
+  readonly #begunMs = performance.now()
   readonly #chunks: Uint8Array[] = []
   /** Offsets of the first byte in `#chunks` and of the end of the last chunk. */
   #start = 0
@@ -38,8 +55,15 @@ export class Arrival {
   #state: 'arriving' | 'taken' | 'failed' = 'arriving'
   #waiting: (() => void)[] = []
   #readWritten: ReadWritten | undefined
+  #readers = 0
+  #isAwaited = true
+  #linger: NodeJS.Timeout | undefined
 
-  constructor({ size, upstreamAt = '', body, take, open }: ArrivalParts) {
+  constructor({ size, upstreamAt = '', tag = randomUUID(), body, take, open, part, onAwaited }: ArrivalParts) {
+    this.tag = tag
+    this.#part = part
+    this.#onAwaited = onAwaited
+    this.#lingerIfUnread()
     this.upstreamAt = upstreamAt
     this.size = size
     this.#open = open
@@ -60,17 +84,84 @@ export class Arrival {
     this.done.catch(() => undefined)
   }
 
+  /** How much has arrived, and how long that took. */
+  get progress(): { bytes: number; ms: number } {
+    return { bytes: this.#received, ms: performance.now() - this.#begunMs }
+  }
+
   /** Resolves when there are bytes to send; returns the record if the whole file has already arrived. Rejects like `done`. */
   async begun(): Promise<FileRecord | undefined> {
-    while (this.#state === 'arriving' && this.#sendable === 0) await this.#news()
+    while (this.#state === 'arriving' && this.#sendable === 0) await this.awaitedDuring(this.#news())
     return this.#state === 'arriving' ? undefined : this.done
   }
 
-  /** Streams the bytes from beginning to end. */
-  async *read(
-    range?: { start: number; end: number },
-    signal?: AbortSignal,
-  ): AsyncGenerator<Uint8Array, void, undefined> {
+  /** Waits for `done` as a reader. */
+  whole(): Promise<FileRecord> {
+    return this.awaitedDuring(this.done)
+  }
+
+  /** Counts as a reader until the promise settles. */
+  awaitedDuring<Result>(waiting: Promise<Result>): Promise<Result> {
+    return waiting.finally(this.#join())
+  }
+
+  /** Streams the bytes as they arrive. */
+  async *read(range?: ByteRange, signal?: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
+    const leave = this.#join()
+    try {
+      yield* this.#read(range, signal)
+    } finally {
+      leave()
+    }
+  }
+
+  /** Like `read`, but a range that would have to wait comes from the origin, unverified even if it includes the file's end. */
+  async *readAhead(range?: ByteRange, signal?: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
+    if (!range || !this.#isOutOfReach(range)) return yield* this.read(range, signal)
+    let { start, end } = range
+    try {
+      for await (const chunk of this.#part?.(range) ?? []) {
+        signal?.throwIfAborted()
+        if (this.#state === 'failed') await this.done.catch(ignoreInterruption)
+        yield chunk
+        start += chunk.length
+        if (start < end && this.#state !== 'failed' && start >= this.#start && start < this.#sendable) break
+      }
+    } catch {
+      // The download brings the rest, or the error.
+    }
+    yield* this.read({ start, end }, signal)
+  }
+
+  #isOutOfReach({ start, end }: ByteRange): boolean {
+    if (this.#state !== 'arriving') return false
+    const isGone = start < this.#start && !this.#readWritten && end <= this.#sendable
+    return isGone || start > this.#received + WITHIN_REACH
+  }
+
+  /** Adds a reader, and returns the function that removes it. */
+  #join(): () => void {
+    this.#readers++
+    clearTimeout(this.#linger)
+    this.#setAwaited(true)
+    return () => {
+      this.#readers--
+      this.#lingerIfUnread()
+    }
+  }
+
+  #lingerIfUnread(): void {
+    if (this.#readers > 0 || this.#state !== 'arriving' || !this.#onAwaited) return
+    this.#linger = setTimeout(() => this.#setAwaited(false), LINGER_MS).unref()
+  }
+
+  #setAwaited(isAwaited: boolean): void {
+    if (isAwaited === this.#isAwaited || this.#state !== 'arriving') return
+    this.#isAwaited = isAwaited
+    this.#onAwaited?.(isAwaited)
+  }
+
+  async *#read(range?: ByteRange, signal?: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
     let { start: at, end } = range ?? { start: 0, end: this.size ?? Number.POSITIVE_INFINITY }
     let buffer: Uint8Array | undefined
     while (at < end) {
@@ -137,6 +228,7 @@ export class Arrival {
 
   #end(state: 'taken' | 'failed'): void {
     this.#state = state
+    clearTimeout(this.#linger)
     this.#wake()
   }
 
@@ -157,4 +249,8 @@ export class Arrival {
       })
     })
   }
+}
+
+function ignoreInterruption(error: unknown): void {
+  if (!isInterruption(error)) throw error
 }

@@ -240,7 +240,7 @@ export class RemoteRepository extends RecordedRepository {
 
   override async file(path: string): Promise<FileRecord | undefined> {
     const found = await this.fileOrArrival(path)
-    return found && ('digest' in found ? found : found.done)
+    return found && ('digest' in found ? found : found.whole())
   }
 
   fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {

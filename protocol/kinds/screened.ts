@@ -174,7 +174,7 @@ export class ScreenedRepository implements SingleRepository {
 
   async file(path: string): Promise<FileRecord | undefined> {
     const found = await this.fileOrArrival(path)
-    return found && ('digest' in found ? found : found.done)
+    return found && ('digest' in found ? found : found.whole())
   }
 
   fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
@@ -198,7 +198,7 @@ export class ScreenedRepository implements SingleRepository {
       )
         return found
     }
-    let file = 'digest' in found ? found : await found.done
+    let file = 'digest' in found ? found : await found.whole()
     let judged = await this.#forFile(version, path, file)
     const asking = this.#lacksFileDate(judged, file) && this.askDates?.(file.package, path)
     if (asking) {

@@ -101,7 +101,7 @@ async function present(holding: LockFileContext, { name, sums }: NeededFile, pat
 async function fetched(holding: LockFileContext, { name, sums }: NeededFile, path: string): Promise<LockedFileState> {
   const { repository, blobs, signal } = holding
   const found = await (repository.fileOrArrival ? repository.fileOrArrival(path) : repository.file(path))
-  const file = found && ('digest' in found ? found : await found.done)
+  const file = found && ('digest' in found ? found : await found.whole())
   if (!file) return { name, state: 'missing', reason: `There is no ${path} in ${repository.key}` }
   const { size } = file
   const agreed = matchesHashes(file, sums)

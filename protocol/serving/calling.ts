@@ -323,7 +323,7 @@ export class RepositoryCall implements RouteCall {
     const { number } = this.#parts.metadata.head
     const found = await (repository.fileOrArrival ? repository.fileOrArrival(path) : repository.file(path))
     if (found === undefined) return undefined
-    const file = 'digest' in found ? found : await (needsEnd(found, request) ? found.done : found.begun())
+    const file = 'digest' in found ? found : await (needsEnd(found, request) ? found.whole() : found.begun())
     if (file) {
       if (this.#format.areCopies && (await this.#hasDeniedCopy(file))) return undefined
       const loose = mayBeLoose(this.#format, file) ? await looseIn(this.#format, repository, file) : undefined

@@ -56,7 +56,7 @@ export async function fileReply(
   return { status: 200, headers: Object.assign(about, headers), body: bytes }
 }
 
-/** The reply for a file whose digest is not known yet. Its last bytes are sent only after the whole file has been verified. */
+/** The reply for a file whose digest is not known yet. It ends only after the whole file has been verified, unless it is a range that is passed on. */
 export function arrivingReply(
   { format, repository, request, isPublic, count }: FileReplyContext,
   path: string,
@@ -64,7 +64,7 @@ export function arrivingReply(
 ): Reply {
   const { record } = repository
   const { size } = arrival
-  const read: Bytes['read'] = (range, signal) => arrival.read(range, signal)
+  const read: Bytes['read'] = (range, signal) => arrival.readAhead(range, signal)
   if (request.method === 'GET') count?.(record, path)
   return {
     status: 200,

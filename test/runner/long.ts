@@ -29,6 +29,7 @@ const LONG = [
   'node/mesh/parts.',
   'node/mesh/simulation.',
   'node/mesh/swarm.',
+  'node/link/arriving.',
   'node/patches/fleet.',
   'operating/',
   'plugins.',

@@ -2,12 +2,14 @@
  * Limits the requests to one upstream host: how many run at a time and start in a second. There are none while the host says to wait
  * (Retry-After), or has failed repeatedly (a circuit breaker, which lets one probe through at a time). A quota that is used up (429) pauses
  * the requests that count towards it, and no others. A request that would wait for long is refused with the time to retry after.
+ * turns.ts decides which request runs next.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
 import { abortable } from '../../../protocol/runtime/abortable.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import type { HostLoad } from './health.js'
+import { type TurnRequest, Turns } from './turns.js'
 
 export interface BudgetOptions {
   nowMs: () => number
@@ -42,8 +44,7 @@ const LONGEST_RETRY_AFTER_MS = 3_600_000
 /** Most used-up quotas that are remembered; the oldest is forgotten. */
 const QUOTAS = 1000
 
-export interface TurnOptions {
-  signal?: AbortSignal | undefined
+export interface TurnOptions extends TurnRequest {
   /** The quota that the request counts towards. Default: that of the whole host. */
   quota?: string | undefined
   /**
@@ -63,10 +64,9 @@ export function quotaOf(
 
 export class HostBudget {
   readonly #options: BudgetOptions
-  readonly #queue: (() => void)[] = []
+  readonly #turns: Turns
   /** Wake the requests that wait for the result of a probe. */
   readonly #watching = new Set<() => void>()
-  #running = 0
   #failed = 0
   #pausedUntilMs = 0
   /** Until when each quota is used up. */
@@ -76,6 +76,7 @@ export class HostBudget {
 
   constructor(options: BudgetOptions) {
     this.#options = options
+    this.#turns = new Turns(options.concurrency)
   }
 
   /** Whether no request is sent at the moment. */
@@ -91,8 +92,8 @@ export class HostBudget {
     const { nowMs, perSecond } = this.#options
     const later = (ms: number) => (ms > nowMs() ? ms : undefined)
     return {
-      running: this.#running,
-      waiting: this.#queue.length,
+      running: this.#turns.running,
+      waiting: this.#turns.waiting,
       failed: this.#failed,
       pausedUntilMs: later(this.#pausedUntilMs),
       quotaUntilMs: later(Math.max(0, ...this.#usedUp.values())),
@@ -101,26 +102,21 @@ export class HostBudget {
   }
 
   /** Waits for a turn, and returns the function that ends it. Throws `unavailable` with Retry-After. */
-  async enter(host: string, { signal, quota, spare = false }: TurnOptions = {}): Promise<() => void> {
-    await this.#pace(host, signal)
+  async enter(host: string, { quota, spare = false, ...request }: TurnOptions = {}): Promise<() => void> {
+    const { concurrency, waiting } = this.#options
+    const { signal } = request
+    await this.#pace(host, request)
     await this.#patience(host, quota, signal)
     // While the circuit is open, a single request probes whether the host is back. The others wait a moment for its result.
-    if (this.#isOpen && this.#running > 0 && !spare) {
+    if (this.#isOpen && this.#turns.running > 0 && !spare) {
       await this.#probed(signal)
       if (this.paused) throw this.#later(host)
     }
-    const all = this.#isOpen ? 1 : this.#options.concurrency
-    const most = spare ? Math.floor(all / 2) : all
-    if (this.#running >= most) {
-      if (spare || most === 1 || this.#queue.length >= this.#options.waiting) throw this.#later(host)
-      await this.#turn(signal)
-    } else this.#running++
-    let left = false
-    return () => {
-      if (left) return
-      left = true
-      this.#leave()
-    }
+    const isRefused = spare
+      ? this.#isOpen || this.#turns.running >= Math.floor(concurrency / 2)
+      : (this.#isOpen && this.#turns.running > 0) || this.#turns.isFull(request, waiting)
+    if (isRefused) throw this.#later(host)
+    return this.#turns.take(request)
   }
 
   succeeded(): void {
@@ -159,13 +155,14 @@ export class HostBudget {
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, untilMs)
   }
 
-  async #pace(host: string, signal: AbortSignal | undefined): Promise<void> {
+  /** A guess takes no place in the future, which would delay real requests. */
+  async #pace(host: string, { signal, claim }: TurnRequest): Promise<void> {
     const { nowMs, perSecond, paceMs } = this.#options
     if (perSecond === undefined) return
     const everyMs = 1000 / perSecond
     const dueMs = Math.max(this.#dueMs, nowMs() - 1000 + everyMs)
     const waitMs = dueMs - nowMs()
-    if (waitMs > paceMs) throw this.#later(host, waitMs)
+    if (waitMs > (claim?.priority === 'guessed' ? 0 : paceMs)) throw this.#later(host, waitMs)
     this.#dueMs = dueMs + everyMs
     if (waitMs > 0) await delay(waitMs, undefined, signal ? { signal } : {})
   }
@@ -194,29 +191,6 @@ export class HostBudget {
   #pauseMs(quota: string | undefined): number {
     const usedUpMs = quota === undefined ? undefined : this.#usedUp.get(quota)
     return Math.max(this.#pausedUntilMs, usedUpMs ?? 0) - this.#options.nowMs()
-  }
-
-  #turn(signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted) return reject(signal.reason)
-      const go = (): void => {
-        signal?.removeEventListener('abort', stop)
-        resolve()
-      }
-      const stop = (): void => {
-        const at = this.#queue.indexOf(go)
-        if (at >= 0) this.#queue.splice(at, 1)
-        reject(signal?.reason)
-      }
-      signal?.addEventListener('abort', stop, { once: true })
-      this.#queue.push(go)
-    })
-  }
-
-  #leave(): void {
-    const next = this.#queue.shift()
-    if (next) next()
-    else this.#running--
   }
 
   #later(host: string, waitMs = this.#pausedUntilMs - this.#options.nowMs()): RegistryError {

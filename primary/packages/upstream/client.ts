@@ -9,10 +9,12 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
+import { interruption } from '../../../protocol/kinds/resumed.js'
 import { Egress, type EgressOptions } from '../../network/egress.js'
 import { retryAfterMs } from '../../network/retry-after.js'
 import { BUDGET, type BudgetOptions, HostBudget } from './budget.js'
 import { HostNotes, type HostStatus, type HostTraffic } from './health.js'
+import type { TurnClaim } from './turns.js'
 
 export interface UpstreamClientOptions extends Omit<EgressOptions, 'connectMs' | 'connections'> {
   nowMs?: () => number
@@ -39,6 +41,8 @@ export interface UpstreamGetOptions {
   own?: Record<string, string> | undefined
   /** The reply may not be needed after all: sent only while the host's budget has room, else `unavailable`. */
   spare?: boolean
+  /** Default: a client waits for the reply. With a lower priority, the request or its body may fail with an `interruption`. */
+  claim?: TurnClaim | undefined
   /** Sent by POST. Only for queries that change nothing, since they are retried like a GET. */
   body?: Uint8Array | undefined
   signal?: AbortSignal
@@ -152,7 +156,7 @@ export class UpstreamClient {
   async #once(url: URL, first: URL, options: UpstreamGetOptions): Promise<UpstreamReply> {
     if (this.#stopped) throw this.#stopped
     const host = this.#host(url)
-    const { method = 'GET', quota, spare } = options
+    const { method = 'GET', quota, spare, claim } = options
     const request = new AbortController()
     const signal = options.signal ? AbortSignal.any([options.signal, request.signal]) : request.signal
     const turns: (() => void)[] = []
@@ -162,8 +166,12 @@ export class UpstreamClient {
     }
     this.#running.add(request)
     try {
-      for (const budget of [this.#circuit(host, options), host.budget])
-        turns.push(await budget.enter(url.host, { signal, quota, spare }))
+      const interrupt = () => {
+        request.abort(interruption())
+        leave()
+      }
+      turns.push(await this.#circuit(host, options).enter(url.host, { signal, quota, spare }))
+      turns.push(await host.budget.enter(url.host, { signal, quota, spare, claim, interrupt }))
       const sentMs = this.#nowMs()
       const reply = await this.#egress.to(url).request({
         origin: url.origin,
@@ -258,7 +266,7 @@ export class UpstreamClient {
       isWhole = true
     } catch (cause) {
       if (cause instanceof RegistryError) throw cause
-      throw new RegistryError('upstream', `The upstream ${url.host} broke off`, { cause, code: 'upstream_broke_off' })
+      throw brokeOff(url, cause)
     } finally {
       if (isWhole) leave()
       else cancel()
@@ -340,6 +348,10 @@ function ownError(error: unknown): RegistryError | undefined {
 
 function isPassing(error: unknown): boolean {
   return error instanceof RegistryError && error.code === 'upstream_passing'
+}
+
+export function brokeOff(url: URL, cause?: unknown): RegistryError {
+  return new RegistryError('upstream', `The upstream ${url.host} broke off`, { cause, code: 'upstream_broke_off' })
 }
 
 export function tooSlow(url: URL): RegistryError {

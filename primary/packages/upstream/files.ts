@@ -1,6 +1,6 @@
 /**
  * Files of remote repositories: fetched from the upstream, checked against every checksum that it gives, stored, and recorded before a
- * client has all of the bytes.
+ * client has all of the bytes. download.ts continues a download that breaks.
  */
 
 import type { Blobs, WriteOptions } from '../../../protocol/blobs/store.js'
@@ -16,11 +16,14 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { lru } from '../../../protocol/runtime/lru.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { fileUrl } from './addresses.js'
 import { type ChecksumFile, checksumsIn, type ExpectedBody, hasChecksum, verifiedBody } from './checksums.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply } from './document.js'
 import { type Documents, documentOf } from './documents.js'
+import { Download, type RequestAgain } from './download.js'
 import { forgeRefusal, isAtForge } from './forges.js'
 import { convertedBody, locateFile, replyWith } from './located-files.js'
 import { findSource } from './lookup.js'
@@ -34,9 +37,10 @@ import {
   requireFound,
   validators,
 } from './reply.js'
-import type { UpstreamRequests } from './requests.js'
+import type { RepositoryRequest, UpstreamRequests } from './requests.js'
 import type { UpstreamSections } from './sections.js'
 import type { SideDocuments } from './side-documents.js'
+import { TurnClaim } from './turns.js'
 import { isLabelledAsPage, isNamedAsPage, WebPageError, watchedForPage } from './web-page.js'
 
 export interface UpstreamFilesParts {
@@ -55,11 +59,13 @@ export interface UpstreamFilesParts {
 }
 
 const UNENCODED = { 'accept-encoding': 'identity' }
+const REMEMBERED_WRONG = 10_000
 
 interface FileReply {
   /** Default: as the reply says. */
   size?: number | undefined
   reply: UpstreamReply
+  again?: RequestAgain
   owner: OwningVersion
   source?: FileSource
   located?: LocatedFile
@@ -71,6 +77,8 @@ export class UpstreamFiles {
   readonly #parts: UpstreamFilesParts
   /** Scopes whose files lie elsewhere than at their paths below the upstream's address. */
   readonly #elsewhere = new Set<string>()
+  /** The files whose last download had wrong bytes. No range of them is passed on, or a client could complete such a file by resuming. */
+  readonly #wrong = lru<true>(REMEMBERED_WRONG)
 
   constructor(parts: UpstreamFilesParts) {
     this.#parts = parts
@@ -80,10 +88,12 @@ export class UpstreamFiles {
   async fetch(repository: RepositoryRecord, wanted: OriginFileRequest): Promise<Arrival | undefined> {
     const isConditional = wanted.held && !wanted.isReplaced
     const isLocated = this.#parts.requests.formatOf(repository).upstream?.locateFile !== undefined
-    const request = () => (isConditional ? this.#revalidate(repository, wanted) : this.#request(repository, wanted))
-    const found = await (isLocated ? this.#requestLocated(repository, wanted) : request())
+    const claim = new TurnClaim('awaited')
+    const asked = [repository, wanted, claim] as const
+    const request = () => (isConditional ? this.#revalidate(...asked) : this.#request(...asked))
+    const found = await (isLocated ? this.#requestLocated(...asked) : request())
     if (!found) return undefined
-    const { reply, owner, source } = found
+    const { reply, again, owner, source } = found
     const isOfForge = isAtForge(this.#parts.requests, repository, wanted.path, reply.url)
     if (GONE.has(reply.status) || reply.status === 304) {
       reply.cancel()
@@ -107,12 +117,22 @@ export class UpstreamFiles {
     const promised = { ...checksumsIn(reply.headers), ...(convert ? announced : owned.promised) }
     const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, owned) : undefined
     const expected = { path: source?.path ?? owned.path, size, promised, beside, gitId: source?.gitId }
+    const isChecked = expected.gitId !== undefined || Object.values(promised).some(Boolean)
+    const download = new Download({ first: reply, again, claim, size, hasChecksum: isChecked })
+    const body = download.body()
     // An upstream without listings is a folder of plain files, any of which may contain a page.
-    const sent = format.upstream?.listing ? unlessPage(reply, expected) : reply.body
+    const sent = format.upstream?.listing ? unlessPage({ ...reply, body }, expected) : body
     const kept = convert
       ? { ...expected, size: undefined, promised: owned.promised ?? {}, beside: undefined }
       : expected
-    return new Arrival({
+    const key = `${repository.scope}\0${wanted.path}`
+    const isTrusted = !convert && !this.#wrong.has(key)
+    const arrival = new Arrival({
+      tag: isTrusted && download.validator ? sha256(JSON.stringify([download.validator, size])) : undefined,
+      part: isTrusted ? (range) => download.part(range) : undefined,
+      onAwaited: (isAwaited) => {
+        claim.priority = isAwaited ? 'awaited' : 'unread'
+      },
       size: kept.size,
       upstreamAt: told,
       body: convert ? convertedBody(this.#parts, repository.scope, owned, verifiedBody(sent, expected), convert) : sent,
@@ -120,48 +140,67 @@ export class UpstreamFiles {
         this.#store(repository, owned, reply, verifiedBody(body, kept), { size: kept.size, onWriting }),
       open: (file) => this.#parts.blobs.open(file, repository.scope),
     })
+    arrival.done.then(
+      () => this.#wrong.delete(key),
+      (error: unknown) => isAboutContent(error) && this.#wrong.set(key, true),
+    )
+    return arrival
+  }
+
+  #again(repository: RepositoryRecord, request: RepositoryRequest): RequestAgain {
+    return (headers, claim) =>
+      this.#parts.requests.get(repository, { ...request, headers: { ...UNENCODED, ...headers }, claim })
   }
 
   async #requestLocated(
     repository: RepositoryRecord,
     { path, package: subject, owner, held }: OriginFileRequest,
+    claim: TurnClaim,
   ): Promise<FileReply | undefined> {
     const owned = await owner()
     const located = owned && (await locateFile(this.#parts, repository, subject, path))
     if (!owned || !located || (held && held.digest === located.promised?.sha256)) return undefined
-    const url = new URL(located.url)
-    const reply =
-      located.content === undefined
-        ? await this.#parts.requests.get(repository, {
-            subject,
-            url,
-            headers: UNENCODED,
-            isFile: true,
-            issued: located.credentials,
-          })
-        : replyWith(located.content, url)
     const promised = { ...(!located.convert && located.promised), ...owned.promised }
-    return { reply, size: located.size, owner: { ...owned, promised }, located }
+    const found = { size: located.size, owner: { ...owned, promised }, located }
+    if (located.content !== undefined) return { ...found, reply: replyWith(located.content, new URL(located.url)) }
+    const requestAt = ({ url, credentials }: LocatedFile) =>
+      this.#again(repository, { subject, url: new URL(url), headers: UNENCODED, isFile: true, issued: credentials })
+    let request = requestAt(located)
+    const again: RequestAgain = async (...more) => {
+      const reply = await request(...more)
+      if (!reply || !GONE.has(reply.status)) return reply
+      // The address may have expired.
+      reply.cancel()
+      const anew = await locateFile(this.#parts, repository, subject, path)
+      if (!anew || anew.content !== undefined) return undefined
+      request = requestAt(anew)
+      return request(...more)
+    }
+    const reply = await request({}, claim)
+    return reply && { ...found, reply, again }
   }
 
   async #revalidate(
     repository: RepositoryRecord,
     { path, package: name, owner }: OriginFileRequest,
+    claim: TurnClaim,
   ): Promise<FileReply | undefined> {
     const { requests, documents } = this.#parts
     const before = await documentOf(documents, repository, path)
     const url =
       (await this.#parts.sections.urlOf(repository, path)) ?? fileUrl(requests.baseOf(repository), path, before)
     const headers = { ...UNENCODED, ...conditionalHeaders(before) }
-    const reply = await requests.get(repository, { subject: name, url, headers, isFile: true })
+    const request = { subject: name, url, headers, isFile: true, claim }
+    const reply = await requests.get(repository, request)
     const owned = await owner()
-    return owned && { reply, owner: owned }
+    return owned && { reply, again: this.#again(repository, request), owner: owned }
   }
 
   /** For a package that nobody has asked for yet, the file is requested together with its document, from where it most likely is. */
   async #request(
     repository: RepositoryRecord,
     { path, package: name, owner }: OriginFileRequest,
+    claim: TurnClaim,
   ): Promise<FileReply | undefined> {
     const { requests, documents } = this.#parts
     const { scope } = repository
@@ -173,7 +212,7 @@ export class UpstreamFiles {
     owning.catch(() => undefined)
     const likely = fileUrl(base, path)
     const guessing = listed && !this.#elsewhere.has(scope) && !(await documentOf(documents, repository, name))
-    const file = { subject, headers: UNENCODED, isFile: true }
+    const file = { subject, headers: UNENCODED, isFile: true, claim }
     const guessed = guessing
       ? requests.get(repository, { ...file, url: likely, spare: true }).catch(() => undefined)
       : undefined
@@ -183,8 +222,10 @@ export class UpstreamFiles {
       if (!owned) return undefined
       if (lookup?.sourceOf) {
         const source = await findSource(lookup, owned.version, this.#parts.metadata.versions(scope, subject))
-        const reply = source && (await requests.get(repository, { ...file, url: fileUrl(base, source.path) }))
-        return reply && { reply, owner: owned, source }
+        if (!source) return undefined
+        const request = { ...file, url: fileUrl(base, source.path) }
+        const reply = await requests.get(repository, request)
+        return { reply, again: this.#again(repository, request), owner: owned, source }
       }
       const document = listed ? await documentOf(documents, repository, name) : undefined
       const named = document ? undefined : listing?.withoutListing?.(path)
@@ -193,7 +234,8 @@ export class UpstreamFiles {
       if (url.href !== likely.href) this.#elsewhere.add(scope)
       const reply = url.href === likely.href ? await guessed : undefined
       used = reply !== undefined
-      return { reply: reply ?? (await requests.get(repository, { ...file, url })), owner: owned }
+      const again = this.#again(repository, { ...file, url })
+      return { reply: reply ?? (await requests.get(repository, { ...file, url })), again, owner: owned }
     } finally {
       if (!used) void guessed?.then((reply) => reply?.cancel())
     }
@@ -297,6 +339,12 @@ async function* unlessPage(
     if (!expected.beside) await refuse()
   })
   await refuse()
+}
+
+/** Whether a download failed because of its bytes, and not because they did not come. */
+function isAboutContent(error: unknown): boolean {
+  if (!(error instanceof RegistryError)) return false
+  return error.kind !== 'unavailable' && error.code !== 'upstream_broke_off' && error.code !== 'upstream_slow'
 }
 
 /** An upstream that refuses to send a checksum file, or sends an invalid one, gives no checksum. */

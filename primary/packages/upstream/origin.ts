@@ -124,7 +124,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
       (file) => file !== undefined,
     )
     const arrival = await fetching
-    if (this.#parts.isJudged?.(repository, wanted.package)) await arrival?.done
+    if (this.#parts.isJudged?.(repository, wanted.package)) await arrival?.whole()
     return arrival
   }
 

@@ -91,7 +91,7 @@ export class RemoteBlobs implements Blobs {
       const isAway = error instanceof RegistryError && error.kind === 'unavailable'
       if (!isAway || record?.type !== 'remote' || !('path' in file) || !this.#origin) throw error
       const arrival = await this.#again(record, file, this.#origin)
-      return { size: file.size, source: 'upstream', read: (range, signal) => arrival.read(range, signal) }
+      return { size: file.size, source: 'upstream', read: (range, signal) => arrival.readAhead(range, signal) }
     }
   }
 

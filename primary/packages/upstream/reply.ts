@@ -28,6 +28,16 @@ export function contentLengthOf({ headers }: UpstreamReply): number | undefined 
   return length !== undefined && /^\d{1,15}$/.test(length) ? Number(length) : undefined
 }
 
+/** Where the body of a 206 begins, and the size of the whole file if it is told. undefined: the reply is no single range. */
+export function contentRangeOf({
+  status,
+  headers,
+}: UpstreamReply): { start: number; size: number | undefined } | undefined {
+  const [, start, size] = /^bytes (\d{1,15})-\d{1,15}\/(\d{1,15}|\*)$/i.exec(headers.get('content-range') ?? '') ?? []
+  if (status !== 206 || start === undefined) return undefined
+  return { start: Number(start), size: size === '*' ? undefined : Number(size) }
+}
+
 /** Servers that do not know the time of a file send the beginning of 1970, or of 1980. */
 const EARLIEST_MS = Date.UTC(1990, 0)
 

@@ -19,6 +19,7 @@ import { UpstreamLockouts } from './lockout.js'
 import { REFUSALS, requireCredentialsAccepted } from './reply.js'
 import { ServedAddresses } from './served-addresses.js'
 import { UpstreamTokens } from './tokens.js'
+import type { TurnClaim } from './turns.js'
 
 export interface UpstreamRequestsParts {
   documents: Documents
@@ -47,6 +48,8 @@ export interface RepositoryRequest {
   isFile?: boolean
   /** The reply may not be needed: sent only while the upstream's budget has room, and to no mirror. */
   spare?: boolean
+  /** Default: a client waits for the reply. */
+  claim?: TurnClaim | undefined
 }
 
 export class UpstreamRequests {
@@ -100,7 +103,8 @@ export class UpstreamRequests {
 
   async get(repository: RepositoryRecord, request: RepositoryRequest): Promise<UpstreamReply> {
     const waiting = { scope: repository.scope, subject: request.subject, sinceMs: performance.now() }
-    this.#unanswered.add(waiting)
+    // A request of a lower priority may wait long for its turn, which says nothing about the upstream.
+    if ((request.claim?.priority ?? 'awaited') === 'awaited') this.#unanswered.add(waiting)
     try {
       return await this.#unlessLockedOut(repository, request, await this.#getAnywhere(repository, request))
     } finally {
@@ -158,7 +162,7 @@ export class UpstreamRequests {
   async #getAt(
     repository: RepositoryRecord,
     upstream: string | undefined,
-    { subject, url, headers, method, body, issued, isFile = false, spare = false }: RepositoryRequest,
+    { subject, url, headers, method, body, issued, isFile = false, spare = false, claim }: RepositoryRequest,
   ): Promise<UpstreamReply> {
     const { credentials, client } = this.#parts
     const scope = sourceScope(repository)
@@ -166,7 +170,7 @@ export class UpstreamRequests {
     const own = await credentials.headers(scope, url.origin, url.pathname)
     const quota = quotaOf(method ?? (isFile ? 'files' : 'documents'), { authorization, own })
     const preferred = issued && { authorization: issued.authorization ?? authorization, own: { ...own, ...issued } }
-    const options = { headers, authorization, own, ...preferred, body, spare, method, quota, upstream }
+    const options = { headers, authorization, own, ...preferred, body, spare, claim, method, quota, upstream }
     if (this.formatOf(repository).upstream?.tokens) return this.#tokens.get(url, { ...options, scope, subject })
     return requireCredentialsAccepted(await client.get(url, options), url, options)
   }

@@ -18,6 +18,7 @@ import type { UpstreamClient, UpstreamReply } from './client.js'
 import { mayHaveCredentials } from './credential-recipients.js'
 import { invalidReply, readDocument } from './document.js'
 import { REFUSALS, requireCredentialsAccepted, requireFound } from './reply.js'
+import type { TurnClaim } from './turns.js'
 
 export interface TokenGetOptions {
   /** Scope of the repository that sends the request. */
@@ -30,6 +31,7 @@ export interface TokenGetOptions {
   /** This and the rest are options of the client (`UpstreamGetOptions`). */
   own?: Record<string, string> | undefined
   spare?: boolean
+  claim?: TurnClaim | undefined
   method?: 'HEAD' | 'PUT' | undefined
   quota?: string
   upstream?: string | undefined

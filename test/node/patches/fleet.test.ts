@@ -111,6 +111,7 @@ it('the first node that asks for an upstream’s new version gets a patch, also 
 })
 
 it('a node that has begun to receive a file from a slow upstream rebuilds the rest once the primary has it', async () => {
+  const relayed = () => metric(urlOf('lisbon'), 'cairn_arriving_received_bytes_total')
   const [next, earlier = 0] = [build(5), await metric(urlOf('lisbon'), REBUILT)]
   let finish = (): unknown => assert.fail()
   upstream.answer('/tool-3.tgz', (_, response) => {
@@ -121,6 +122,7 @@ it('a node that has begun to receive a file from a slow upstream rebuilds the re
   finish()
   assert.ok(next.equals(Buffer.from(await reply.arrayBuffer())))
   assert.equal(await metric(urlOf('lisbon'), REBUILT), earlier + next.length)
+  assert.ok(((await relayed()) ?? assert.fail()) <= next.length / 32)
 })
 
 it('a node fetches the blob whole if its hub sends a patch that gives wrong bytes', async () => {

@@ -1,0 +1,78 @@
+/**
+ * Shares a file within the site while it is still arriving from an upstream. It has no digest yet, so its home follows from its path. The
+ * home reads it from the primary as it would for a client, and the others read along. They need not trust the home, because the primary sends
+ * them the hash of each block (protocol/wire/arriving.ts).
+ */
+import { RegistryError } from '../../protocol/errors.js'
+import type { Digest } from '../../protocol/records/files.js'
+import type { Repository } from '../../protocol/repository.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
+import type { NodeCertificate } from '../../protocol/trust/certificate.js'
+import { type ArrivingPeerAsk, decodeArrivingPeerAsk } from '../../protocol/wire/arriving.js'
+import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
+import { homes } from '../mesh/fetching/homes.js'
+import type { ConnectedPeer } from '../mesh/mesh.js'
+import type { Neighbours } from '../mesh/neighbours.js'
+
+export interface SiteArrivalsParts {
+  mesh: Pick<Neighbours, 'self' | 'members' | 'near' | 'isRelayed' | 'request' | 'handle'>
+  limits: BandwidthLimits
+  /** True if the certificate's owner may have the content of the scope from this node. */
+  covers: (certificate: NodeCertificate, scope: string) => boolean
+  /** The repository of a scope, with its rules. */
+  open: (scope: string) => Pick<Repository, 'fileOrArrival'> | undefined
+}
+
+/** The primary had a block before it is asked of the home. A home that sends nothing for this long is given up. */
+const IDLE_MS = 8000
+
+export class SiteArrivals {
+  /** Bytes since the start. */
+  readonly counts = { fromPeers: 0, toPeers: 0 }
+  readonly #parts: SiteArrivalsParts
+
+  constructor(parts: SiteArrivalsParts) {
+    this.#parts = parts
+    parts.mesh.handle('arriving', (from, payload, signal) => this.#serve(from, decodeArrivingPeerAsk(payload), signal))
+  }
+
+  /** undefined: this node is the home. */
+  homeOf(scope: string, path: string): string | undefined {
+    const { mesh, covers } = this.#parts
+    const near = mesh
+      .members()
+      .filter(({ peer, certificate }) => mesh.near(peer) && !mesh.isRelayed(peer) && covers(certificate, scope))
+    if (near.length === 0) return undefined
+    const [home] = homes(sha256(`${scope}\0${path}`) as Digest, [mesh.self, ...near.map(({ peer }) => peer)])
+    return home === mesh.self ? undefined : home
+  }
+
+  /** The bytes are not verified. */
+  async *read(home: string, ask: ArrivingPeerAsk, signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
+    const { mesh, limits } = this.#parts
+    // The reader takes no more blocks than the primary sends hashes.
+    const options = { signal, limit: Number.MAX_SAFE_INTEGER, bulk: true, idleMs: IDLE_MS }
+    for await (const chunk of mesh.request(home, 'arriving', Buffer.from(JSON.stringify(ask)), options)) {
+      this.counts.fromPeers += chunk.length
+      await limits.download(home, chunk.length, signal)
+      yield chunk
+    }
+  }
+
+  async *#serve(
+    { peer, certificate }: ConnectedPeer,
+    { scope, path, tag, from }: ArrivingPeerAsk,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array, void, undefined> {
+    const { covers, open, limits } = this.#parts
+    if (!covers(certificate, scope)) throw new RegistryError('forbidden', 'The peer may not hold this repository')
+    const found = await open(scope)?.fileOrArrival?.(path)
+    if (!found || 'digest' in found || found.tag !== tag)
+      throw new RegistryError('missing', 'This file is not arriving here')
+    for await (const chunk of found.read({ start: from, end: found.size ?? Number.POSITIVE_INFINITY }, signal)) {
+      await limits.upload(peer, chunk.length, signal)
+      this.counts.toPeers += chunk.length
+      yield Buffer.from(chunk)
+    }
+  }
+}
