@@ -48,6 +48,8 @@ export class ArrivingFile {
   size: number | undefined
   /** undefined: the primary is of an earlier version, and sends the file only whole. */
   tag: string | undefined
+  /** The primary sends only slices, because the record is near. */
+  isHeldUp = false
   readonly #parts: ArrivingFileParts
   readonly #awaited = new Pulse()
   #home: string | undefined
@@ -126,6 +128,7 @@ export class ArrivingFile {
       if (reply.status === 204) blob = await record(reply)
       else this.#stop.abort()
     }
+    this.isHeldUp = false
     return blob && this.#recordedBytes(blob, { start, end: blob.size }, signal)
   }
 
@@ -140,6 +143,7 @@ export class ArrivingFile {
 
   async *#chunksOf(reply: LinkReply, from: number, signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
     const kind = reply.headers[ARRIVING_HEADERS.body]
+    this.isHeldUp = kind === 'slice'
     try {
       if (kind === 'hashes') yield* this.#fromHome(reply, from, signal)
       else yield* this.#measured(this.#fromPrimary(reply))

@@ -133,6 +133,7 @@ export class LinkOrigin implements RepositoryOrigin {
       tag,
       body: file.body(reply),
       part: (range) => file.part(range),
+      isHeldUp: () => file.isHeldUp,
       onAwaited: (isAwaited) => file.setAwaited(isAwaited),
       take: async (body, onWriting) => {
         const digest = await this.#parts.take(body, size, (read) => {

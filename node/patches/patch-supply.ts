@@ -55,7 +55,9 @@ export class PatchSupply {
     { swarm, stored, signal }: Pick<RebuiltTransfer, 'swarm' | 'stored' | 'signal'>,
   ): PatchChunks {
     const { mesh, limits } = this.#parts
-    const hubs = swarm.isTopLevel(swarm.self) ? [] : swarm.entitled(ask.scope).filter((peer) => swarm.isTopLevel(peer))
+    const isHub = (peer: string): boolean =>
+      swarm.isTopLevel(peer) && swarm.isEntitled(peer, ask.baseScope ?? ask.scope)
+    const hubs = swarm.isTopLevel(swarm.self) ? [] : swarm.entitled(ask.scope).filter(isHub)
     const [hub] = homes(ask.digest, hubs)
     if (hub === undefined) return yield* this.#own(ask, signal)
     // A patch may wait long for its turn. Meanwhile the line takes over its pieces, and the end of the transfer ends this request.
@@ -68,8 +70,11 @@ export class PatchSupply {
   }
 
   async *#serve({ peer, certificate }: ConnectedPeer, ask: PatchAsk, signal: AbortSignal): PatchChunks {
-    for (const digest of [ask.digest, ask.base])
-      if (!(await this.#parts.entitled(certificate, ask.scope, digest)))
+    for (const [scope, digest] of [
+      [ask.scope, ask.digest],
+      [ask.baseScope ?? ask.scope, ask.base],
+    ] as const)
+      if (!(await this.#parts.entitled(certificate, scope, digest)))
         throw new RegistryError('forbidden', 'The peer may not have these blobs, or they are not known here')
     for await (const chunk of this.#own(ask, signal)) {
       await this.#parts.limits.upload(peer, chunk.length, signal)

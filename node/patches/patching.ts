@@ -5,7 +5,7 @@
  */
 import type { Bytes } from '../../protocol/blobs/store.js'
 import type { PatchInput } from '../../protocol/deltas/patches.js'
-import { LEAST_PATCHED_BYTES } from '../../protocol/deltas/similar-files.js'
+import { LEAST_PATCHED_BYTES, type ScopedBlob } from '../../protocol/deltas/similar-files.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { TimerClock } from '../../protocol/runtime/clock.js'
@@ -19,11 +19,17 @@ import type { PatchSupply } from './patch-supply.js'
 import { rebuiltPieces } from './rebuilt-pieces.js'
 import { isAtNearPeer, siteHomes } from './site-holdings.js'
 
+export interface BaseCandidates {
+  similar: ScopedBlob[]
+  /** Blobs of other names or repositories, which are used only if they begin like the new one. */
+  distant: ScopedBlob[]
+}
+
 export interface PatchingParts {
   supply: Pick<PatchSupply, 'isAvailable' | 'choose' | 'read'>
   line: LineSpeed
-  /** The blobs of the scope that may resemble this one, the most promising first. */
-  similar: (blob: StoredBlob, scope: string) => Promise<StoredBlob[]>
+  /** The blobs that may resemble this one, the most promising first. */
+  candidates: (blob: StoredBlob, scope: string) => Promise<BaseCandidates>
   isCached: (digest: Digest) => boolean
   open: (blob: StoredBlob, scope: string) => Promise<Bytes>
   clock: TimerClock
@@ -32,6 +38,8 @@ export interface PatchingParts {
 
 /** An unknown line is measured with this many pieces. If they take longer than this, it is thin. */
 const [PROBE_PIECES, PROBE_MS] = [4, 1000]
+/** So many of the bases that the primary chooses from are kept for distant ones. */
+const DISTANT_BASES = 4
 
 export class Patching implements PieceRebuilder {
   /** `rebuiltBytes` did not cross the line, and `patchBytes` came in their place. */
@@ -66,17 +74,29 @@ export class Patching implements PieceRebuilder {
     const pieceMs = (): number => line.msFor(geometryOf(stored.size).pieceBytes * this.#running)
     const frontier = new Frontier({ release, clock, pieceMs })
     try {
-      const bases = await this.#basesAtSite(transfer)
+      const candidates = await this.#parts.candidates(stored, scope)
+      const [similar, distant] = await Promise.all([
+        this.#atSite(candidates.similar, transfer),
+        this.#atSite(candidates.distant, transfer),
+      ])
+      const own = similar.slice(0, MOST_BASES - Math.min(DISTANT_BASES, distant.length))
+      const bases = [...own, ...distant].slice(0, MOST_BASES)
       if (bases.length === 0 || (await isAtNearPeer(stored, transfer))) return
       if (line.needsProbe(stored.size)) await this.#probe(frontier, signal)
       if (this.#isLineFaster(stored) || signal.aborted) return
       const chosen = await supply.choose(
-        { digest: stored.digest, scope, bases: bases.map(({ digest }) => digest) },
+        {
+          digest: stored.digest,
+          scope,
+          bases: bases.map(({ digest }) => digest),
+          scopes: bases.map((base) => base.scope),
+        },
         signal,
       )
+      const base = (chosen.isAlike ? bases : own).find(({ digest }) => digest === chosen.base)
+      if (!base) return
       if (!chosen.isAlike) frontier.doubt()
-      const base = bases.find(({ digest }) => digest === chosen.base)
-      if (base) await this.#apply(base, transfer, frontier)
+      await this.#apply(base, transfer, frontier)
     } catch (error) {
       if (signal.aborted || isDeclined(error)) return
       this.counts.failures++
@@ -87,11 +107,12 @@ export class Patching implements PieceRebuilder {
     }
   }
 
-  async #basesAtSite(transfer: RebuiltTransfer): Promise<StoredBlob[]> {
-    const similar = await this.#parts.similar(transfer.stored, transfer.scope)
+  async #atSite(similar: ScopedBlob[], transfer: RebuiltTransfer): Promise<ScopedBlob[]> {
     const isCached = ({ digest }: StoredBlob): boolean => this.#parts.isCached(digest)
     const isNear = await Promise.all(
-      similar.slice(0, MOST_BASES).map(async (blob) => isCached(blob) || isAtNearPeer(blob, transfer)),
+      similar
+        .slice(0, MOST_BASES)
+        .map(async (blob) => isCached(blob) || isAtNearPeer(blob, { ...transfer, scope: blob.scope })),
     )
     return similar.filter((blob, at) => isNear[at] ?? isCached(blob)).slice(0, MOST_BASES)
   }
@@ -102,7 +123,7 @@ export class Patching implements PieceRebuilder {
     while (!this.#parts.line.isKnown && !signal.aborted) await this.#parts.line.measured.next({ signal })
   }
 
-  async #apply(base: StoredBlob, transfer: RebuiltTransfer, frontier: Frontier): Promise<void> {
+  async #apply(base: ScopedBlob, transfer: RebuiltTransfer, frontier: Frontier): Promise<void> {
     const { supply, line } = this.#parts
     const { stored, scope, signal } = transfer
     const geometry = geometryOf(stored.size)
@@ -111,10 +132,10 @@ export class Patching implements PieceRebuilder {
     verifier.catch(() => undefined)
     const { applyPatch } = await import('../../protocol/deltas/patches.js')
     const patch = supply.read(
-      { digest: stored.digest, scope, base: base.digest, gapBytes: geometry.pieceBytes },
+      { digest: stored.digest, scope, base: base.digest, baseScope: base.scope, gapBytes: geometry.pieceBytes },
       transfer,
     )
-    const parts = applyPatch(await this.#opened(base, scope), this.#counted(patch), { size: stored.size, signal })
+    const parts = applyPatch(await this.#opened(base), this.#counted(patch), { size: stored.size, signal })
     let hasLost: (() => boolean) | undefined
     for await (const piece of rebuiltPieces(parts, geometry)) {
       if ('gapEnd' in piece) {
@@ -135,7 +156,7 @@ export class Patching implements PieceRebuilder {
   }
 
   /** A peer's blob is fetched only if the patch refers to it, since it takes room in the cache. */
-  async #opened(base: StoredBlob, scope: string): Promise<PatchInput> {
+  async #opened({ scope, ...base }: ScopedBlob): Promise<PatchInput> {
     const { isCached, open } = this.#parts
     let bytes = isCached(base.digest) ? await open(base, scope) : undefined
     return {

@@ -17,8 +17,8 @@ const [SILENT_MS, LOOK_MS] = [3000, 50]
 /** A slice, and all slices together, as shares of the file. They cross the line a second time in the patch or its gaps. */
 const [SLICE_SHARE, SLICES_SHARE] = [1 / 512, 1 / 32]
 const MOST_SLICE_BYTES = 65_536
-/** The upstream has this share of the line's time to show its speed, and must then need no more than the rest of that time. */
-const TRIAL_SHARE = 0.25
+/** The upstream has this share of the line's time, and at most so long, to show its speed. It must then need no more than the other share. */
+const [TRIAL_SHARE, TRIAL_MS] = [0.25, 2000]
 /** A smaller file is not worth the round trip with which the site's home begins to fetch it. */
 const LEAST_SHARED_BYTES = 1_048_576
 
@@ -48,7 +48,7 @@ function isWorthWaiting(arrival: Arrival, { rate, least = LEAST_PATCHED_BYTES, f
   const size = arrival.size ?? Math.max(ASSUMED_BYTES, 2 * bytes)
   if (!rate || size < least || from > (SLICES_SHARE - SLICE_SHARE) * leastSizeOf(arrival)) return false
   const [lineMs, restMs] = [(1000 * size) / rate, ((size - bytes) * ms) / bytes]
-  return ms <= TRIAL_SHARE * lineMs || restMs <= (1 - TRIAL_SHARE) * lineMs
+  return ms <= Math.min(TRIAL_MS, TRIAL_SHARE * lineMs) || restMs <= (1 - TRIAL_SHARE) * lineMs
 }
 
 function leastSizeOf({ size, progress }: Arrival): number {

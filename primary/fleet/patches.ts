@@ -1,6 +1,7 @@
 /** Makes patches for nodes. A patch tells something of its base, so the node must be entitled to both blobs, as if it fetched them whole. */
 import type { Blobs } from '../../protocol/blobs/store.js'
 import type { KeptPatches } from '../../protocol/deltas/kept-patches.js'
+import type { ScopedBlob } from '../../protocol/deltas/similar-files.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { BaseAnswer, BaseAsk, PatchAsk } from '../../protocol/wire/patch.js'
@@ -20,30 +21,36 @@ export class FleetPatches {
   }
 
   /** Chooses among the bases that a node has. */
-  async base({ digest, scope, bases }: BaseAsk, permitted: PermittedBlob): Promise<BaseAnswer> {
-    const file = await permitted(digest, scope)
-    const found = await Promise.allSettled(bases.map((base) => permitted(base, scope)))
+  async base({ digest, scope, bases, scopes }: BaseAsk, permitted: PermittedBlob): Promise<BaseAnswer> {
+    const file = await inScope(digest, scope, permitted)
+    const found = await Promise.allSettled(bases.map((base, at) => inScope(base, scopes?.[at] ?? scope, permitted)))
     const candidates = found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
     const { bestBase } = await import('../../protocol/deltas/best-base.js')
-    const best = await bestBase(file, candidates, (blob) => this.#blobs.open(blob, scope))
+    const best = await bestBase(file, candidates, (blob) => this.#blobs.open(blob, blob.scope))
     if (!best) throw new RegistryError('missing', 'None of these blobs can be the base of a patch')
     return { base: best.base.digest, isAlike: best.isAlike }
   }
 
   async open(ask: PatchAsk, permitted: PermittedBlob, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-    const [base, file] = await Promise.all([permitted(ask.base, ask.scope), permitted(ask.digest, ask.scope)])
+    const [base, file] = await Promise.all([
+      inScope(ask.base, ask.baseScope ?? ask.scope, permitted),
+      inScope(ask.digest, ask.scope, permitted),
+    ])
     return this.#counted(this.#kept.read(ask, (stop) => this.#make(base, file, ask, stop), signal))
   }
 
   async *#make(
-    base: StoredBlob,
-    file: StoredBlob,
-    { scope, gapBytes }: PatchAsk,
+    base: ScopedBlob,
+    file: ScopedBlob,
+    { gapBytes }: PatchAsk,
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { makePatch } = await import('../../protocol/deltas/patches.js')
     this.counts.made++
-    yield* makePatch(await this.#blobs.open(base, scope), await this.#blobs.open(file, scope), { gapBytes, signal })
+    yield* makePatch(await this.#blobs.open(base, base.scope), await this.#blobs.open(file, file.scope), {
+      gapBytes,
+      signal,
+    })
   }
 
   async *#counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
@@ -52,4 +59,8 @@ export class FleetPatches {
       yield chunk
     }
   }
+}
+
+async function inScope(digest: Digest, scope: string, permitted: PermittedBlob): Promise<ScopedBlob> {
+  return { ...(await permitted(digest, scope)), scope }
 }

@@ -24,6 +24,8 @@ export interface ArrivalParts {
   tag?: string | undefined
   /** Fetches a range of the same bytes from the origin. undefined: that is not possible. */
   part?: ((range: ByteRange) => AsyncIterable<Uint8Array> | undefined) | undefined
+  /** Whether the origin withholds the body for now, so that even a range at its newest byte would wait long. */
+  isHeldUp?: () => boolean
   /** Called when the file has had no reader for a moment, and when it has one again. */
   onAwaited?: (isAwaited: boolean) => void
 }
@@ -46,6 +48,7 @@ export class Arrival {
   readonly done: Promise<FileRecord>
   readonly #open: ArrivalParts['open']
   readonly #part: ArrivalParts['part']
+  readonly #isHeldUp: ArrivalParts['isHeldUp']
   readonly #onAwaited: ArrivalParts['onAwaited']
   readonly #begunMs = performance.now()
   readonly #chunks: Uint8Array[] = []
@@ -59,7 +62,9 @@ export class Arrival {
   #isAwaited = true
   #linger: NodeJS.Timeout | undefined
 
-  constructor({ size, upstreamAt = '', tag = randomUUID(), body, take, open, part, onAwaited }: ArrivalParts) {
+  constructor(parts: ArrivalParts) {
+    const { size, upstreamAt = '', tag = randomUUID(), body, take, open, part, isHeldUp, onAwaited } = parts
+    this.#isHeldUp = isHeldUp
     this.tag = tag
     this.#part = part
     this.#onAwaited = onAwaited
@@ -125,7 +130,8 @@ export class Arrival {
         if (this.#state === 'failed') await this.done.catch(ignoreInterruption)
         yield chunk
         start += chunk.length
-        if (start < end && this.#state !== 'failed' && start >= this.#start && start < this.#sendable) break
+        const isOvertaken = this.#state !== 'failed' && start >= this.#start && start < this.#sendable
+        if (isOvertaken && start < end && !this.#isOutOfReach({ start, end })) break
       }
     } catch {
       // The download brings the rest, or the error.
@@ -136,7 +142,8 @@ export class Arrival {
   #isOutOfReach({ start, end }: ByteRange): boolean {
     if (this.#state !== 'arriving') return false
     const isGone = start < this.#start && !this.#readWritten && end <= this.#sendable
-    return isGone || start > this.#received + WITHIN_REACH
+    const isLate = end > this.#received && end !== this.size && this.#isHeldUp?.() === true
+    return isGone || isLate || start > this.#received + WITHIN_REACH
   }
 
   /** Adds a reader, and returns the function that removes it. */

@@ -1,5 +1,6 @@
 /**
- * Requests for patches (../deltas/README.md). The asker must be entitled to the blob and to each base, all in one scope.
+ * Requests for patches (../deltas/README.md). The asker must be entitled to the blob and to each base. A base is in the blob's scope,
+ * unless `scopes` names one for each base, or `baseScope` for the chosen one. Earlier versions ignore those fields, and so decline that base.
  *
  *     POST /fleet/v1/base    JSON {"digest","scope","bases":["…"]}      → JSON {"base","isAlike"}: the best one, and whether it begins alike
  *     POST /fleet/v1/patch   JSON {"digest","scope","base","gapBytes"}  → the patch, while it is made
@@ -20,12 +21,17 @@ const digest = z
   .string()
   .regex(/^[0-9a-f]{64}$/)
   .transform((text) => text as Digest)
-const wanted = z.object({ digest, scope: z.string().min(1).max(256) })
-export const baseAskShape = wanted.extend({ bases: z.array(digest).min(1).max(MOST_BASES) })
+const scope = z.string().min(1).max(256)
+const wanted = z.object({ digest, scope })
+export const baseAskShape = wanted.extend({
+  bases: z.array(digest).min(1).max(MOST_BASES),
+  scopes: z.array(scope).max(MOST_BASES).optional(),
+})
 export const baseAnswerShape = z.object({ base: digest, isAlike: z.boolean() })
 /** `gapBytes` is the size of the blob's pieces. */
 export const patchAskShape = wanted.extend({
   base: digest,
+  baseScope: scope.optional(),
   gapBytes: z.literal([262_144, 524_288, 1_048_576] as number[]),
 })
 

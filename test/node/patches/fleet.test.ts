@@ -115,14 +115,28 @@ it('a node that has begun to receive a file from a slow upstream rebuilds the re
   const [next, earlier = 0] = [build(5), await metric(urlOf('lisbon'), REBUILT)]
   let finish = (): unknown => assert.fail()
   upstream.answer('/tool-3.tgz', (_, response) => {
-    response.writeHead(200, { 'content-length': next.length }).write(next.subarray(0, 1000))
-    finish = () => response.end(next.subarray(1000))
+    response.writeHead(200, { 'content-length': next.length }).write(next.subarray(0, -1000))
+    finish = () => response.end(next.subarray(-1000))
   })
   const reply = await fetch(`${urlOf('lisbon')}/repository/far/tool-3.tgz`)
+  const range = await fetch(`${urlOf('lisbon')}/repository/far/tool-3.tgz`, { headers: { range: 'bytes=0-19999' } })
+  assert.deepEqual(Buffer.from(await range.arrayBuffer()), next.subarray(0, 20_000))
   finish()
   assert.ok(next.equals(Buffer.from(await reply.arrayBuffer())))
   assert.equal(await metric(urlOf('lisbon'), REBUILT), earlier + next.length)
-  assert.ok(((await relayed()) ?? assert.fail()) <= next.length / 32)
+  assert.ok(((await relayed()) ?? assert.fail()) <= 20_000 + next.length / 32)
+})
+
+it('a base may have another name, or be in another repository', async () => {
+  await fleet.api('POST', '/api/v1/repositories', { format: 'generic', is_public: true, key: 'production' })
+  for (const [night, path] of [
+    [6, 'files/branch/login/app.tgz'],
+    [7, 'production/app/7/app.tgz'],
+  ] as const) {
+    const [next, earlier = 0] = [await publish(path, build(night)), await metric(urlOf('lisbon'), REBUILT)]
+    await download('lisbon', path, next)
+    assert.equal(await metric(urlOf('lisbon'), REBUILT), earlier + next.length)
+  }
 })
 
 it('a node fetches the blob whole if its hub sends a patch that gives wrong bytes', async () => {

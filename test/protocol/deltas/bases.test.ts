@@ -3,7 +3,7 @@ import { it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { formats } from '../../../formats/index.js'
 import { bestBase } from '../../../protocol/deltas/best-base.js'
-import { similarFiles } from '../../../protocol/deltas/similar-files.js'
+import { distantFiles, similarFiles } from '../../../protocol/deltas/similar-files.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import { edited, inMemory, sourceText } from '../../support/builds.js'
@@ -37,6 +37,31 @@ for (const paths of SERIES)
   it(`the first base for ${paths.at(-1)} is ${paths[1]}`, async () => {
     assert.equal((await similarToLast(paths.map((path, day) => record(path, day))))[0], paths[1])
   })
+
+it('distant bases have a related name or the same path in another repository, the same type, and about the same size', async () => {
+  const file = record('team/app-pr-123/7/app.tar')
+  const crowd = Array.from({ length: 2500 }, (_, at) => record(`aaa/${at}.txt`))
+  const recorded: Record<string, FileRecord[]> = {
+    own: [
+      ...crowd,
+      record('team/app/6/app.tar'),
+      record('team/app/6/app.zip'),
+      { ...record('team/app/5/app.tar'), size: 1e6 },
+      file,
+    ],
+    other: [record('team/app-pr-9/1/app.tar'), record('unrelated/1/app.tar')],
+  }
+  const metadata = {
+    files: async (scope: string, { prefix = '', after = '', limit = 0 }) =>
+      (recorded[scope] ?? []).filter(({ path }) => path.startsWith(prefix) && path > after).slice(0, limit),
+    async *versions() {},
+  }
+  const found = await distantFiles(file, { metadata, scope: 'own', others: ['other'] })
+  assert.deepEqual(
+    found.map(({ scope, path }) => `${scope} ${path}`),
+    ['other team/app-pr-9/1/app.tar', 'own team/app/6/app.tar'],
+  )
+})
 
 it('the first base for a layer is the one in its place in the image before', async () => {
   const layers = ['a1', 'b1', 'b2', 'a2'].map((name, day) => record(`app/blobs/${name}`, day, name))
