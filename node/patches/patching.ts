@@ -40,6 +40,8 @@ export interface PatchingParts {
 const [PROBE_PIECES, PROBE_MS] = [4, 1000]
 /** So many of the bases that the primary chooses from are kept for distant ones. */
 const DISTANT_BASES = 4
+/** At most so much of a patch is on its way. A slow patch is given up only when it has saved more than is lost with it. */
+const UNDER_WAY_BYTES = 4_194_304
 
 export class Patching implements PieceRebuilder {
   /** `rebuiltBytes` did not cross the line, and `patchBytes` came in their place. */
@@ -67,12 +69,16 @@ export class Patching implements PieceRebuilder {
     return this.#parts.line.isKnown && !this.#parts.line.isSlowerThanPatch(size)
   }
 
-  async #attempt(transfer: RebuiltTransfer): Promise<void> {
+  async #attempt(whole: RebuiltTransfer): Promise<void> {
+    const stop = new AbortController()
+    const giveUp = (): void => stop.abort()
+    whole.signal.addEventListener('abort', giveUp, { once: true })
+    const transfer = { ...whole, signal: stop.signal }
     const { supply, line, clock, onFailure } = this.#parts
     const { stored, scope, signal, release } = transfer
     this.#running++
     const pieceMs = (): number => line.msFor(geometryOf(stored.size).pieceBytes * this.#running)
-    const frontier = new Frontier({ release, clock, pieceMs })
+    const frontier = new Frontier({ pieces: geometryOf(stored.size).pieces, release, giveUp, clock, pieceMs })
     try {
       const candidates = await this.#parts.candidates(stored, scope)
       const [similar, distant] = await Promise.all([
@@ -104,6 +110,7 @@ export class Patching implements PieceRebuilder {
     } finally {
       this.#running--
       frontier.close()
+      giveUp()
     }
   }
 
@@ -135,7 +142,12 @@ export class Patching implements PieceRebuilder {
       { digest: stored.digest, scope, base: base.digest, baseScope: base.scope, gapBytes: geometry.pieceBytes },
       transfer,
     )
-    const parts = applyPatch(await this.#opened(base), this.#counted(patch), { size: stored.size, signal })
+    let [patchBytes, savedBytes] = [0, 0]
+    const counted = this.#counted(patch, (bytes) => {
+      patchBytes += bytes
+      frontier.arriving()
+    })
+    const parts = applyPatch(await this.#opened(base), counted, { size: stored.size, signal })
     let hasLost: (() => boolean) | undefined
     for await (const piece of rebuiltPieces(parts, geometry)) {
       if ('gapEnd' in piece) {
@@ -146,12 +158,15 @@ export class Patching implements PieceRebuilder {
       signal.throwIfAborted()
       const { index, bytes } = piece
       const verified = (await verifier)(index, bytes)
-      if (frontier.awaits(index)) this.counts.rebuiltBytes += bytes.length
+      const saved = frontier.awaits(index) ? bytes.length : 0
+      this.counts.rebuiltBytes += saved
+      savedBytes += saved
       await transfer.keep(index, verified)
       frontier.rebuilt(index)
       line.rebuilt(bytes.length)
       hasLost ??= line.race()
-      if (hasLost()) return
+      const likelyPatchBytes = (patchBytes * geometry.pieces) / (index + 1)
+      if (hasLost() && savedBytes >= Math.min(UNDER_WAY_BYTES, likelyPatchBytes)) return
     }
   }
 
@@ -168,9 +183,13 @@ export class Patching implements PieceRebuilder {
     }
   }
 
-  async *#counted(patch: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  async *#counted(
+    patch: AsyncIterable<Uint8Array>,
+    onBytes: (bytes: number) => void,
+  ): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const chunk of patch) {
       this.counts.patchBytes += chunk.length
+      onBytes(chunk.length)
       yield chunk
     }
   }

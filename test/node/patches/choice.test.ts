@@ -70,7 +70,8 @@ it('a thin line still gets patches after one was given up', () => {
 
 it('the line takes over ever more pieces while a patch stalls or does not help', async () => {
   const [clock, ends] = [new Timeline(), [] as number[]]
-  const frontier = () => new Frontier({ clock, pieceMs: () => 100, release: (end) => ends.push(end) })
+  const frontier = () =>
+    new Frontier({ clock, pieces: 1000, giveUp: assert.fail, pieceMs: () => 100, release: (end) => ends.push(end) })
   const useless = frontier()
   for (const end of [1, 2, 3]) useless.skipped(end)
   useless.close()
@@ -78,6 +79,17 @@ it('the line takes over ever more pieces while a patch stalls or does not help',
   frontier().rebuilt(0)
   await clock.run(() => false, 10_000)
   assert.deepEqual(ends, [1, 2, 6, 22, 66])
+})
+
+it('a late patch is given up once the line has half of the blob, unless its bytes are crossing already', async () => {
+  for (const isArriving of [false, true]) {
+    const [clock, ends] = [new Timeline(), [] as (number | 'given up')[]]
+    const [release, giveUp] = [(end: number) => ends.push(end), () => ends.push('given up')]
+    const frontier = new Frontier({ clock, pieces: 8, pieceMs: () => 100, release, giveUp })
+    if (isArriving) frontier.arriving()
+    await clock.run(() => false, 5000)
+    assert.deepEqual(ends, isArriving ? [] : [1, 5, 'given up'])
+  }
 })
 
 it('a reader far into a blob does not wait for its patch', () => {
