@@ -4,11 +4,13 @@ import { RegistryError } from '../../protocol/errors.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { ageHeaders } from '../../protocol/http/age.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
+import { isInterruption } from '../../protocol/kinds/resumed.js'
 import { UNANSWERED } from '../../protocol/kinds/silence.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { Repository } from '../../protocol/repository.js'
+import { lru } from '../../protocol/runtime/lru.js'
 import { decodeArrivingAsk } from '../../protocol/wire/arriving.js'
 import { arrivingAnswer } from './arriving.js'
 import type { ScopeFilter } from './blobs.js'
@@ -23,9 +25,12 @@ export interface FleetUpstreamsParts {
 
 /** Longest wait for an upstream. It is shorter than the time after which a node considers the primary unreachable. */
 const UPSTREAM_MS = 20_000
+const REMEMBERED_FAILURES = 1000
 
 export class FleetUpstreams {
   readonly #parts: FleetUpstreamsParts
+  /** The tag of each file whose last download failed. A node that tries to continue it must not start the download again. */
+  readonly #failed = lru<string>(REMEMBERED_FAILURES)
 
   constructor(parts: FleetUpstreamsParts) {
     this.#parts = parts
@@ -66,10 +71,16 @@ export class FleetUpstreams {
     const repository = this.#remote(query, sees)
     const path = query.get('path') ?? ''
     const ask = decodeArrivingAsk(query)
+    const key = `${query.get('scope')}\0${path}`
+    if (ask.tag !== undefined && ask.tag === this.#failed.get(key))
+      throw new RegistryError('upstream', `The download of ${path} from its upstream has failed`)
     const find = async (): Promise<Reply | FileRecord> => {
       const found = await repository.fileOrArrival?.(path)
       if (!found) throw new RegistryError('missing', `There is no ${path}`)
-      return 'digest' in found ? found : arrivingAnswer(found, ask)
+      this.#failed.delete(key)
+      if ('digest' in found) return found
+      found.done.catch((error: unknown) => isInterruption(error) || this.#failed.set(key, found.tag))
+      return arrivingAnswer(found, ask)
     }
     const answer = await withinUpstreamTimeout(find())
     if (!('digest' in answer)) return answer
