@@ -24,6 +24,7 @@ export async function builds(setup: OfficeSetup, clients: readonly BuildClient[]
   const jobs: BuildJob[] = []
   for (const client of clients)
     for (const project of client.projects.filter((_, at) => projects.includes(String(at + 1)))) {
+      setup.signal.throwIfAborted()
       const job = client.program.command
         ? await buildJob(setup, client, project).catch(reason)
         : { missing: `${client.program.name} is not installed` }

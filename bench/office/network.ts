@@ -43,6 +43,8 @@ export function officeNetwork(
       const host = await newHost(spaces, { at, lan: space, address: `${net}.${at}`, gateway, mbit: LAN_MBIT })
       // CUBIC is Linux's default. Figures would otherwise depend on this machine's choice.
       await ip(`${spaces.space}-${at}`, `route replace default via ${gateway} congctl cubic`)
+      // Only the bench may use the unshaped network: a node must not find a short cut to the primary there.
+      await ip(spaces.space, `link set side-${at} type bridge_slave isolated on`)
       return { space, subnet: `${net}.0/24`, host }
     }
     const upstreams = await site(1, '10.110.0')

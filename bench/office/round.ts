@@ -54,7 +54,8 @@ const EXPIRY_MS = (TTL_SECONDS + 2) * 1000
 const LONGEST_WAIT_MS = 600_000
 
 export function round(setup: OfficeSetup, jobs: readonly BuildJob[], plan: RoundPlan): Promise<JobOutcome[]> {
-  return withFleet(setup, { nodes: plan.situations.includes('other') ? 2 : 1 }, async (fleet, rig) => {
+  // The other office's node always runs, because a peer changes how a node fetches files.
+  return withFleet(setup, { nodes: 2 }, async (fleet, rig) => {
     await createMirrors(fleet, jobs)
     const running: RunningJob[] = jobs.map((job) => ({ job, figures: [], builtAt: 0 }))
     const ofNpm = running.find(({ job }) => job.client.format === 'npm')

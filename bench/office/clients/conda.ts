@@ -2,7 +2,7 @@
 import { built } from '../../../test/clients/client.js'
 import type { BuildClient } from './client.js'
 
-const CREATE = ['create', '--yes', '--quiet', '--no-rc', '--download-only', '--name=app', '--override-channels']
+const CREATE = ['create', '--yes', '--no-rc', '--download-only', '--name=app', '--override-channels']
 
 export const conda: BuildClient = {
   name: 'conda',
