@@ -60,11 +60,12 @@ export class NodeMesh implements Neighbours {
   /** The location of a peer is known only while it is connected, as in the real mesh. */
   near(peer: string): boolean {
     const { site } = this.host.location
-    return site === undefined || (this.siteOf(peer) ?? site) === site
+    return site === undefined || (this.#links.get(peer)?.other.host.location.site ?? site) === site
   }
 
-  siteOf(peer: string): string | undefined {
-    return this.#links.get(peer)?.other.host.location.site
+  isDetour(peer: string): boolean {
+    const { hub, region } = this.#links.get(peer)?.other.host.location ?? {}
+    return !this.near(peer) && !(hub && region === this.host.location.region)
   }
 
   isTopLevel(peer: string): boolean {

@@ -23,8 +23,8 @@ export class BlobOrigin {
   /** Beats when all open connections end. */
   readonly #cut = new Pulse()
   #isCut = false
-  /** The last outage, and the time within which the nodes notice its start. */
-  #outage = { startMs: 0, spreadMs: 0, endMs: 0 }
+  /** The last outage, and from when on and within which time the nodes notice it. */
+  #outage = { cutMs: 0, startMs: 0, spreadMs: 0, endMs: 0 }
 
   constructor(network: Network, host: SimulatedHost, blobs: readonly Blob[]) {
     this.#network = network
@@ -35,7 +35,7 @@ export class BlobOrigin {
   /** Ends all connections and refuses new ones for `forMs`. */
   cut(forMs: number): void {
     const { timeline } = this.#network
-    this.#outage = { startMs: timeline.now(), spreadMs: 0, endMs: timeline.now() + forMs }
+    this.#outage = { cutMs: timeline.now(), startMs: timeline.now(), spreadMs: 0, endMs: timeline.now() + forMs }
     this.#isCut = true
     this.#cut.beat()
     timeline.after(forMs, () => {
@@ -46,7 +46,8 @@ export class BlobOrigin {
   /** Drops all packets for `forMs`, as a pulled cable does. Nodes notice that late, or not at all. */
   unplug(forMs: number): void {
     const { timeline } = this.#network
-    this.#outage = { startMs: timeline.now() + NO_ROUTE_MS, spreadMs: ASKED_WITHIN_MS, endMs: timeline.now() + forMs }
+    const cutMs = timeline.now()
+    this.#outage = { cutMs, startMs: cutMs + NO_ROUTE_MS, spreadMs: ASKED_WITHIN_MS, endMs: cutMs + forMs }
     this.host.side = 1
     timeline.after(forMs, () => {
       this.host.side = 0
@@ -60,16 +61,21 @@ export class BlobOrigin {
     const answered = (): void => {
       answeredMs = this.#network.timeline.now()
     }
+    const isBack = (): boolean =>
+      this.#network.timeline.now() >= this.#outage.endMs + reconnectMs || answeredMs >= this.#outage.endMs
+    const quietMs = (): number => (isBack() ? 0 : this.#network.timeline.now() - this.#outage.cutMs)
     const reaches = (): boolean => {
       const { startMs, spreadMs, endMs } = this.#outage
       const nowMs = this.#network.timeline.now()
-      const isBack = nowMs >= endMs + reconnectMs || answeredMs >= endMs
-      const isNoticed = Math.min(nowMs, endMs) > startMs + NOTICED_MS + lateness * spreadMs && !isBack
+      const isNoticed = Math.min(nowMs, endMs) > startMs + NOTICED_MS + lateness * spreadMs && !isBack()
       return !isNoticed && node.side === 0
     }
     return {
       get reachable() {
         return reaches()
+      },
+      get quietMs() {
+        return quietMs()
       },
       read: ({ digest }, _scope, start, end, signal) =>
         this.#read(node, blobOf(this.#blobs, digest).bytes.subarray(start, end), answered, signal),

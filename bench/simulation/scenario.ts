@@ -24,6 +24,8 @@ export interface Scenario {
   layers?: number
   /** Nodes are spread evenly over sites, each behind one line, and sites over regions with one hub each. The primary is at none of them. */
   sites?: { count: number; regions?: number; line: LinkSpeed }
+  /** Only the nodes of the first so many sites request the blob. Default: all. */
+  wantingSites?: number
   /** Stands in for the patches of each node. Default: none. */
   rebuilder?: (clock: TimerClock) => PieceRebuilder
   /** Shares of nodes with a tenth of the usual rate, and of hostile nodes. Default 0. */
@@ -127,13 +129,19 @@ class Fleet {
     const connections = spread([...this.#nodes.values()].map(({ post }) => post.size))
     for (const { host } of this.#nodes.values()) Object.assign(host.traffic, { messages: 0, controlBytes: 0 })
     this.#crowdMs = this.#timeline.now()
-    for (const node of this.#nodes.values()) this.#start(node, this.#random() * CROWD_MS)
+    for (const node of this.#nodes.values())
+      if (this.#wants(node)) this.#start(node, this.#random() * CROWD_MS)
+      else this.#waiting.delete(node)
     this.#disturb()
     await this.#timeline.run(() => this.#done(), LIMIT_MS)
     const outcome = this.#outcome(connections)
     if (this.#failure) throw this.#failure
     await this.#end()
     return outcome
+  }
+
+  #wants({ host: { location } }: SimulatedNode): boolean {
+    return !location.line || this.#lines.indexOf(location.line) < (this.#scenario.wantingSites ?? this.#lines.length)
   }
 
   #kind(at: number): 'slow' | 'hostile' | undefined {
@@ -276,7 +284,7 @@ class Fleet {
   #outcome(connections: Spread): FleetOutcome {
     const { nodes, blobBytes, sites } = this.#scenario
     const all = [...this.#nodes.values()]
-    const honest = all.filter(({ host }) => this.#kinds.get(host.name) !== 'hostile')
+    const honest = all.filter((node) => this.#wants(node) && this.#kinds.get(node.host.name) !== 'hostile')
     const usual = honest.filter(({ host }) => this.#kinds.get(host.name) === undefined)
     const done = usual.filter(({ doneMs }) => doneMs !== undefined)
     const ascending = (list: number[]) => list.sort((a, b) => a - b)

@@ -76,8 +76,8 @@ export class NodeBlobs implements Blobs {
     const { clock = wallClock } = options
     const now = () => clock.now()
     const limits = options.limits ?? new BandwidthLimits({}, now)
-    this.#swarm = new MeshSwarm(options.mesh, options.covers, now, limits)
-    this.#primary = new LimitedPrimary(options.primary, limits)
+    this.#swarm = new MeshSwarm(options.mesh, options.covers, clock, limits)
+    this.#primary = new LimitedPrimary(options.primary, limits, clock)
     this.#budget = new MemoryBudget(BUDGET_BYTES)
     this.#arrivingSmall = new SmallBlobs({
       has: (digest) => this.#cache.has(digest),

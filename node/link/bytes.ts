@@ -12,6 +12,7 @@ import type { LinkReply, PrimaryLink } from './link.js'
 export class LinkBytes {
   readonly #link: Pick<PrimaryLink, 'reachable' | 'quietMs' | 'request'>
   #received = 0
+  #receivedMs = Number.NEGATIVE_INFINITY
 
   constructor(link: Pick<PrimaryLink, 'reachable' | 'quietMs' | 'request'>) {
     this.#link = link
@@ -22,7 +23,7 @@ export class LinkBytes {
   }
 
   get quietMs(): number {
-    return this.#link.quietMs
+    return Math.min(this.#link.quietMs, performance.now() - this.#receivedMs)
   }
 
   /** Blob bytes received since the start. */
@@ -41,7 +42,7 @@ export class LinkBytes {
     const whole = start === 0 && end === stored.size
     const reply = await this.#get('blobs', stored, scope, whole ? {} : { range: `bytes=${start}-${end - 1}` }, signal)
     for await (const chunk of reply.body) {
-      this.#received += chunk.length
+      this.#count(chunk)
       yield chunk
     }
   }
@@ -57,7 +58,7 @@ export class LinkBytes {
     let left = ask.digests.length
     for await (const blob of decodeBundle(reply.body)) {
       if (left-- === 0) throw new RegistryError('upstream', 'The primary sent more blobs than were asked for')
-      this.#received += blob.bytes.length
+      this.#count(blob.bytes)
       yield blob
     }
   }
@@ -70,6 +71,11 @@ export class LinkBytes {
     const leaves = await collect(reply.body, expected, wrong)
     if (leaves.length !== expected) throw wrong()
     return leaves
+  }
+
+  #count(bytes: Uint8Array): void {
+    this.#received += bytes.length
+    this.#receivedMs = performance.now()
   }
 
   async #get(

@@ -139,7 +139,7 @@ export class Mesh {
     const { site, region, hub } = options
     this.#locations = new PeerLocations({
       own: { site, region, hub },
-      rttMs: (peer) => this.#rttMs(peer),
+      rttMs: (peer) => (this.#connections(peer).some(isLoopback) ? 0 : this.#rttMs(peer)),
       ask: (peer, asking) => this.#requests.request(peer, 'about', Buffer.of(), asking),
       onNear: (peer) => {
         for (const listener of this.#nearListeners) listener(peer)
@@ -173,7 +173,11 @@ export class Mesh {
       this.#locations.report(peer)
     })
     if (this.#options.limits) paceRelay(node.services.relay, this.#options.limits)
-    pingConnections(node, (peer) => this.#locations.review(peer))
+    pingConnections(
+      node,
+      (peer) => this.#locations.review(peer),
+      (peer) => this.#locations.mayBeNearer(peer),
+    )
     node.addEventListener('peer:connect', ({ detail }) => this.#connected(detail))
     node.addEventListener('peer:disconnect', ({ detail }) => this.#disconnected(detail))
     node.addEventListener('peer:discovery', ({ detail }) => this.introduce([addressesOf(detail)]))
@@ -251,6 +255,11 @@ export class Mesh {
 
   siteOf(peer: string): string | undefined {
     return this.#locations.siteOf(peer)
+  }
+
+  /** True if the peer is at another site and is no hub of this node's region. */
+  isDetour(peer: string): boolean {
+    return this.#locations.isDetour(peer)
   }
 
   /** True for a hub or a node without a region. Also valid for this node itself. */
@@ -533,6 +542,11 @@ export class Mesh {
     if (!handler) throw new RegistryError('unsupported', 'This request is not known here')
     return handler(member, payload, signal)
   }
+}
+
+/** True if the peer is on this machine, where a round trip only tells how busy the processors are. */
+function isLoopback({ direct, remoteAddr }: Connection): boolean {
+  return direct && /^\/(?:ip4\/127\.|ip6\/::1\/)/.test(remoteAddr.toString())
 }
 
 function addressesOf({ id, multiaddrs }: PeerInfo): PeerAddresses {

@@ -7,7 +7,7 @@ export type Neighbours = Pick<
   | 'members'
   | 'member'
   | 'near'
-  | 'siteOf'
+  | 'isDetour'
   | 'isTopLevel'
   | 'isRelayed'
   | 'blame'

@@ -18,8 +18,11 @@ export class Slots {
     return this.#running === 0 && this.#waiting === 0
   }
 
-  /** Throws `throttled` if the queue is full, or the signal's reason. Each successful `enter` needs a `leave`. */
-  async enter(signal: AbortSignal): Promise<void> {
+  /**
+   * Throws `throttled` if the queue is full, or the signal's reason. Each successful `enter` needs a `leave` with the same `share`, the part
+   * of a slot that the task takes. Its denominator must be a power of two, so that the sums are exact.
+   */
+  async enter(signal: AbortSignal, share = 1): Promise<void> {
     if (this.#running >= this.#most && this.#waiting >= this.#mostWaiting) {
       throw new RegistryError('throttled', 'Too many requests of this peer are waiting', { retryAfter: 1 })
     }
@@ -33,11 +36,11 @@ export class Slots {
       this.#waiting--
     }
     signal.throwIfAborted()
-    this.#running++
+    this.#running += share
   }
 
-  leave(): void {
-    this.#running--
+  leave(share = 1): void {
+    this.#running -= share
     this.#freed.beat()
   }
 }

@@ -50,6 +50,10 @@ export class SimulatedMesh implements Neighbours {
     return undefined
   }
 
+  isDetour(): boolean {
+    return false
+  }
+
   isTopLevel(): boolean {
     return true
   }

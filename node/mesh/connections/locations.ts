@@ -65,6 +65,11 @@ export class PeerLocations {
     return rttMs === undefined ? undefined : rttMs <= NEAR_MS
   }
 
+  /** True if only the round trip makes the peer look distant, which may also be that of a busy neighbour. */
+  mayBeNearer(peer: string): boolean {
+    return !this.near(peer) && (this.#options.own.site === undefined || this.siteOf(peer) === undefined)
+  }
+
   siteOf(peer: string): string | undefined {
     return this.#others.get(peer)?.site
   }
@@ -75,11 +80,19 @@ export class PeerLocations {
     return hub || region === undefined
   }
 
+  /** True if the peer is at another site and is no hub of this node's region, so that its line is not meant for this node's files. */
+  isDetour(peer: string): boolean {
+    return !this.near(peer) && !this.#isOwnHub(peer)
+  }
+
   /** Connected hubs of this node's region. A hub has none: it receives news from the primary itself. */
   hubs(): string[] {
-    const { own } = this.#options
-    if (this.isTopLevel()) return []
-    return [...this.#others].flatMap(([peer, { hub, region }]) => (hub && region === own.region ? [peer] : []))
+    return this.isTopLevel() ? [] : [...this.#others.keys()].filter((peer) => this.#isOwnHub(peer))
+  }
+
+  #isOwnHub(peer: string): boolean {
+    const { hub = false, region } = this.#others.get(peer) ?? {}
+    return hub && region !== undefined && region === this.#options.own.region
   }
 
   /** True if this node is a hub for the peer. */

@@ -1,7 +1,7 @@
 /**
  * Closes dead connections, and measures round trips. Whatever arrives on a connection shows that the peer lives, so a ping is sent only
- * when something that this node sent got no reply, when the connection was quiet for long, or when the round trip is due to be measured.
- * libp2p's own monitor pings all connections at the same moment, each over a new stream.
+ * when something that this node sent got no reply, when the connection is new or was quiet for long, or when the round trip is due to be
+ * measured. libp2p's own monitor pings all connections at the same moment, each over a new stream.
  */
 
 import type { Connection, Libp2p, MessageStream } from '@libp2p/interface'
@@ -16,6 +16,8 @@ interface ConnectionInternals {
 
 export const PING_TICK_MS = 2500
 const SILENCE_MS = 10_000
+/** Pings in a row, while the interval between two measurements is shorter than the second value. */
+const [SAMPLES, SAMPLED_MS] = [4, 120_000]
 /** The time for which a connection may be quiet grows with their number, so that a node handles a ping about every two seconds. */
 const [QUIET_MIN_MS, QUIET_EACH_MS, QUIET_MAX_MS] = [10_000, 2000, 60_000]
 /** The interval between two measurements of the round trip doubles from the first to the second. */
@@ -32,6 +34,11 @@ export class PingSchedule {
 
   constructor(random: () => number) {
     this.#jitter = 0.75 + random() / 2
+  }
+
+  /** How many pings may be sent in a row. A peer that has looked distant for the first minutes is not worth more than one. */
+  get samples(): number {
+    return this.#measureMs < SAMPLED_MS ? SAMPLES : 1
   }
 
   heard(): void {
@@ -56,22 +63,34 @@ export class PingSchedule {
   }
 }
 
-export function pingConnections(node: Pick<Libp2p, 'addEventListener'>, onPinged: (peer: string) => void): void {
+/** `isInDoubt`: true if a shorter round trip would change what is known about the peer. It is then pinged a few times in a row. */
+export function pingConnections(
+  node: Pick<Libp2p, 'addEventListener'>,
+  onPinged: (peer: string) => void,
+  isInDoubt: (peer: string) => boolean,
+): void {
   const schedules = new Map<Connection, PingSchedule>()
   const pinging = new WeakSet<Connection>()
+  const measure = async (connection: Connection): Promise<void> => {
+    const peer = connection.remotePeer.toString()
+    pinging.add(connection)
+    for (let left = schedules.get(connection)?.samples ?? 1; left > 0 && connection.status === 'open'; left--) {
+      await ping(connection)
+      onPinged(peer)
+      if (!isInDoubt(peer)) break
+    }
+    pinging.delete(connection)
+  }
   const timer = setInterval(() => {
     for (const [connection, schedule] of schedules) {
       if (connection.status !== 'open') schedules.delete(connection)
-      else if (schedule.tick(schedules.size) && !pinging.has(connection)) {
-        pinging.add(connection)
-        void ping(connection).then(() => {
-          pinging.delete(connection)
-          onPinged(connection.remotePeer.toString())
-        })
-      }
+      else if (schedule.tick(schedules.size) && !pinging.has(connection)) void measure(connection)
     }
   }, PING_TICK_MS).unref()
-  node.addEventListener('connection:open', ({ detail }) => schedules.set(detail, watch(detail)))
+  node.addEventListener('connection:open', ({ detail }) => {
+    schedules.set(detail, watch(detail))
+    void measure(detail)
+  })
   node.addEventListener('stop', () => clearInterval(timer))
 }
 

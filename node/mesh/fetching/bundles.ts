@@ -1,9 +1,10 @@
 /**
- * Combines requests for small blobs: those made to one peer in the same turn of the event loop share a request, and so do those made while
- * earlier requests to it are in flight.
+ * Combines requests for small blobs: those made to one peer in the same turn of the event loop share a request. While earlier requests
+ * to it are in flight, further ones are gathered for a few milliseconds, but never for a round trip.
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
+import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import {
   type BundleAsk,
   type BundledBlob,
@@ -23,13 +24,17 @@ export type SendBundle = (
   signal: AbortSignal,
 ) => AsyncIterable<BundledBlob>
 
+/** With this many requests in flight, the next one waits until one of them has ended, or for `GATHER_MS` at most. */
 const AT_ONCE = 2
+const GATHER_MS = 10
 
 export class BundledRequests {
   readonly #send: SendBundle
+  readonly #clock: TimerClock
   readonly #lines = new Map<string, BundleQueue>()
 
-  constructor(send: SendBundle) {
+  constructor(send: SendBundle, clock: TimerClock) {
+    this.#clock = clock
     this.#send = send
   }
 
@@ -45,7 +50,7 @@ export class BundledRequests {
         ...rest,
       )
     }
-    const line = this.#lines.get(key) ?? new BundleQueue(send, () => this.#lines.delete(key))
+    const line = this.#lines.get(key) ?? new BundleQueue(send, this.#clock, () => this.#lines.delete(key))
     this.#lines.set(key, line)
     return new Promise((resolve, reject) =>
       line.join(new WantedBlob({ digest, scope, bytes, signal, resolve, reject })),
@@ -58,12 +63,15 @@ type Send = (wanted: readonly WantedBlob[], bytes: number, signal: AbortSignal) 
 /** Queue of small blobs wanted from one peer. */
 class BundleQueue {
   readonly #send: Send
+  readonly #clock: TimerClock
   readonly #onEmpty: () => void
   #waiting: WantedBlob[] = []
   #running = 0
   #gathering = false
+  #cancelTimer: (() => void) | undefined
 
-  constructor(send: Send, onEmpty: () => void) {
+  constructor(send: Send, clock: TimerClock, onEmpty: () => void) {
+    this.#clock = clock
     this.#send = send
     this.#onEmpty = onEmpty
   }
@@ -78,14 +86,20 @@ class BundleQueue {
     })
   }
 
-  #next(): void {
+  #next(most = AT_ONCE): void {
     this.#waiting = this.#waiting.filter(({ over }) => !over)
-    while (this.#waiting.length > 0 && this.#running < AT_ONCE) {
+    while (this.#waiting.length > 0 && this.#running < most) {
       this.#running++
       void this.#exchange(takeBatch(this.#waiting)).then(() => {
         this.#running--
         this.#next()
       })
+    }
+    if (this.#waiting.length > 0)
+      this.#cancelTimer ??= this.#clock.after(GATHER_MS, () => this.#next(Number.POSITIVE_INFINITY))
+    else {
+      this.#cancelTimer?.()
+      this.#cancelTimer = undefined
     }
     if (this.#running === 0 && !this.#gathering) this.#onEmpty()
   }

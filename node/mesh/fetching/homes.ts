@@ -1,10 +1,10 @@
 /**
- * Chooses the home of a blob, the one node that fetches it from the primary for all others. Each node has eight positions in the space of
+ * Chooses the home of a blob, the one node that fetches it for a site or a region. Each node has eight positions in the space of
  * digests, and the home is the node with the position nearest to the digest, by exclusive or. Every node computes this without asking; when
  * the home disappears, the next nearest node takes over, and no other blob moves. Where not all nodes are connected to each other, requests
  * travel over ever nearer nodes. They cannot get stuck as long as every node has a connection in each direction in which there are
  * positions (../connections/coverage.ts). Top-level nodes (hubs, and nodes without a region) rank before the others, so a
- * region turns to its hubs, and hubs to each other.
+ * region turns to its hubs, and its hubs to one of them. Other sites and regions count only for a node that does not reach the primary.
  *
  * In a simulation of 8 nodes that want 16 MiB, the primary sends one copy instead of eight, and the last node is done five times as soon.
  */
@@ -16,6 +16,8 @@ import type { Digest } from '../../../protocol/records/files.js'
 export interface Topology {
   /** True if the node is at the same site as this one. */
   near(node: string): boolean
+  /** True if the node is at another site and is no hub of this node's region. */
+  isDetour(node: string): boolean
   /** True for a hub, or a node without a region. Also valid for this node itself. */
   isTopLevel(node: string): boolean
 }
@@ -56,11 +58,17 @@ export function homes(digest: Digest, nodes: Iterable<string>, places = NO_REGIO
 }
 
 /**
- * Nodes to ask for the blob, in order: the home of this node's site unless that is this node, then the home of the fleet. So only one node
- * of each site fetches bytes over the slow links. If all nodes are at one site, both are the same node.
+ * Nodes to ask for the blob, in order: the home of this node's site unless that is this node, then the hubs of its region. So only one node
+ * of each site fetches bytes over its line. The nodes of other sites follow only if this node does not reach the primary.
  */
-export function homesNearFirst(digest: Digest, self: string, others: readonly string[], places: Topology): string[] {
-  const all = homes(digest, [self, ...others], places)
+export function homesNearFirst(
+  digest: Digest,
+  self: string,
+  others: readonly string[],
+  places: Topology,
+  reachesPrimary: boolean,
+): string[] {
+  const all = homes(digest, [self, ...others.filter((node) => !(reachesPrimary && places.isDetour(node)))], places)
   return nearFirst(all.slice(0, all.indexOf(self)), places)
 }
 

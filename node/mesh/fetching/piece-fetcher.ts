@@ -1,7 +1,7 @@
 /**
  * Fetches single verified pieces without a transfer: small blobs whole, in one round trip, and blobs that the cache cannot keep, piece by
- * piece. It asks the home first, then the primary, then every connected peer; a node that does not reach the primary at last asks peers
- * that may reach it.
+ * piece. It asks the home first, then the primary, then the other peers of the site and its hubs. Other sites are asked only if the primary
+ * fails or falls silent, and a node that does not reach the primary at last asks peers that may reach it.
  */
 
 import { leavesOf } from '../../../protocol/blobs/hashing.js'
@@ -18,6 +18,7 @@ import { blobUnavailable } from './blob-unavailable.js'
 import { homes, homesNearFirst, standIns } from './homes.js'
 import type { LimitedPrimary } from './limited-primary.js'
 import { type Geometry, geometryOf, type Span, spanOf } from './pieces.js'
+import { PRIMARY_SILENT_MS } from './primary-bytes.js'
 import { isRubbish, type Swarm } from './swarm.js'
 
 export interface FetchedPiece {
@@ -57,31 +58,45 @@ export class PieceFetcher {
   }
 
   get #home(): string | undefined {
-    const { self } = this.#swarm
-    return homesNearFirst(this.#stored.digest, self, this.#swarm.entitled(this.#scope), this.#swarm)[0]
+    const swarm = this.#swarm
+    return homesNearFirst(
+      this.#stored.digest,
+      swarm.self,
+      swarm.entitled(this.#scope),
+      swarm,
+      this.#primary.reachable,
+    )[0]
   }
 
   /** Throws `unavailable` with a message for the reader. `mayStandIn`: peers may be asked to fetch on behalf of this node. */
   async piece(index: number, signal: AbortSignal, mayStandIn = true): Promise<FetchedPiece> {
     const span = spanOf(this.#geometry, index)
-    const entitled = this.#swarm.entitled(this.#scope)
-    const home = this.#home
-    const attempts: Attempt<FetchedPiece>[] = []
-    if (home !== undefined) attempts.push((stop) => this.#fromHome(home, span, stop))
-    if (this.#primary.reachable) attempts.push((stop) => this.#fromPrimary(span, stop))
-    const rest = entitled.filter((peer) => peer !== home)
-    for (const peers of [rest, this.#swarm.relayed(this.#scope)])
-      if (peers.length > 0) attempts.push((stop) => this.#fromAnyPeer(peers, span, stop))
-    if (mayStandIn && !this.#primary.reachable)
-      for (const peer of standIns(this.#stored.digest, rest, this.#swarm))
-        attempts.push((stop) => this.#fromPeer(peer, span, { fetch: true, cutOff: true }, stop))
+    const [swarm, primary, home] = [this.#swarm, this.#primary, this.#home]
+    const rest = swarm.entitled(this.#scope).filter((peer) => peer !== home)
+    const anyOf = (peers: string[]): Attempt<FetchedPiece>[] =>
+      peers.length > 0 ? [(stop) => this.#fromAnyPeer(peers, span, stop)] : []
+    let askedPrimaryMs: number | undefined
+    const usual: Attempt<FetchedPiece>[] = []
+    if (home !== undefined) usual.push((stop) => this.#fromHome(home, span, stop))
+    if (primary.reachable)
+      usual.push((stop) => {
+        askedPrimaryMs = patientClock.now()
+        return this.#fromPrimary(span, stop)
+      })
+    usual.push(...anyOf(rest.filter((peer) => !swarm.isDetour(peer))))
+    const detours = [...anyOf(rest.filter((peer) => swarm.isDetour(peer))), ...anyOf(swarm.relayed(this.#scope))]
+    if (mayStandIn && !primary.reachable)
+      for (const peer of standIns(this.#stored.digest, rest, swarm))
+        detours.push((stop) => this.#fromPeer(peer, span, { fetch: true, cutOff: true }, stop))
+    let extensions = EXTENSIONS
+    const isHomeWorking = async (): Promise<boolean> => home !== undefined && extensions-- > 0 && swarm.isWorking(home)
+    const isPrimaryThere = async (): Promise<boolean> => {
+      const waitedMs = askedPrimaryMs === undefined ? 0 : patientClock.now() - askedPrimaryMs
+      return primary.reachable && Math.min(primary.quietMs, waitedMs) < PRIMARY_SILENT_MS
+    }
     try {
-      // A single attempt needs no timer and no signal of its own, which cost a twentieth of the time of a small blob.
-      const [only] = attempts
-      if (only && attempts.length === 1) return await only(signal)
-      let extensions = EXTENSIONS
-      const extend = async (): Promise<boolean> => home !== undefined && extensions-- > 0 && this.#swarm.isWorking(home)
-      return await staggered(attempts, { staggerMs: STAGGER_MS, after: patientClock.after, signal, extend })
+      if (!primary.reachable) return await firstOf([...usual, ...detours], signal, isHomeWorking)
+      return await firstOf([(stop) => firstOf(usual, stop, isHomeWorking), ...detours], signal, isPrimaryThere)
     } catch (cause) {
       signal.throwIfAborted()
       throw blobUnavailable(this.#stored, this.#name, this.#primary.reachable, cause)
@@ -206,6 +221,18 @@ export class PieceFetcher {
       throw new RegistryError('corrupt', 'The primary sent the leaf hashes of another blob')
     return leaves
   }
+}
+
+/** `extend` may grant the first attempt more time before the next one starts. */
+function firstOf(
+  attempts: readonly Attempt<FetchedPiece>[],
+  signal: AbortSignal,
+  extend: () => Promise<boolean>,
+): Promise<FetchedPiece> {
+  // A single attempt needs no timer and no signal of its own, which cost a twentieth of the time of a small blob.
+  const [only] = attempts
+  if (only && attempts.length === 1) return only(signal)
+  return staggered(attempts, { staggerMs: STAGGER_MS, after: patientClock.after, signal, extend })
 }
 
 /** Wraps a blob that is not kept as Bytes. */

@@ -9,7 +9,7 @@ import type { StoredBlob } from '../../../protocol/records/files.js'
 import { abortable } from '../../../protocol/runtime/abortable.js'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import { type Geometry, spanOf } from './pieces.js'
-import type { PrimaryRanges } from './primary-bytes.js'
+import { PRIMARY_SILENT_MS, type PrimaryRanges } from './primary-bytes.js'
 import type { VerifiedPiece } from './received-pieces.js'
 
 export interface PrimarySourceParts {
@@ -49,6 +49,11 @@ export class PrimarySource {
 
   get reachable(): boolean {
     return this.#parts.primary.reachable
+  }
+
+  /** True if the primary has sent something a moment ago, for whatever request. */
+  get isAnswering(): boolean {
+    return this.reachable && (this.#parts.primary.quietMs ?? 0) < PRIMARY_SILENT_MS
   }
 
   /** Yields the pieces from `first` on, in order, each in a buffer of its own. `progress` is called whenever bytes arrive. */

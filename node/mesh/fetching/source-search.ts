@@ -43,7 +43,14 @@ export class SourceSearch {
       request()
       return true
     }
-    return !this.#isIdle || peers.askEveryPeer() || this.#seekStandIn() || standstill.wait() || this.#retryLatePrimary()
+    if (!this.#isIdle || peers.askEveryPeer(!this.#isPrimaryMerelySlow)) return true
+    return this.#seekStandIn() || standstill.wait() || this.#retryLatePrimary()
+  }
+
+  /** True if the primary was late while it sent other bytes. The line is full then, and other sites cannot help with that. */
+  get #isPrimaryMerelySlow(): boolean {
+    const { plan, primary } = this.#parts
+    return this.wasPrimaryLate && !plan.isPrimaryLastResort && primary.isAnswering
   }
 
   get #isIdle(): boolean {

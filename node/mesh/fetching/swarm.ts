@@ -5,6 +5,7 @@
 
 import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import { deadlineBy } from '../../../protocol/runtime/deadline.js'
 import { patientClock } from '../../../protocol/runtime/patient-clock.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
@@ -41,8 +42,8 @@ export interface Swarm {
   relayed(scope: string): string[]
   /** True if the peer is at this node's site. */
   near(peer: string): boolean
-  /** The name of the peer's site, if it has one. */
-  siteOf(peer: string): string | undefined
+  /** True if the peer is at another site and is no hub of this node's region. It is used only if the primary fails. */
+  isDetour(peer: string): boolean
   /** True for a hub or a node without a region. Also valid for this node itself. */
   isTopLevel(peer: string): boolean
   /** Returns a piece, unverified. `bytes` is its expected length. */
@@ -89,11 +90,11 @@ const FOLLOW_LIMIT_BYTES = 268_435_456
 export class MeshSwarm implements Swarm {
   readonly #mesh: Neighbours
   readonly #covers: (certificate: NodeCertificate, scope: string) => boolean
-  readonly #now: () => number
+  readonly #clock: TimerClock
   readonly #limits: BandwidthLimits
   readonly #queues = new Map<string, PeerQueue>()
   readonly #silentUntilMs = new Map<string, number>()
-  readonly #bundles = new BundledRequests((...bundle) => this.#bundle(...bundle))
+  readonly #bundles: BundledRequests
   readonly #inquiries = new Map<string, Promise<boolean>>()
   #received = 0
 
@@ -101,13 +102,14 @@ export class MeshSwarm implements Swarm {
   constructor(
     mesh: Neighbours,
     covers: (certificate: NodeCertificate, scope: string) => boolean,
-    now: () => number,
-    limits = new BandwidthLimits({}, now),
+    clock: TimerClock,
+    limits = new BandwidthLimits({}, () => clock.now()),
   ) {
     this.#limits = limits
     this.#mesh = mesh
     this.#covers = covers
-    this.#now = now
+    this.#clock = clock
+    this.#bundles = new BundledRequests((...bundle) => this.#bundle(...bundle), clock)
     mesh.onLeave(({ peer }) => {
       this.#silentUntilMs.delete(peer)
       limits.forget(peer)
@@ -144,15 +146,15 @@ export class MeshSwarm implements Swarm {
   }
 
   #isAwake({ peer, certificate }: ConnectedPeer, scope: string): boolean {
-    return (this.#silentUntilMs.get(peer) ?? 0) <= this.#now() && this.#covers(certificate, scope)
+    return (this.#silentUntilMs.get(peer) ?? 0) <= this.#clock.now() && this.#covers(certificate, scope)
   }
 
   near(peer: string): boolean {
     return this.#mesh.near(peer)
   }
 
-  siteOf(peer: string): string | undefined {
-    return this.#mesh.siteOf(peer)
+  isDetour(peer: string): boolean {
+    return this.#mesh.isDetour(peer)
   }
 
   isTopLevel(peer: string): boolean {
@@ -249,7 +251,7 @@ export class MeshSwarm implements Swarm {
   }
 
   reportSilent(peer: string): void {
-    if (this.#mesh.member(peer)) this.#silentUntilMs.set(peer, this.#now() + SILENT_MS)
+    if (this.#mesh.member(peer)) this.#silentUntilMs.set(peer, this.#clock.now() + SILENT_MS)
   }
 
   reportWrongPiece(peer: string): void {

@@ -10,6 +10,7 @@ import type { SwarmAsk, SwarmNews } from '../../../protocol/wire/swarm.js'
 import { Bitmap } from './bitmap.js'
 import { homes, homesNearFirst, outranks, standIns, successors } from './homes.js'
 import type { Geometry } from './pieces.js'
+import type { PrimarySource } from './primary-source.js'
 import type { RequestPlan } from './request-plan.js'
 import { isGone, isRefusal, type Swarm } from './swarm.js'
 
@@ -19,6 +20,7 @@ export interface TransferPeersParts {
   geometry: Geometry
   plan: RequestPlan
   swarm: Swarm
+  primary: Pick<PrimarySource, 'reachable' | 'isAnswering'>
   clock: TimerClock
   /** Called when a request may have become possible. */
   changed: () => void
@@ -34,6 +36,8 @@ interface Followed {
   home: boolean
   /** The peer fetches on behalf of this node, which is cut off. */
   standsIn: boolean
+  /** The peer is a detour, and was chosen because the primary did not answer. */
+  isStopgap: boolean
   stop: AbortController
 }
 
@@ -69,12 +73,10 @@ export class TransferPeers {
   #successor: string | undefined
   #askedSuccessors = false
   #lostHome = false
-  /** True while this node fetches for its site from another site. */
-  #fetchesFromOtherSite = false
   /** True if the home gets the blob from another node. */
   #isHomeIndirect = false
   #cutOff = false
-  /** How many groups of peers were asked: first the directly connected ones, then the relayed ones. */
+  /** How many groups of peers were asked: first those of the site and its hubs, then detours, then relayed ones. */
   #askedGroups = 0
   #stepsDown = 0
 
@@ -138,28 +140,35 @@ export class TransferPeers {
     const { swarm, stored, scope } = this.#parts
     this.#lostHome = false
     if (this.#refusals.size >= REFUSALS) return false
-    const entitled = swarm.entitled(scope)
     if (!this.#askedSuccessors) {
       this.#askedSuccessors = true
+      const entitled = swarm.entitled(scope)
       const next = successors(stored.digest, swarm.self, entitled, swarm).filter((peer) => !this.#followed.has(peer))
       for (const peer of next) this.#follow(peer, false, HOME_DELAY_MS)
       if (next.length > 0) return true
     }
-    const all = homesNearFirst(stored.digest, swarm.self, entitled, swarm)
-    const home = all.find((peer) => !this.#tried.has(peer))
+    const home = this.#homes.find((peer) => !this.#tried.has(peer))
     if (home === undefined) return false
-    this.#fetchesFromOtherSite = !swarm.near(home)
     this.#unfollow(home)
     this.#lostHome = false
     this.#follow(home, true)
     return true
   }
 
-  /** Asks every connected peer. False if that was done already, or there are no peers. */
-  askEveryPeer(): boolean {
+  get #homes(): string[] {
+    const { swarm, stored, scope, primary } = this.#parts
+    return homesNearFirst(stored.digest, swarm.self, swarm.entitled(scope), swarm, primary.reachable)
+  }
+
+  /** Asks every connected peer, or only those that are no detour. False if that was done already, or there are no peers. */
+  askEveryPeer(allowsDetours: boolean): boolean {
     const { swarm, scope } = this.#parts
-    while (this.#askedGroups < 2 && !this.isAwaitingUpdate) {
-      const peers = this.#askedGroups++ === 0 ? swarm.entitled(scope) : swarm.relayed(scope)
+    while (this.#askedGroups < (allowsDetours ? 3 : 1) && !this.isAwaitingUpdate) {
+      const group = this.#askedGroups++
+      const peers =
+        group === 2
+          ? swarm.relayed(scope)
+          : swarm.entitled(scope).filter((peer) => swarm.isDetour(peer) === (group === 1))
       for (const peer of peers.slice(0, MOST_ASKED)) if (!this.#followed.has(peer)) this.#follow(peer, false)
     }
     return this.isAwaitingUpdate
@@ -176,26 +185,30 @@ export class TransferPeers {
     return true
   }
 
-  /** Called while the primary is reachable. The stand-in may now choose this node as its home, and each would wait for the other. */
-  releaseStandIn(): void {
-    const peer = this.#standIn
-    if (peer === undefined) return
-    this.#unfollow(peer)
-    this.#follow(peer, false)
-    this.restart()
+  /**
+   * Leaves the peers that replaced the primary, once it is back. Other sites get their lines back, and a stand-in may now choose this node
+   * as its home, so that each would wait for the other.
+   */
+  releaseStopgaps(): void {
+    const { swarm, primary } = this.#parts
+    if (!primary.reachable) return
+    for (const [peer, { standsIn, isStopgap }] of [...this.#followed]) {
+      if (!standsIn && !(isStopgap && primary.isAnswering)) continue
+      this.#unfollow(peer)
+      if (swarm.near(peer)) this.#follow(peer, false)
+      this.restart()
+    }
   }
 
   /** Follows the homes in whose place this node fetches, in order to notice when one of them fetches again. */
   watchHomes(): void {
-    const { swarm, stored, scope } = this.#parts
-    for (const home of homesNearFirst(stored.digest, swarm.self, swarm.entitled(scope), swarm).slice(0, FOLLOWED))
-      if (!this.#followed.has(home)) this.#follow(home, false)
+    for (const home of this.#homes.slice(0, FOLLOWED)) if (!this.#followed.has(home)) this.#follow(home, false)
   }
 
-  /** True if this node is the blob's home. */
+  /** True if this node is the one of its site or region that fetches the blob from the primary. */
   get isOwnHome(): boolean {
     const { swarm, stored, scope } = this.#parts
-    return homesNearFirst(stored.digest, swarm.self, swarm.entitled(scope), swarm).length === 0
+    return homesNearFirst(stored.digest, swarm.self, swarm.entitled(scope), swarm, true).length === 0
   }
 
   /** Starts the search for sources again: peers that failed before may be asked once more. */
@@ -218,13 +231,13 @@ export class TransferPeers {
     this.#parts.plan.stopFetching(home)
   }
 
-  /** Another node wants the blob, and will have pieces soon. `alike`: it takes them from the same provider as this node. */
+  /** Another node wants the blob, and will have pieces soon. It counts only at this site. `alike`: it takes them from the same provider as this node. */
   meet(peer: string, alike = false): void {
     const { swarm, scope, plan } = this.#parts
     if (peer === swarm.self) return
     const isUsable = swarm.isEntitled(peer, scope)
     // The location of a node that is not connected is unknown.
-    if (isUsable && !this.#isPartner(peer)) return
+    if (isUsable && !swarm.near(peer)) return
     if (alike) plan.meet(peer)
     if (!this.#tried.has(peer)) {
       this.#interested.add(peer)
@@ -234,25 +247,14 @@ export class TransferPeers {
     else if (alike) this.#askNeighbours()
   }
 
-  /** The node that fetches for a site gains nothing from the site's other nodes, and these leave requests to other sites to it. */
-  #isPartner(peer: string): boolean {
-    return this.#parts.swarm.near(peer) !== this.#fetchesFromOtherSite
-  }
-
-  /** In a large fleet, a node is connected to few of the nodes that its home names, so it tries its own peers. */
+  /** In a large site, a node is connected to few of the nodes that its home names, so it tries its own peers. */
   #askNeighbours(): void {
     const { swarm, scope, plan } = this.#parts
     if (plan.isSparse) return
     plan.isSparse = true
-    const peers = swarm.entitled(scope).filter((peer) => this.#isPartner(peer) && !this.#tried.has(peer))
+    const peers = swarm.entitled(scope).filter((peer) => swarm.near(peer) && !this.#tried.has(peer))
     const ranked = peers.map((peer) => ({ peer, far: distance(swarm.self, peer) })).sort((a, b) => a.far - b.far)
-    // The nodes of another site share its line, and that of the home's site is the busiest.
-    const sites = new Set([...this.#followed.keys()].map((peer) => swarm.siteOf(peer)))
-    for (const { peer } of ranked) {
-      const site = swarm.near(peer) ? undefined : swarm.siteOf(peer)
-      if (site === undefined || !sites.has(site)) this.#consider(peer)
-      sites.add(site)
-    }
+    for (const { peer } of ranked) this.#consider(peer)
   }
 
   /**
@@ -321,11 +323,13 @@ export class TransferPeers {
 
   /** `patienceMs`: how long to wait for the peer's first update. */
   #follow(peer: string, home: boolean, patienceMs = FIRST_NEWS_MS, standsIn = false): void {
+    const { swarm, primary, plan, run } = this.#parts
     if (home) this.#forget(peer)
-    const followed = { waiting: true, home, standsIn, stop: new AbortController() }
+    const isStopgap = swarm.isDetour(peer) && !primary.isAnswering
+    const followed = { waiting: true, home, standsIn, isStopgap, stop: new AbortController() }
     this.#followed.set(peer, followed)
-    this.#parts.plan.join(peer, false, !this.#parts.swarm.near(peer))
-    this.#parts.run(this.#listen(peer, followed, patienceMs))
+    plan.join(peer, false, !swarm.near(peer))
+    run(this.#listen(peer, followed, patienceMs))
   }
 
   async #listen(peer: string, followed: Followed, patienceMs: number): Promise<void> {
@@ -367,7 +371,7 @@ export class TransferPeers {
   }
 
   #learn(peer: string, news: SwarmNews, first: boolean): void {
-    const { geometry, plan, clock } = this.#parts
+    const { geometry, plan, clock, swarm } = this.#parts
     if (news.fetching && this.isHome(peer)) {
       this.#isHomeIndirect = news.fetching === 'peer'
       plan.excuse(peer, clock.now())
@@ -379,7 +383,8 @@ export class TransferPeers {
     }
     if (news.helps) plan.helped(peer)
     for (const piece of news.add) plan.has(peer, piece)
-    for (const other of news.peers) this.meet(other, plan.provides(peer))
+    // An older hub introduces its sites to each other.
+    if (swarm.near(peer)) for (const other of news.peers) this.meet(other, plan.provides(peer))
     if (plan.usesPrimary && news.add.some((piece) => news.fetching === 'primary' || plan.awaitsFromPrimary(piece)))
       this.#stepDown(peer)
   }
@@ -387,7 +392,8 @@ export class TransferPeers {
   /** Both this node and the peer fetch the blob, as happens after an outage. The one of lower rank looks for a home again. */
   #stepDown(peer: string): void {
     const { stored, swarm, plan, steppedDown } = this.#parts
-    if (!outranks(stored.digest, peer, swarm.self, swarm) || this.#stepsDown++ >= STEPS_DOWN) return
+    if (swarm.isDetour(peer) || !outranks(stored.digest, peer, swarm.self, swarm) || this.#stepsDown++ >= STEPS_DOWN)
+      return
     plan.usesPrimary = false
     this.restart()
     steppedDown()

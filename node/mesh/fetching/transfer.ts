@@ -1,7 +1,7 @@
 /**
  * One blob on its way into this node, shared by all its readers. The plan decides which pieces to request from which source, and
  * piece-requests.ts fetches and verifies them. This class returns bytes in order while others still arrive. source-search.ts finds the
- * sources: the blob's home (the node that fetches it for the others), the primary, and finally every connected peer.
+ * sources: the blob's home (the node that fetches it for the site or region), the primary, and finally every connected peer.
  *
  * A download, from beginning to end:
  *
@@ -9,11 +9,13 @@
  * 2. transfer-peers.ts follows the blob's home, which homes.ts computes. ../serving/blob-server.ts there checks the node's rights, starts a
  *    transfer of its own, and sends updates.
  * 3. The home reads runs of pieces from the primary (primary-source.ts), and verifies them against the blob's leaf hashes.
- * 4. The updates name other nodes that want the blob, and the node follows some of them.
+ * 4. The updates name other nodes of the site that want the blob, and the node follows some of them.
  * 5. request-plan.ts decides which piece to request from which source. Pieces that only providers have are left to their owners.
  * 6. Each piece is verified, given to readers and peers, and written to disk, in this order (received-pieces.ts).
  * 7. If a source is late, a second one is asked. If the home fails, the next home is chosen; then come the primary and every other peer.
- * 8. Without any source, the transfer keeps its pieces and searches again every second (standstill.ts).
+ *    Peers at other sites are used only while the primary fails.
+ * 8. Without any source, the transfer keeps its pieces and searches again every second (standstill.ts). While the primary is
+ *    away, it is probed about as often.
  * 9. If several nodes have turned to the primary, all but the one of the highest rank step down.
  *
  * Behind a thin line, the home of a site may rebuild pieces instead of fetching them (rebuilder.ts).
@@ -31,7 +33,7 @@ import { isHomeSlow, LongestStall } from './helping.js'
 import type { MemoryBudget } from './memory-budget.js'
 import { PieceRequests } from './piece-requests.js'
 import { type Geometry, geometryOf } from './pieces.js'
-import type { PrimaryRanges } from './primary-bytes.js'
+import type { ProbedPrimary } from './primary-bytes.js'
 import { PrimarySource } from './primary-source.js'
 import { type PieceRebuilder, releasedPart } from './rebuilder.js'
 import { ReceivedPieces, type VerifiedPiece } from './received-pieces.js'
@@ -49,7 +51,7 @@ export interface TransferParts {
   /** Destination of the pieces; the transfer closes it. */
   partial: IncomingBlob
   swarm: Swarm
-  primary: PrimaryRanges
+  primary: ProbedPrimary
   budget: MemoryBudget
   clock: TimerClock
   random: () => number
@@ -123,7 +125,7 @@ export class Transfer {
     this.#primary = new PrimarySource({ stored, scope, geometry, primary, clock, learn, signal })
     const [changed, run] = [() => this.#onUpdate(), (work: Promise<void>) => this.#run(work)]
     const steppedDown = (): void => this.#requests.cancel(PRIMARY)
-    this.#peers = new TransferPeers({ stored, scope, geometry, plan, swarm, clock, changed, steppedDown, run })
+    this.#peers = new TransferPeers({ ...parts, geometry, plan, primary: this.#primary, changed, steppedDown, run })
     const keep = this.#keep.bind(this)
     this.#requests = new PieceRequests({
       ...parts,
@@ -363,7 +365,8 @@ export class Transfer {
   #pump(): void {
     if (this.#pumping || this.#outcome) return
     this.#pumping = true
-    if (this.#primary.reachable) this.#peers.releaseStandIn()
+    this.#probePrimary()
+    this.#peers.releaseStopgaps()
     const nowMs = this.#parts.clock.now()
     if (this.#isRebuilding) this.#fetchingSinceMs = nowMs
     const tookMs = nowMs - this.#fetchingSinceMs - this.#stall.msAt(nowMs, this.#plan.fromPeers)
@@ -384,6 +387,14 @@ export class Transfer {
     if (full) this.#awaitRoom()
     else if (this.#search.isDue && !this.#search.next()) this.#end('failed', this.#nobodyHas())
     this.#watchTime(nowMs)
+  }
+
+  /** A transfer that depends on the primary's return must not wait until the node notices it in passing. */
+  #probePrimary(): void {
+    const { primary, stored, scope } = this.#parts
+    if (primary.reachable || !this.#plan.isMissingPieces || this.#plan.have.count === 0) return
+    const probe = primary.probe(stored, scope, this.#stop.signal)
+    if (probe) this.#run(probe)
   }
 
   /** Updates from peers are frequent. While enough pieces are in flight, they are taken into account when the next piece arrives. */

@@ -21,6 +21,7 @@ import {
   decodeSwarmAsk,
   encodeBundled,
   encodePieceAnswer,
+  MAX_BUNDLE_BYTES,
   type PieceAnswer,
   type PieceAsk,
   type SwarmAsk,
@@ -61,6 +62,8 @@ const WAITING = 64
 /** The same for all peers together. It limits the pieces in memory. */
 const ALL_AT_ONCE = 16
 const ALL_WAITING = 1024
+/** A slot holds a full bundle, or this many of the smallest ones. */
+const SLOT_PARTS = 16
 
 export class BlobServer {
   readonly #holdings: LocalBlobs
@@ -85,15 +88,29 @@ export class BlobServer {
     this.#mesh = mesh
     this.#holdings = holdings
     this.#entitled = entitled
-    mesh.handle('piece', (from, payload, signal) => this.#piece(from, decodePieceAsk(payload), signal))
-    mesh.handle('bundle', (from, payload, signal) => this.#bundle(from, decodeBundleAsk(payload), signal))
+    mesh.handle('piece', (from, payload, signal) =>
+      this.#piece(from, this.#granted(from, decodePieceAsk(payload)), signal),
+    )
+    mesh.handle('bundle', (from, payload, signal) =>
+      this.#bundle(from, this.#granted(from, decodeBundleAsk(payload)), signal),
+    )
     mesh.handle('working', (from) => this.#working(from))
-    mesh.handle('swarm', (from, payload, signal) => this.#swarm(from, decodeSwarmAsk(payload), signal))
+    mesh.handle('swarm', (from, payload, signal) =>
+      this.#swarm(from, this.#granted(from, decodeSwarmAsk(payload)), signal),
+    )
   }
 
   /** Bytes of pieces sent to peers since the start. */
   get served(): number {
     return this.#served
+  }
+
+  /** Without the primary, this node could only fetch from a third site. Unless it is the asker's hub, the asker does that itself. */
+  #granted<T extends Pick<SwarmAsk, 'fetch'>>({ peer }: ConnectedPeer, ask: T): T {
+    const mesh = this.#mesh
+    const mayFetch =
+      this.#holdings.reachable || mesh.near(peer) || (mesh.isTopLevel(mesh.self) && !mesh.isTopLevel(peer))
+    return mayFetch ? ask : { ...ask, fetch: false }
   }
 
   async *#piece(from: ConnectedPeer, ask: PieceAsk, signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
@@ -119,10 +136,10 @@ export class BlobServer {
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { digests, ...manner } = ask
     const { scope } = ask
-    const leave = await this.#enter(from, signal)
+    const wanted = await Promise.all(digests.map((digest) => this.#entitled(from.certificate, scope, digest)))
+    if (!wanted.some((stored) => stored)) throw notEntitled()
+    const leave = await this.#enter(from, signal, slotShareOf(wanted))
     try {
-      const wanted = await Promise.all(digests.map((digest) => this.#entitled(from.certificate, scope, digest)))
-      if (!wanted.some((stored) => stored)) throw notEntitled()
       const read = async (stored: StoredBlob): Promise<Uint8Array> => {
         const piece = { ...manner, digest: stored.digest, first: 0, count: leafCount(stored.size) }
         return (await this.#read(piece, stored, undefined, signal)).bytes
@@ -142,20 +159,20 @@ export class BlobServer {
   }
 
   /** Waits for a slot. The returned function releases it. */
-  async #enter({ peer }: ConnectedPeer, signal: AbortSignal): Promise<() => void> {
+  async #enter({ peer }: ConnectedPeer, signal: AbortSignal, share = 1): Promise<() => void> {
     const slots = this.#slots.get(peer) ?? new Slots(AT_ONCE, WAITING)
     this.#slots.set(peer, slots)
     const leave = (): void => {
-      slots.leave()
+      slots.leave(share)
       if (slots.idle) this.#slots.delete(peer)
     }
-    await slots.enter(signal)
-    await this.#all.enter(signal).catch((error: unknown) => {
+    await slots.enter(signal, share)
+    await this.#all.enter(signal, share).catch((error: unknown) => {
       leave()
       throw error
     })
     return () => {
-      this.#all.leave()
+      this.#all.leave(share)
       leave()
     }
   }
@@ -203,8 +220,8 @@ export class BlobServer {
     const stored = await this.#check(from, ask)
     const fetch = ask.fetch && this.#mayMakeFetch(from, ask)
     const transfer = this.#holdings.holds(stored.digest) ? undefined : await this.#following(stored, ask.scope, fetch)
-    // Pieces are not exchanged between a region and the hubs of others, nor between this site's nodes and those that fetch for other sites.
-    const group = `${stored.digest} ${this.#mesh.near(from.peer) ? 'near' : this.#mesh.isTopLevel(from.peer)}`
+    // Only the nodes of one site exchange pieces, so a node of another site is introduced to nobody.
+    const group = this.#mesh.near(from.peer) ? stored.digest : `${stored.digest} ${from.peer}`
     const roster = this.#rosters.join(group, from.peer)
     transfer?.meet(from.peer)
     const listening = withResolvers<void>()
@@ -235,6 +252,12 @@ export class BlobServer {
   #mayMakeFetch(from: ConnectedPeer, { digest, cutOff }: SwarmAsk): boolean {
     return cutOff ? this.#holdings.reachable : outranks(digest, this.#mesh.self, from.peer, this.#mesh)
   }
+}
+
+/** A bundle keeps its slot while its blobs cross the line. If each took a whole one, a few tiny blobs would make all others wait. */
+function slotShareOf(wanted: readonly (StoredBlob | undefined)[]): number {
+  const bytes = wanted.reduce((sum, stored) => sum + (stored?.size ?? 0), 1)
+  return Math.min(1, Math.ceil((bytes / MAX_BUNDLE_BYTES) * SLOT_PARTS) / SLOT_PARTS)
 }
 
 function notEntitled(): RegistryError {

@@ -26,7 +26,11 @@ async function started(t: TestContext, mdns?: MulticastOptions): Promise<MeshNod
     denied: () => false,
     gossip: {},
   })
-  pingConnections(node, () => undefined)
+  pingConnections(
+    node,
+    () => undefined,
+    () => false,
+  )
   await node.start()
   t.after(() => node.stop())
   return node

@@ -44,3 +44,22 @@ test('a transfer learns how long the primary has been quiet, so that it does not
   const primary = { reachable: true, quietMs: 8000, read: unused, leaves: unused, bundle: unused }
   assert.equal(new LimitedPrimary(primary, new BandwidthLimits({}, Date.now)).quietMs, 8000)
 })
+
+test('all transfers that wait for the primary share one probe of a single byte', async () => {
+  const ranges: number[][] = []
+  const unused = (): never => assert.fail('nothing else is fetched')
+  const read = (_stored: unknown, _scope: string, ...range: [number, number]): never => {
+    ranges.push(range.slice(0, 2))
+    throw new Error('The primary is away')
+  }
+  let nowMs = 0
+  const clock = { now: () => nowMs, after: () => () => undefined }
+  const away = { reachable: false, read, leaves: unused, bundle: unused }
+  const primary = new LimitedPrimary(away, new BandwidthLimits({}, Date.now), clock)
+  const stored = { digest: 'a'.repeat(64) as Digest, size: 1e6, root: '', hashes: {} }
+  for (nowMs of [0, 0, 100, 1000]) await primary.probe(stored, 'a', new AbortController().signal)
+  assert.deepEqual(ranges, [
+    [0, 1],
+    [0, 1],
+  ])
+})

@@ -5,12 +5,16 @@ import { type NodeLocation, PeerLocations } from '../../../node/mesh/connections
 import { RegistryError } from '../../../protocol/errors.js'
 
 /** A node at site "a" whose peers answer with what `tell` returns, or not at all. */
-function newLocations(tell: (signal: AbortSignal) => Promise<NodeLocation>, rttMs: () => number | undefined = () => 1) {
+function newLocations(
+  tell: (signal: AbortSignal) => Promise<NodeLocation>,
+  rttMs: () => number | undefined = () => 1,
+  own: NodeLocation = { site: 'a' },
+) {
   const clock = new Timeline()
   const askedMs: number[] = []
   const reported: string[] = []
   const locations = new PeerLocations({
-    own: { site: 'a' },
+    own,
     rttMs,
     onNear: (peer) => reported.push(peer),
     ask: async function* (_, { signal }) {
@@ -76,4 +80,28 @@ test('a new peer without a site is reported as near once, after its first short 
     return reported.length
   })
   assert.deepEqual(counts, [0, 0, 1, 1])
+})
+
+test('a peer at another site is a detour, unless it is a hub of the same region', async () => {
+  const cases: [own: NodeLocation, peer: NodeLocation, rttMs: number, isDetour: boolean][] = [
+    [{ site: 'a' }, { site: 'a' }, 200, false],
+    [{ site: 'a' }, { site: 'b' }, 1, true],
+    [{}, {}, 1, false],
+    [{}, {}, 20, true],
+    [{ site: 'a' }, {}, 20, true],
+    [{}, { hub: true }, 20, true],
+    [{ region: 'emea' }, { region: 'emea' }, 20, true],
+    [{ region: 'emea' }, { region: 'emea', hub: true }, 20, false],
+    [{ region: 'emea', hub: true }, { region: 'emea', hub: true }, 20, false],
+    [{ region: 'emea', hub: true }, { region: 'apac', hub: true }, 20, true],
+  ]
+  for (const [own, peer, rttMs, isDetour] of cases) {
+    const { locations } = newLocations(
+      async () => peer,
+      () => rttMs,
+      own,
+    )
+    await locations.meet('peer')
+    assert.equal(locations.isDetour('peer'), isDetour, JSON.stringify([own, peer, rttMs]))
+  }
 })

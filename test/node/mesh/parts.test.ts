@@ -20,7 +20,7 @@ import { peerIdOf } from '../../../protocol/trust/peer-id.js'
 const digests = Array.from({ length: 2000 }, (_, at) => createHash('sha256').update(`${at}`).digest('hex') as Digest)
 const never = new AbortController().signal
 /** A single region and site. */
-const places = { near: () => true, isTopLevel: () => true }
+const places = { near: () => true, isDetour: () => false, isTopLevel: () => true }
 
 /** This timer keeps the process alive. */
 function after(delayMs: number, call: () => void): () => void {
@@ -41,34 +41,36 @@ test('homes are evenly distributed and the same for every node, and only those o
   for (const count of counts.values()) assert.ok(count > 150 && count < 800, `${count} of 2000`)
 })
 
-test('one node of a site asks the remote home, and the others ask that node', () => {
+test('the nodes of a site ask one of them, which turns to another site only without the primary', () => {
   const nodes = ['a1', 'a2', 'a3', 'b1', 'b2', 'b3']
-  for (const digest of digests.slice(0, 200)) {
-    const [home] = homes(digest, nodes, places)
-    const firsts = nodes.map((self) => {
-      const others = nodes.filter((node) => node !== self)
-      return homesNearFirst(digest, self, others, { ...places, near: (node) => node[0] === self[0] })[0]
-    })
-    const crossings = nodes.filter((self, at) => firsts[at] !== undefined && firsts[at]?.[0] !== self[0])
-    assert.equal(crossings.length, 1)
-    for (const [at, self] of nodes.entries()) {
-      const first = firsts[at]
-      if (first === undefined) assert.equal(self, home)
-      else assert.ok(outranks(digest, first, self, places))
+  for (const digest of digests.slice(0, 200))
+    for (const reachesPrimary of [true, false]) {
+      const firsts = nodes.map((self) => {
+        const near = (node: string) => node[0] === self[0]
+        const others = nodes.filter((node) => node !== self)
+        const seen = { ...places, near, isDetour: (node: string) => !near(node) }
+        return homesNearFirst(digest, self, others, seen, reachesPrimary)[0]
+      })
+      const crossings = nodes.filter((self, at) => firsts[at] !== undefined && firsts[at]?.[0] !== self[0])
+      assert.equal(crossings.length, reachesPrimary ? 0 : 1)
+      assert.equal(firsts.filter((first) => first === undefined).length, reachesPrimary ? 2 : 1)
+      for (const [at, self] of nodes.entries()) {
+        const first = firsts[at]
+        if (first !== undefined) assert.ok(outranks(digest, first, self, places))
+      }
     }
-  }
 })
 
-test('a region turns to its hubs and the hubs to one of them, always upwards in rank', () => {
+test('a region turns to its hubs and these to one of them, always upwards in rank', () => {
   const nodes = ['north-hub', 'north-spare-hub', 'north-1', 'north-2', 'south-hub', 'south-1', 'south-2']
   const isTopLevel = (node: string) => node.endsWith('hub')
   for (const digest of digests.slice(0, 200)) {
     const firsts = nodes.map((self) => {
-      const others = nodes.filter((node) => node !== self && (isTopLevel(node) || isTopLevel(self)))
-      const region = others.filter((node) => isTopLevel(self) || node.startsWith(self.slice(0, 5)))
-      return homesNearFirst(digest, self, region, { near: () => true, isTopLevel })[0]
+      const isDetour = (node: string) => !(isTopLevel(node) && node.startsWith(self.slice(0, 5)))
+      const others = nodes.filter((node) => node !== self)
+      return homesNearFirst(digest, self, others, { near: () => false, isDetour, isTopLevel }, true)[0]
     })
-    assert.equal(firsts.filter((home) => home === undefined).length, 1)
+    assert.equal(firsts.filter((home) => home === undefined).length, 2)
     for (const [at, self] of nodes.entries()) {
       const first = firsts[at]
       if (first === undefined) continue
@@ -359,6 +361,7 @@ test('a node among 3,000 dials a nearer node for every blob of which it is not t
         'm',
         group.map(({ peer }) => peer),
         places,
+        true,
       )
       assert.ok(nearer.length === 0 || nearer.some((peer) => connected.has(peer)), digest)
     }

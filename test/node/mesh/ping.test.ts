@@ -1,7 +1,7 @@
 /** When connections are pinged. mesh.test.ts shows that a real connection is closed if its peer does not answer. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PING_TICK_MS, PingSchedule } from '../../../node/mesh/connections/ping.js'
+import { PING_TICK_MS, PingSchedule, pingConnections } from '../../../node/mesh/connections/ping.js'
 
 /** Returns the seconds at which pings are due within a period. Each ping is answered. */
 function pingsWithin(seconds: number, schedule: PingSchedule, connections: number, isBusy = false): number[] {
@@ -34,4 +34,24 @@ test('a peer that does not reply to a message is pinged at once, however many co
   assert.deepEqual(pingsWithin(10, schedule, 1000), [])
   schedule.sent()
   assert.equal(schedule.tick(1000), true)
+})
+
+test('a new connection is measured at once, and again while its peer may be nearer than it looks', async () => {
+  const node = new EventTarget()
+  const samplesMs = [40, 12, 2, 1]
+  const connection = {
+    status: 'open',
+    remotePeer: 'peer',
+    rtt: undefined,
+    muxer: { ping: async () => samplesMs.shift() },
+  }
+  pingConnections(
+    node as Parameters<typeof pingConnections>[0],
+    () => undefined,
+    () => (connection.rtt ?? 0) > 5,
+  )
+  node.dispatchEvent(new CustomEvent('connection:open', { detail: connection }))
+  await new Promise((resolve) => setImmediate(resolve))
+  node.dispatchEvent(new Event('stop'))
+  assert.equal(connection.rtt, 2)
 })

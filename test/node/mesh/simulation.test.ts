@@ -99,8 +99,29 @@ test('an outage of the primary during a transfer breaks no download, and the tra
   }
 })
 
-test('layers that share thin lines enter each site once, and leave the primary once', async () => {
-  const sites = { count: 4, regions: 1, line: { rate: 125_000, latencyMs: 40 } }
+test('nodes that have noticed an outage use the primary again within seconds of its return', async () => {
+  // With this seed, heartbeats alone would tell the home late.
+  const outage = { afterMs: 400, forMs: 14_000, isSilent: true }
+  const { seconds, errors } = await simulate({ nodes: 8, seed: 2, blobBytes: 8 * MIB, outage })
+  const afterS = (seconds.at(-1) ?? Number.NaN) - (outage.afterMs + outage.forMs) / 1000
+  assert.equal(errors, 0)
+  assert.ok(afterS < 3, `the last node needed ${afterS} s more`)
+})
+
+test('layers enter each site that wants them once, and cross no other line but that of a hub', async () => {
+  for (const regions of [undefined, 1]) {
+    const sites = { count: 4, line: { rate: 250_000, latencyMs: 40 }, ...(regions && { regions }) }
+    const outcome = await simulate({ nodes: 12, seed: 1, blobBytes: 4 * MIB, layers: 4, sites, wantingSites: 2 })
+    assert.deepEqual([outcome.unserved, outcome.errors], [0, 0])
+    const copies = (direction: 'in' | 'out') => outcome.lines.map((line) => Math.round(line[direction] * 10) / 10)
+    assert.deepEqual(copies('in'), [1, 1, 0, 0])
+    assert.deepEqual(copies('out'), [regions ? 1 : 0, 0, 0, 0])
+    assert.equal(Math.round(outcome.copies * 10) / 10, regions ? 1 : 2)
+  }
+})
+
+test('layers that share thin lines enter each site of a hub once, and leave the primary once', async () => {
+  const sites = { count: 4, regions: 1, line: { rate: 250_000, latencyMs: 40 } }
   const outcome = await simulate({ nodes: 12, seed: 1, blobBytes: 8 * MIB, layers: 4, sites })
   assert.deepEqual([outcome.unserved, outcome.errors], [0, 0])
   assert.ok(outcome.copies <= 1.1, `${outcome.copies} copies left the primary`)

@@ -5,7 +5,7 @@ import { homes } from '../../../node/mesh/fetching/homes.js'
 import { MeshSwarm } from '../../../node/mesh/fetching/swarm.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { inclusionProof } from '../../../protocol/log/merkle.js'
-import { pause } from '../../../protocol/runtime/clock.js'
+import { pause, wallClock } from '../../../protocol/runtime/clock.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { encodeBundled, encodePieceAnswer } from '../../../protocol/wire/swarm.js'
 import { type Manner, manners } from '../../support/evil/manners.js'
@@ -125,37 +125,6 @@ test('a range is exact, and distant pieces are not fetched', () =>
     assert.ok(swarm.primary.sent <= 2 * MIB, `${swarm.primary.sent} bytes for a range`)
   }))
 
-test('if two sites fetch one blob at once, about one copy passes between them', () =>
-  withSwarm(async (swarm) => {
-    const crossed = { bytes: 0 }
-    for (const site of ['a', 'b'])
-      for (let at = 0; at < 3; at++)
-        countCrossing(await swarm.node(`${site}${at}`, { site, clock: swarm.patient }), swarm, crossed)
-    await swarm.connect()
-    const of = (self: string) => swarm.nodes.find(({ mesh }) => mesh.self === self)?.name[0]
-    // Peers report their site as soon as they are connected.
-    for (const { mesh } of swarm.nodes)
-      await until(async () => mesh.members().every(({ peer }) => mesh.near(peer) === (of(peer) === of(mesh.self))))
-    const blob = await swarm.blob(6 * MIB)
-    const read = await Promise.all(swarm.nodes.map((node) => node.read(blob)))
-    for (const { body } of read) assert.ok(body.equals(blob.bytes))
-    assert.ok(swarm.primary.sent <= 1.2 * blob.bytes.length, `${swarm.primary.sent} bytes left the primary`)
-    const copies = crossed.bytes / blob.bytes.length
-    assert.ok(copies > 0.8 && copies < 1.2, `${copies} copies passed between the sites`)
-  }))
-
-/** Counts the blob bytes that the node gets from the other site. */
-function countCrossing({ mesh, name }: TestNode, swarm: SwarmRig, crossed: { bytes: number }): void {
-  const request = mesh.request.bind(mesh)
-  mesh.request = async function* (peer, what, ...rest) {
-    const other = swarm.nodes.find((node) => node.mesh.self === peer)?.name
-    for await (const part of request(peer, what, ...rest)) {
-      if (what === 'piece' && other?.[0] !== name[0]) crossed.bytes += part.length
-      yield part
-    }
-  }
-}
-
 test('while the primary is away, a blob that one peer has is served to all, large or small', () =>
   withSwarm(async (swarm) => {
     const nodes = await fleet(swarm, 4)
@@ -236,7 +205,7 @@ test('a home says that it is working only while it fetches a small blob for the 
     const [home, reader] = await fleet(swarm, 2)
     assert.ok(home && reader)
     const blob = await blobAt(swarm, swarm.nodes, 0, 1000)
-    const isWorking = () => new MeshSwarm(reader.mesh, () => true, Date.now).isWorking(home.mesh.self)
+    const isWorking = () => new MeshSwarm(reader.mesh, () => true, wallClock).isWorking(home.mesh.self)
     assert.equal(await isWorking(), false)
     const line = withResolvers<void>()
     swarm.primary.pace = () => line.promise
