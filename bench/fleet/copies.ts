@@ -63,7 +63,7 @@ export async function copyRows(fleet: WideFleet, { quick, say }: Context): Promi
       value: median(rounds.map(({ outOfSites }) => Math.max(...outOfSites))),
       unit: 'x',
       raw: { 'out of each site': rounds.flatMap(({ outOfSites }) => outOfSites) },
-      notes: [],
+      notes: ['Only hubs send to other sites: one copy to each site of the region.'],
     },
     {
       what: `${what}: copies out of the primary, for each region`,

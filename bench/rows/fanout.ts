@@ -1,4 +1,4 @@
-/** How many copies of a blob leave the primary when eight cold nodes request it at the same moment. */
+/** How many copies of a blob leave the primary when eight cold nodes of one site request it at the same moment. */
 import { randomBytes } from 'node:crypto'
 import type { Bench, Context, Row } from '../bench.js'
 import { type Cairn, startCairn } from '../rig/cairn.js'

@@ -1,7 +1,9 @@
 /**
  * Eight cold nodes on slow links request one blob at the same time: copies, duration and waste, also when the busiest node is killed or the
  * primary is disconnected. On two cores the processor is the limit before the links are: the nodes alone keep both nearly busy.
- * `CAIRN_BENCH_PARTS=outage` only counts the copies with the primary disconnected, which needs no quiet machine.
+ * `CAIRN_BENCH_PARTS=outage` runs only the rounds with the primary disconnected. Their copies need no quiet machine, but their times do.
+ * The time after the outage misses its aim where the processor is the limit, since the second half then takes as long as the first. The
+ * seconds until the primary sends again show what the outage itself costs.
  */
 import { randomBytes } from 'node:crypto'
 import type { Bench, Context, Row } from '../bench.js'
@@ -29,6 +31,10 @@ const PIECES = 512
 const BOUND_S = (BLOB_BYTES / ((MBIT * 1e6) / 8)) * (1 + Math.floor(Math.log2(NODES)) / PIECES)
 const BYTES_PER_SECOND = String((MBIT * 1e6) / 8)
 const OUTAGE_S = 8
+/** The second half of the blob needs 11 s on the line. */
+const AFTER_OUTAGE_AIM_S = 18
+/** More than the requests and heartbeats of a second, and less than a run of pieces. */
+const RESUMED_BYTES = 2 * 1024 * 1024
 const LIMITED = { CAIRN_UPLOAD_RATE: BYTES_PER_SECOND, CAIRN_DOWNLOAD_RATE: BYTES_PER_SECOND }
 const SENT = 'cairn_peer_sent_bytes_total'
 
@@ -40,7 +46,7 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
     ? 'Every node and the primary in a network namespace of its own.'
     : `The nodes limit themselves, the primary does not (${hosts.missing}).`
   const rounds = quick ? 1 : 5
-  const outages: Round[] = []
+  const outages: OutageRound[] = []
   for (let at = 0; shaped && at < Math.min(rounds, 3); at++) {
     outages.push(await roundWithOutage(fleet, hosts, `outage-${at}.bin`))
     say(`${outages.at(-1)?.seconds.toFixed(1)} s and ${outages.at(-1)?.wireCopies.toFixed(3)} copies with an outage`)
@@ -68,6 +74,8 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
 interface Round {
   /** Time until the last node's client had the whole blob. */
   seconds: number
+  /** When the last client had finished, by `performance.now()`. */
+  endedMs: number
   /** Blob bytes sent by the primary ÷ size. */
   copies: number
   /** All bytes that left the primary's link ÷ size, by the kernel's counters. */
@@ -78,6 +86,12 @@ interface Round {
   wire: number[]
   /** For each node, CPU time in seconds. */
   cpu: number[]
+}
+
+interface OutageRound extends Round {
+  /** Time from the cable's return until the primary sends the blob again, and until the last client has it. */
+  resumedS: number
+  afterS: number
 }
 
 async function round(
@@ -92,9 +106,11 @@ async function round(
   await pause(1000)
   const before = await counted(fleet, nodes)
   const [report] = await Promise.all([drained(nodes, path), meanwhile()])
+  const endedMs = performance.now()
   const after = await counted(fleet, nodes)
   return {
     seconds: report.seconds,
+    endedMs,
     copies: (after.primary - before.primary) / BLOB_BYTES,
     wireCopies: (after.primaryWire - before.primaryWire) / BLOB_BYTES,
     waste: nodes.map((_, at) => ((after.received[at] ?? 0) - (before.received[at] ?? 0)) / BLOB_BYTES - 1),
@@ -193,24 +209,33 @@ async function roundWithDeath(
 }
 
 /** Disconnects the primary when it has sent half of the blob. Every client must still get the whole blob. */
-function roundWithOutage(fleet: Office, [primary]: readonly NetworkHost[], name: string): Promise<Round> {
-  return round(fleet, name, fleet.nodes, async () => {
+async function roundWithOutage(fleet: Office, [primary]: readonly NetworkHost[], name: string): Promise<OutageRound> {
+  let [pluggedMs, resumedMs] = [0, 0]
+  const whole = await round(fleet, name, fleet.nodes, async () => {
     const sent = async () => (await primary?.sent()) ?? 0
     const half = (await sent()) + BLOB_BYTES / 2
     await until(async () => (await pause(250).then(sent)) >= half, { what: 'half of the blob', deadlineMs: 300_000 })
     await primary?.plugged(false)
     await pause(OUTAGE_S * 1000)
     await primary?.plugged(true)
+    pluggedMs = performance.now()
+    const resumed = (await sent()) + RESUMED_BYTES
+    await until(async () => (await pause(100).then(sent)) >= resumed, { what: 'the rest', deadlineMs: 300_000 })
+    resumedMs = performance.now()
   })
+  return { ...whole, resumedS: (resumedMs - pluggedMs) / 1000, afterS: (whole.endedMs - pluggedMs) / 1000 }
 }
 
-function rowsOutage(rounds: readonly Round[], undisturbed: number): Row[] {
+function rowsOutage(rounds: readonly OutageRound[], undisturbed: number): Row[] {
   const what = `the primary's cable pulled out for ${OUTAGE_S} s in the middle`
   if (rounds.length === 0) return [{ what, skipped: 'it needs network namespaces' }]
   const raw = {
     'seconds until the last has it': rounds.map(({ seconds }) => seconds),
     'copies from the primary': rounds.map(({ copies }) => copies),
     'copies on its link': rounds.map(({ wireCopies }) => wireCopies),
+    'seconds from its return until the primary sends again': rounds.map(({ resumedS }) => resumedS),
+    'seconds from its return until the last has it': rounds.map(({ afterS }) => afterS),
+    'processor time, all nodes, s': rounds.map(({ cpu }) => cpu.reduce((sum, one) => sum + one, 0)),
   }
   const notes = ['A client that is not served whole would be an error of the bench: there was none.']
   return [
@@ -228,6 +253,15 @@ function rowsOutage(rounds: readonly Round[], undisturbed: number): Row[] {
       value: Math.max(...raw['copies on its link']),
       unit: 'x',
       must: { be: 'at most', value: 1.15 },
+      raw,
+      notes,
+    },
+    {
+      what: `${what}: seconds from its return until the last node has the blob`,
+      section: 'outage',
+      value: median(raw['seconds from its return until the last has it']),
+      unit: 's',
+      must: { be: 'at most', value: AFTER_OUTAGE_AIM_S },
       raw,
       notes,
     },

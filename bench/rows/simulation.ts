@@ -28,6 +28,8 @@ const SEEDS = 24
 const AIM = 1.5
 const FLEET_AIM = 1.6
 const COPIES_AIM = 1.1
+/** A site that does not want a blob sees only control messages. */
+const BYSTANDER_AIM = 0.01
 
 async function run(context: Context): Promise<Row[]> {
   const rows: Row[] = []
@@ -83,7 +85,7 @@ async function sites(context: Context): Promise<Row[]> {
         COPIES_AIM,
       ),
       worst(
-        `${what}: copies out of a site, the worst`,
+        `${what}: copies out of the site of a hub, the worst`,
         lines.map((each) => each.out),
       ),
       worst(
@@ -94,7 +96,33 @@ async function sites(context: Context): Promise<Row[]> {
     )
     if (context.quick) break
   }
-  return rows
+  return [...rows, ...(await withoutHubs(context))]
+}
+
+async function withoutHubs(context: Context): Promise<Row[]> {
+  const wantingSites = 4
+  const outcomes = await bySeed(context, context.full ? 3 : 1, {
+    nodes: 32,
+    blobBytes: 16 * MIB,
+    layers: 4,
+    sites: { count: 8, line: { rate: 250_000, latencyMs: 40 } },
+    wantingSites,
+  })
+  const what = `simulated, 32 nodes in 8 sites without hubs, 2 Mbit/s, ${wantingSites} sites want 4 layers of 4 MiB`
+  const wanting = outcomes.flatMap(({ lines }) => lines.slice(0, wantingSites))
+  const others = outcomes.flatMap(({ lines }) => lines.slice(wantingSites))
+  return [
+    worst(
+      `${what}: copies into one of them, the worst`,
+      wanting.map((line) => line.in),
+      COPIES_AIM,
+    ),
+    worst(
+      `${what}: copies over the line of another site, the worst`,
+      others.map((line) => line.in + line.out),
+      BYSTANDER_AIM,
+    ),
+  ]
 }
 
 async function bySeed({ say }: Context, count: number, scenario: Omit<Scenario, 'seed'>): Promise<FleetOutcome[]> {
