@@ -14,10 +14,10 @@ export const apt: BuildClient = {
     { name: 'server', dependencies: 'nginx-light python3', added: 'redis-server' },
   ],
   results: /\.deb$/,
-  build: async ({ folder, dependencies, registry, authority, run }) => {
+  build: async ({ folder, dependencies, registry, run }) => {
     const variables = await aptRoot(folder, {
       'etc/apt/sources.list': `deb [signed-by=${KEYRING}] ${registry} bookworm main\n`,
-      'etc/apt/apt.conf.d/bench': `Acquire::https::CaInfo "${authority}";\nAcquire::Languages "none";\n`,
+      'etc/apt/apt.conf.d/bench': 'Acquire::Languages "none";\n',
     })
     await run(['update', '-qq'], variables)
     await run(['install', '-qq', '--download-only', '--no-install-recommends', ...dependencies], variables)

@@ -1,11 +1,12 @@
 /**
- * The upstreams of the bench. They speak TLS with HTTP/2 and HTTP/1.1, like the public ones, and answer from memory. Each real origin has
- * a fixed port, and keeps its paths. What has not been recorded yet is recorded when it is first asked for.
+ * The upstreams of the bench. They speak TLS with HTTP/2 and HTTP/1.1 where the public ones do, and answer from memory. Each real origin
+ * has a fixed port, and keeps its paths. What has not been recorded yet is recorded when it is first asked for.
  */
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
+import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http'
 import { createSecureServer, type Http2ServerRequest } from 'node:http2'
-import type { Socket } from 'node:net'
+import type { Server, Socket } from 'node:net'
 import { join } from 'node:path'
 import type { Rig } from '../../rig/rig.js'
 import type { OfficeNetwork } from '../network.js'
@@ -37,6 +38,13 @@ export interface ReplayedUpstream {
   /** Replies that the bench has made itself, by path. */
   made: Map<string, Recording>
   recording(path: string): Promise<Recording>
+}
+
+type ReplayRequest = IncomingMessage | Http2ServerRequest
+
+interface ReplayResponse {
+  writeHead(status: number, headers: OutgoingHttpHeaders): unknown
+  end(body: Buffer): unknown
 }
 
 /** The order decides the ports, which recordings and lock files contain. */
@@ -73,7 +81,9 @@ export class Replay {
 
   async #start(format: UpstreamFormat): Promise<ReplayedUpstream> {
     const port = FIRST_PORT + 2 * FORMATS.indexOf(format)
-    const originAt = (at: number): string => `https://${this.#network.upstreams.address}:${port + at}`
+    // Debian's mirrors speak plain HTTP. Node's server also fails some of apt's pipelined requests if they come with TLS.
+    const scheme = format === 'debian' ? 'http' : 'https'
+    const originAt = (at: number): string => `${scheme}://${this.#network.upstreams.address}:${port + at}`
     // Images are not recorded: the bench builds them.
     const real = format === 'docker' ? undefined : await realRegistry(this.#inputs, format)
     const realOrigins = [...new Set([real?.url, real?.files].flatMap((url) => (url ? [new URL(url).origin] : [])))]
@@ -90,7 +100,7 @@ export class Replay {
     const url = originAt(0) + (real ? new URL(real.url).pathname.replace(/\/$/, '') : '')
     const upstream: ReplayedUpstream = { url, counts, lastAskedAt: 0, made, recording: (path) => find(0, path) }
     for (const at of realOrigins.length > 1 ? [0, 1] : [0])
-      await this.#serve(port + at, async ({ method, url: path, headers, socket }) => {
+      await this.#serve(new URL(originAt(at)), async ({ method = '', url: path = '', headers, socket }) => {
         if (!['GET', 'HEAD'].includes(method) || !path.startsWith('/')) return emptyRecording(405)
         const isPrimary = socket.remoteAddress === this.#network.primary.address
         // Clients differ in how they write the slash of an npm scope.
@@ -104,19 +114,20 @@ export class Replay {
     return upstream
   }
 
-  async #serve(port: number, answer: (request: Http2ServerRequest) => Promise<Recording>): Promise<void> {
-    const [cert, key] = [await readFile(this.#certificates.cert), await readFile(this.#certificates.key)]
-    // A session counts the bodies that wait for the line against its memory, which is given in megabytes.
-    const options = { cert, key, allowHTTP1: true, noDelay: true, maxSessionMemory: 4000 }
-    const server = createSecureServer(options, async (request, response) => {
+  async #serve(origin: URL, answer: (request: ReplayRequest) => Promise<Recording>): Promise<void> {
+    const respond = async (request: ReplayRequest, response: ReplayResponse): Promise<void> => {
       const { status, headers, body } = await answer(request)
       response.writeHead(status, status === 304 ? headers : { ...headers, 'content-length': body.length })
       response.end(body)
-    })
+    }
+    const [cert, key] = [await readFile(this.#certificates.cert), await readFile(this.#certificates.key)]
+    // A session counts the bodies that wait for the line against its memory, which is given in megabytes.
+    const options = { cert, key, allowHTTP1: true, noDelay: true, maxSessionMemory: 4000 }
+    const server: Server = origin.protocol === 'http:' ? createServer(respond) : createSecureServer(options, respond)
     Object.assign(server, { keepAliveTimeout: KEEP_ALIVE_MS })
     const sockets = new Set<Socket>()
     server.on('connection', (socket: Socket) => sockets.add(socket.once('close', () => sockets.delete(socket))))
-    await once(server.listen(await listenerOn(this.#network.upstreams, port)), 'listening')
+    await once(server.listen(await listenerOn(this.#network.upstreams, Number(origin.port))), 'listening')
     this.#rig.onClose(async () => {
       server.close()
       for (const socket of sockets) socket.destroy()
