@@ -66,6 +66,7 @@ import { cachedEntitlement } from './mesh/serving/entitlements.js'
 import { news } from './news.js'
 import { openOutdated } from './outdated/open.js'
 import { openPatches } from './patches/open.js'
+import { openPushes } from './pushes/open.js'
 import { BorrowedRows } from './replica/borrowed-rows.js'
 import type { SystemClock } from './replica/knowledge.js'
 import { Replica } from './replica/replica.js'
@@ -287,9 +288,13 @@ async function compose(
   const metrics = new Metrics('node')
   // Bytes that reach the node past the mesh, which counts all others.
   const relayed = { fromPrimary: 0, fromUpstreams: 0 }
+  const passes: Registry['passes'] = (scope, digest) => registry.passes(scope, digest)
+  const fetchSoon: Prefetch['fetchSoon'] = (file, scope) => prefetch.fetchSoon(file, scope)
+  const pushes = await openPushes(settings.data, { cache, replica, holds, passes, fetchSoon, log, life })
   const forwarding = (request: HttpRequest, changesNothing = false) =>
     forward(buildStep?.mark(request) ?? request, {
       link,
+      pushes,
       // A node that cannot store the change does not answer the next read from its own records.
       reached: async (position, timeoutMs) =>
         changesNothing || (replica.refusal !== undefined && gaps.isInLog) || replica.reached(position, timeoutMs),
@@ -429,7 +434,8 @@ async function compose(
   const prefetch = new Prefetch({
     metadata: state,
     blobs: publishes.blobs,
-    passes: (scope, digest) => registry.passes(scope, digest),
+    passes,
+    arrived: () => pushes.settled(),
     pins: cache,
     onLastPin: (pinned) => log.warn({ pinned }, 'sync policies pin too many files; further files can be evicted'),
     formats,

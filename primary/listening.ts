@@ -7,6 +7,7 @@ import { type ConsoleSite, UNATTENDED } from '../admin/site.js'
 import type { Gate } from '../protocol/access/gate.js'
 import { withOwnApiPath } from '../protocol/api/foreign-paths.js'
 import { type AppHandler, type AppOptions, clientPort, createApp } from '../protocol/app/app.js'
+import { WriteReceipt } from '../protocol/blobs/receipt.js'
 import { inBuildStep } from '../protocol/builds.js'
 import { RegistryError } from '../protocol/errors.js'
 import type { AccessLogEntry, HotHandler, HttpHandler } from '../protocol/http/dispatcher.js'
@@ -23,6 +24,7 @@ import type { Principal } from '../protocol/ports.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import { ORIGIN_HEADER, POSITION_HEADER } from '../protocol/wire/identity.js'
+import { RECEIPT_HEADER } from '../protocol/wire/receipt.js'
 import type { PrimaryKeys } from './database/log/keys.js'
 import type { Signer } from './database/log/signer.js'
 import type { Fleet } from './fleet/fleet.js'
@@ -181,7 +183,10 @@ async function forwarded(fleet: Fleet, request: HttpRequest, answer: Answer): Pr
     throw new RegistryError('invalid', 'The node did not say where it is reached')
   const remote = request.headers.get('x-forwarded-for')?.split(',')[0]?.trim() ?? request.remote
   const prefix = prefixOf(request.headers.get('x-forwarded-prefix')) ?? ''
-  return answer(withRequestView(request, { origin, prefix, remote }))
+  const receipt = request.headers.has(RECEIPT_HEADER) ? new WriteReceipt() : undefined
+  const reply = await answer(withRequestView(request, { origin, prefix, remote, receipt }))
+  if (!receipt?.entries.length) return reply
+  return { ...reply, headers: { ...reply.headers, [RECEIPT_HEADER]: JSON.stringify(receipt.entries) } }
 }
 
 function withPrincipal<T>(

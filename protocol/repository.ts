@@ -3,6 +3,7 @@
  * nothing about formats. The same interface exists on the primary and on nodes.
  */
 
+import type { WriteReceipt } from './blobs/receipt.js'
 import type { Bytes, Upload, WriteOptions } from './blobs/store.js'
 import type { SigningKeyType } from './format/index-set.js'
 import type { Outline } from './format/sections.js'
@@ -229,6 +230,8 @@ export interface PublishTarget {
   telling(onQuarantined: (sentence: string) => void): PublishTarget
   /** The same target, which shows the steps of each commit to `check` first. Nothing is committed if that throws. */
   checking(check: (steps: readonly Step[]) => Promise<void>): PublishTarget
+  /** The same target, which notes in the receipt what it stores. */
+  noting(receipt: WriteReceipt | undefined): PublishTarget
   /** Starts an upload in several requests, under an id that the caller chooses (at most 64 hexadecimal digits). */
   begin(id: string): Promise<Upload>
   resume(id: string): Promise<Upload | undefined>

@@ -45,6 +45,8 @@ export interface PrefetchOptions {
   onShortage?: (shortage: SyncShortage) => void
   /** True while the records cannot be read as a whole at this node. `recheck` is called afterwards. Default: never. */
   isPostponed?: () => boolean
+  /** Resolves when the files of recent changes that are already on this machine have entered the cache. */
+  arrived?: () => Promise<void>
   now: () => Date
   /** Called when a blob could not be fetched; the fetch is retried. */
   onError: (error: unknown) => void
@@ -155,6 +157,11 @@ export class Prefetch {
   /** Notes that an upstream's listing of a package was read. Nothing is fetched before that listing changes. */
   noteListingRead(scope: string, name: string): void {
     this.#listings.set(`${scope}\0${name}`, true)
+  }
+
+  /** Fetches a file whatever the policies say. */
+  fetchSoon(file: RecordedFile, scope: string): void {
+    this.#queue.add({ file, scope, isRequested: false })
   }
 
   /** Resolves when nothing is being read or fetched. Failed fetches may still wait for their retry. */
@@ -408,8 +415,9 @@ export class Prefetch {
   }
 
   /** Throws if the blob is not in the cache afterwards. */
-  async #fetch({ file, scope, isListing }: QueuedFetch): Promise<void> {
+  async #fetch({ file, scope, isListing, origin }: QueuedFetch): Promise<void> {
     const { metadata, blobs, passes, room } = this.#options
+    if (origin === 'change') await this.#options.arrived?.()
     // A node that catches up meets many listings of one package, and needs only the last.
     if (isListing && (await metadata.listing(scope, file.path))?.blob.digest !== file.digest) return
     if (file.size === 0 || (await blobs.has(file.digest)) || (await passes?.(scope, file.digest)) === false) return

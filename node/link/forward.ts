@@ -1,6 +1,6 @@
 /**
- * Forwards a write request unchanged to the primary, with its body streamed. The reply waits until this node has applied the change, so
- * that clients can read their own writes. When the node is cut off, it answers 503 with Retry-After.
+ * Forwards a write request unchanged to the primary, with its body streamed. The reply waits until this node has applied the change, and has
+ * kept the pushed files, so that clients can read their own writes. When the node is cut off, it answers 503 with Retry-After.
  */
 
 import { peek } from '../../protocol/http/peek.js'
@@ -10,7 +10,9 @@ import type { Reply } from '../../protocol/http/reply.js'
 import { type HttpRequest, isRead } from '../../protocol/http/request.js'
 import type { Position } from '../../protocol/records/changes.js'
 import { NODE_HEADER, ORIGIN_HEADER, POSITION_HEADER } from '../../protocol/wire/identity.js'
-import type { PrimaryLink } from './link.js'
+import { parseReceipt, RECEIPT_HEADER } from '../../protocol/wire/receipt.js'
+import type { Pushes } from '../pushes/pushes.js'
+import type { LinkReply, PrimaryLink } from './link.js'
 
 /** Headers that this hop sets itself. */
 const REPLACED = new Set([
@@ -21,6 +23,7 @@ const REPLACED = new Set([
   'forwarded',
   NODE_HEADER,
   ORIGIN_HEADER,
+  RECEIPT_HEADER,
 ])
 /** How long a reply waits until the client can read its own write. */
 export const OWN_WRITE_MS = 10_000
@@ -30,34 +33,46 @@ export const NOT_SEEN = { warning: '299 - "not applied at this node yet"' }
 export interface ForwardOptions {
   link: Pick<PrimaryLink, 'request'>
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
+  /** Default: pushed files are not kept. */
+  pushes?: Pick<Pushes, 'begin'>
   /** Called with the size of each download that the primary answers. */
   onDownload?: (bytes: number) => void
 }
 
-export async function forward(request: HttpRequest, { link, reached, onDownload }: ForwardOptions): Promise<Reply> {
+export async function forward(request: HttpRequest, options: ForwardOptions): Promise<Reply> {
+  const { link, reached, pushes, onDownload } = options
   const { target, headers } = carried(request)
   const hasBody = request.length !== 0 && (request.length !== undefined || request.headers.has('transfer-encoding'))
-  const reply = await link.request(request.method, target, {
-    headers: {
-      ...headers,
-      [ORIGIN_HEADER]: request.origin,
-      'x-forwarded-for': request.remote,
-      'x-forwarded-prefix': request.prefix,
-    },
-    signal: request.signal,
-    fromClient: true,
-    // A client that sends nothing must not occupy a connection to the primary, which would take it for faulty and close it.
-    ...(hasBody ? { body: await peek(request.body) } : {}),
-  })
-  const position = parsePosition(reply.headers[POSITION_HEADER])
-  const seen = position === undefined || reply.status >= 400 || (await reached(position, OWN_WRITE_MS))
+  // A client that sends nothing must not occupy a connection to the primary, which would take it for faulty and close it.
+  const body = hasBody ? await peek(request.body) : undefined
+  const push = isRead(request) ? undefined : pushes?.begin(request, hasBody)
+  let reply: LinkReply | undefined
+  let seen: boolean
+  try {
+    reply = await link.request(request.method, target, {
+      headers: {
+        ...headers,
+        [ORIGIN_HEADER]: request.origin,
+        'x-forwarded-for': request.remote,
+        'x-forwarded-prefix': request.prefix,
+        ...(push && { [RECEIPT_HEADER]: 'wanted' }),
+      },
+      signal: request.signal,
+      fromClient: true,
+      ...(body && { body: push?.watch(body) ?? body }),
+    })
+    const position = parsePosition(reply.headers[POSITION_HEADER])
+    seen = position === undefined || reply.status >= 400 || (await reached(position, OWN_WRITE_MS))
+  } finally {
+    await push?.end(reply?.status, parseReceipt(reply?.headers[RECEIPT_HEADER]))
+  }
   const size = Number(reply.headers['content-length'])
   if (request.method === 'GET' && reply.status < 300 && size > 0) onDownload?.(size)
   return {
     status: reply.status,
     reason: reasonPhrase(reply.reason ?? ''),
     headers: {
-      ...endToEnd(reply.headers),
+      ...endToEnd({ ...reply.headers, [RECEIPT_HEADER]: undefined }),
       'x-cairn-source': 'primary',
       ...(seen ? {} : NOT_SEEN),
     },

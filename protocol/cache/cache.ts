@@ -247,7 +247,7 @@ export class Cache {
   /** Reads a body to its end. It is kept if its size is known, there is room and the disk accepts writes. */
   async take(
     body: AsyncGenerator<Uint8Array, void, undefined>,
-    { size, onWriting }: Pick<WriteOptions, 'size' | 'onWriting'>,
+    { size, onWriting, expected }: Pick<WriteOptions, 'size' | 'onWriting' | 'expected'>,
   ): Promise<void> {
     let latest: Promise<IteratorResult<Uint8Array>> | undefined
     const next = () => {
@@ -258,7 +258,8 @@ export class Cache {
     const unended = { [Symbol.asyncIterator]: () => ({ next }) }
     const room = size === undefined ? undefined : this.reserve(size)
     try {
-      room?.keep(await this.disk.write(unended, { limit: room.size, onWriting }))
+      if (expected) await this.#evicting.get(expected.digest)
+      room?.keep(await this.disk.write(unended, { limit: room.size, onWriting, ...(expected && { expected }) }))
     } catch (error) {
       if (!isDiskFailure(error)) throw error
       // The body may write to a disk itself, and its own failure must not pass for its end.

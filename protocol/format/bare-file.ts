@@ -74,13 +74,13 @@ export function sendWhole(method: ClientRequest['method'], path: string, { bytes
 
 /** The request has the client's address and identity, and nothing else of the request that brought the file. */
 export function asRequest(
-  original: Pick<HttpRequest, 'id' | 'signal' | 'remote' | 'origin' | 'prefix'>,
+  original: Pick<HttpRequest, 'id' | 'signal' | 'remote' | 'origin' | 'prefix' | 'receipt'>,
   base: string,
   sent: ClientRequest,
   stored: StoredBlob | undefined,
 ): HttpRequest {
   const { method, path, query = '', headers = {}, body, length } = sent
-  const { id, signal, remote, origin, prefix } = original
+  const { id, signal, remote, origin, prefix, receipt } = original
   const own = { method, path: base + path, query, headers: new Map(Object.entries(headers)), length, body }
-  return { ...own, id, signal, remote, origin, prefix, stored }
+  return { ...own, id, signal, remote, origin, prefix, stored, receipt }
 }

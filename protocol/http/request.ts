@@ -1,4 +1,5 @@
 /** A request as handlers see it, independent of the HTTP library. */
+import type { WriteReceipt } from '../blobs/receipt.js'
 import type { StoredBlob } from '../records/files.js'
 import type { PublishTarget } from '../repository.js'
 
@@ -29,6 +30,8 @@ export interface HttpRequest {
   readonly prefix: string
   /** A blob of this machine's content store that the body consists of or contains, so that it need not be written again. */
   readonly stored?: StoredBlob | undefined
+  /** Set by the primary for a node that wants to know what the request has stored. */
+  readonly receipt?: WriteReceipt | undefined
   /** Set by the verification of an import, never by a client: the request does not count as a download. */
   readonly isUncounted?: true | undefined
   /** Set by `cairn apply`, never by a client. A handler calls it once no other change can intervene. Throws `conflict`. */
@@ -51,7 +54,7 @@ export function isBrowser({ headers }: Pick<HttpRequest, 'headers'>): boolean {
   return headers.get('accept')?.includes('text/html') === true
 }
 
-type View = Partial<Pick<HttpRequest, 'origin' | 'host' | 'prefix' | 'remote' | 'path' | 'query'>>
+type View = Partial<Pick<HttpRequest, 'origin' | 'host' | 'prefix' | 'remote' | 'path' | 'query' | 'receipt'>>
 
 /**
  * A copy of the request with other values for some properties. A node that forwards a request passes on the client's address and its own
@@ -75,6 +78,7 @@ export function withRequestView(request: HttpRequest, view: View = {}): HttpRequ
     origin: request.origin,
     host: view.origin === undefined ? request.host : undefined,
     prefix: request.prefix,
+    receipt: request.receipt,
     isUncounted: request.isUncounted,
     ...view,
   }

@@ -1,7 +1,9 @@
 /** A repository for packages that are published here. Bytes are stored first, then names are committed, then the client is told. */
+
 import { amount } from '../amount.js'
 import { bounded } from '../blobs/bounded.js'
 import { writeUnlessSame } from '../blobs/compared-write.js'
+import type { WriteReceipt } from '../blobs/receipt.js'
 import type { Blobs, Upload, WriteOptions } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
@@ -92,6 +94,12 @@ class HostedTarget implements PublishTarget {
       await check(steps)
     }
     return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, this.#onQuarantined, both)
+  }
+
+  noting(receipt: WriteReceipt | undefined): PublishTarget {
+    if (!receipt) return this
+    const parts = { ...this.#parts, blobs: receipt.watching(this.#parts.blobs) }
+    return new HostedTarget(this.record, this.#metadata, parts, this.#known, this.#onQuarantined, this.#check)
   }
 
   async lookUp(name: string, version: string, path: string): Promise<void> {

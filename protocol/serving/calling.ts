@@ -129,7 +129,7 @@ export class RepositoryCall implements RouteCall {
 
   target(): PublishTarget {
     const { record } = this.repository
-    const { stored, imported } = this.request
+    const { stored, imported, receipt } = this.request
     const { target } = imported ?? this.repository
     if (!target) {
       const other =
@@ -139,7 +139,8 @@ export class RepositoryCall implements RouteCall {
         `${record.key} is a ${record.type} repository: publish to a local one${other}`,
       )
     }
-    const watched = this.onCommit ? target.checking(this.onCommit) : target
+    const noting = receipt ? target.noting(receipt) : target
+    const watched = this.onCommit ? noting.checking(this.onCommit) : noting
     const knowing = stored ? watched.knowing(stored) : watched
     const { access: gate, metadata, action, through } = this.#parts
     const own = guardedTarget({ gate, metadata }, this.principal, knowing, action)

@@ -75,7 +75,7 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
       status: 201,
       handle: async ({ repository, principal, params, query, request }) => {
         const name = fileNameOf(params.name)
-        const target = targetOf(repository, principal, name)
+        const target = targetOf(repository, principal, name).noting(request.receipt)
         const { body, length, signal } = request
         const size = length === undefined ? {} : { length }
         const stored = await target.receive(body, { limit: FILE_LIMIT, hashes: hashesOf(repository), signal, ...size })
@@ -95,7 +95,7 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
       body: 'stream',
       reply: 'empty',
       handle: async ({ repository, principal, params, request }) => {
-        const target = targetOf(repository, principal)
+        const target = targetOf(repository, principal).noting(request.receipt)
         const writing = { limit: FILE_LIMIT, hashes: hashesOf(repository), signal: request.signal }
         const files = await readComponentForm(request, supportOf(repository), (bytes) => target.receive(bytes, writing))
         let told: Record<string, string> | undefined
@@ -150,8 +150,8 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
       query: z.strictObject({ offset: z.coerce.number().int().min(0).max(FILE_LIMIT) }),
       body: 'stream',
       reply: uploadShape,
-      handle: async ({ repository, principal, params: { id }, query, request: { body, signal } }) => {
-        const upload = await resume(targetOf(repository, principal), repository, principal, id)
+      handle: async ({ repository, principal, params: { id }, query, request: { body, signal, receipt } }) => {
+        const upload = await resume(targetOf(repository, principal).noting(receipt), repository, principal, id)
         if (upload.offset !== query.offset)
           throw new RegistryError('conflict', `The upload has ${upload.offset} bytes; continue there`, {
             code: 'wrong_offset',
@@ -170,7 +170,7 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
       reply: publishedShape,
       status: 201,
       handle: async ({ repository, principal, params: { id, key: addressed }, body, request }) => {
-        const target = targetOf(repository, principal, body.name)
+        const target = targetOf(repository, principal, body.name).noting(request.receipt)
         const key = keyOf(repository, principal, id)
         const stored =
           complete.get(key) ??
@@ -188,8 +188,8 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
       summary: 'Gives up an upload',
       ...own,
       reply: 'empty',
-      handle: async ({ repository, principal, params: { id } }) => {
-        await (await resume(targetOf(repository, principal), repository, principal, id)).abort()
+      handle: async ({ repository, principal, params: { id }, request }) => {
+        await (await resume(targetOf(repository, principal).noting(request.receipt), repository, principal, id)).abort()
       },
     }),
   ]
