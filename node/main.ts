@@ -51,9 +51,11 @@ import { publishing } from './lease/publishing.js'
 import { LinkBytes } from './link/bytes.js'
 import { forward } from './link/forward.js'
 import { LinkIndexProgress } from './link/index-progress.js'
+import { RoundTrip } from './link/round-trip.js'
 import { SiteArrivals } from './link/site-arrivals.js'
 import { ADDRESSES_DUE_MS, KeptAddresses } from './membership/kept-addresses.js'
 import { KeptDownloads } from './membership/kept-downloads.js'
+import { NeighbourCensus } from './membership/neighbour-census.js'
 import { OwnIdentity } from './membership/own-identity.js'
 import { NodeRemoval } from './membership/removal.js'
 import { reporting } from './membership/reporting.js'
@@ -477,7 +479,9 @@ async function compose(
   // Port for clients
   const rescue = rescueHandler({ node: self.node, name: self.name, fleet: self.fleet, replica, nowMs: Date.now })
   const engine = await chooseEngine(settings.httpEngine, preferredEngine(settings))
+  const connections = { census: new NeighbourCensus(mesh, settings.site), roundTrip: new RoundTrip(link) }
   const health = nodeHealth({
+    ...connections,
     self,
     removal,
     version,
@@ -504,7 +508,7 @@ async function compose(
     addressBook: () => addresses.current(),
     holds,
     warnings: () => keptWarnings(settings.data),
-    doctor: nodeDoctor(settings, health),
+    doctor: nodeDoctor(settings, health, connections.roundTrip),
     findFiles: nodeFileSearch({ borrowed, replica, link, pending }),
     state,
     gate,
@@ -563,6 +567,7 @@ async function compose(
 
   // Everything is in place: report to the primary, and follow the log
   const heartbeats = reporting(settings, {
+    ...connections,
     own,
     removal,
     link,

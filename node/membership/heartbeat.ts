@@ -9,6 +9,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { TokenUses } from '../../protocol/access/uses.js'
+import type { NeighbourCounts } from '../../protocol/doctor/connections.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
 import type { RefusalTally } from '../../protocol/observe/refusal-tally.js'
@@ -58,6 +59,7 @@ export interface NodeStatus {
   urls?: string[] | undefined
   cache: { used: number; limit: number }
   peers: number
+  neighbours?: NeighbourCounts
   version: string
   site?: string | undefined
   /** The nearest peers first. Older primaries ignore these two. */

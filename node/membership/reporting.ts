@@ -15,12 +15,14 @@ import type { NodeBlobs } from '../cache/blobs.js'
 import type { Prefetch } from '../cache/prefetch.js'
 import type { LinkBytes } from '../link/bytes.js'
 import type { PrimaryLink } from '../link/link.js'
+import type { RoundTrip } from '../link/round-trip.js'
 import type { Mesh } from '../mesh/mesh.js'
 import type { LogEnd } from '../outdated/log-end.js'
 import type { LogFollower } from '../replica/follow.js'
 import type { Replica } from '../replica/replica.js'
 import { type HeartbeatReply, HeartbeatSender } from './heartbeat.js'
 import { rejoin } from './identity.js'
+import type { NeighbourCensus } from './neighbour-census.js'
 import type { OwnIdentity } from './own-identity.js'
 import type { NodeRemoval } from './removal.js'
 import { reportedLinks } from './reported-links.js'
@@ -35,6 +37,8 @@ export interface ReportingParts {
   keyring: Keyring
   logTime: () => Date
   mesh: Mesh
+  census: NeighbourCensus
+  roundTrip: Pick<RoundTrip, 'measureIfDue'>
   cache: Cache
   blobs: Pick<NodeBlobs, 'received' | 'served'>
   /** Source of blobs that come from the primary. */
@@ -68,9 +72,11 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     parts.logEnd.expect(reply.logNumber ?? 0)
     // The list is complete: it contains every peer that the primary heard from lately.
     mesh.introduce(reply.peers, true)
+    parts.census.known = reply.peers
     // In a large registry a run takes so long that the primary would take the node for offline.
     void prefetch.learn(reply.policies, reply.syncRequestedAt)
     if (!link.reachable) return
+    void parts.roundTrip.measureIfDue()
     if (!isDeepStrictEqual(reply.repositories, own.current.repositories)) await follow.reloadVisible()
     const onRenewed = () => mesh.renew()
     await own.renew(reply.repositories, { link, keyring, logTime, logKey: replica.keys.newest, onRenewed })
@@ -94,6 +100,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       cache: { used: cache.used, limit: cache.limit },
       syncShortage: prefetch.shortage,
       peers: mesh.members().length,
+      neighbours: parts.census.count(),
       version,
       site: settings.site,
       links: reportedLinks(mesh, settings),

@@ -8,7 +8,9 @@ import type { Prefetch } from '../cache/prefetch.js'
 import type { Pending } from '../lease/pending.js'
 import type { Publishing } from '../lease/publishing.js'
 import type { PrimaryLink } from '../link/link.js'
+import type { RoundTrip } from '../link/round-trip.js'
 import type { NodeIdentity } from '../membership/identity.js'
+import type { NeighbourCensus } from '../membership/neighbour-census.js'
 import type { NodeRemoval } from '../membership/removal.js'
 import type { Mesh } from '../mesh/mesh.js'
 import type { RecordGaps } from '../outdated/gaps.js'
@@ -28,6 +30,8 @@ export interface NodeHealthParts {
   pending: Pending
   publishes: Publishing
   prefetch: Pick<Prefetch, 'shortage'>
+  census: NeighbourCensus
+  roundTrip: Pick<RoundTrip, 'ms'>
   engine: ChosenEngine
   gaps: RecordGaps
   guard: Pick<OutdatedGuard, 'passesOn' | 'decided'>
@@ -56,6 +60,9 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       records: replica.isComplete ? (replica.isBorrowing ? 'borrowed' : 'complete') : 'arriving',
       primary: link.reachable ? 'reachable' : 'unreachable',
       peers: mesh.peers().length,
+      site: parts.census.site ?? null,
+      neighbours: parts.census.count(),
+      round_trip_ms: parts.roundTrip.ms === undefined ? null : Math.round(parts.roundTrip.ms),
       clock_skew_seconds: Math.round(link.skewMs / 1000),
       log_number: replica.highest?.number ?? null,
       log_time: replica.highest ? replica.logTime.toISOString() : null,

@@ -1,6 +1,7 @@
 /** The doctor's checks of the nodes, from their heartbeats, and of the address at which they reach the primary. */
 
 import { Client } from 'undici'
+import { neighbourProblem } from '../../protocol/doctor/connections.js'
 import {
   advice,
   type Diagnosis,
@@ -37,11 +38,14 @@ const NAME_THE_MACHINE = 'Set CAIRN_FLEET_URL to the name under which nodes reac
 
 export async function checkNodes({ nodes: members, version }: MemberParts): Promise<Diagnosis[]> {
   const nodes = await members.list()
-  const online = nodes.filter(({ state }) => state === 'online').length
+  const online = nodes.filter(({ state }) => state === 'online')
   const problems = nodes.flatMap((node) =>
     [problemOf(node, online) ?? [], shortageOf(node) ?? [], upgradeOf(node, version) ?? []].flat(),
   )
-  return orOk(problems, online === 0 ? 'No node has joined to stay' : `Nodes online and up to date: ${online}`)
+  return orOk(
+    problems,
+    online.length === 0 ? 'No node has joined to stay' : `Nodes online and up to date: ${online.length}`,
+  )
 }
 
 /** The primary may be unable to reach an address that works for nodes, so a failure here is a warning. */
@@ -68,7 +72,7 @@ export async function checkFleetAddress(settings: PrimarySettings, pin: string):
   }
 }
 
-function problemOf(node: NodeView, online: number): Diagnosis | undefined {
+function problemOf(node: NodeView, online: readonly NodeView[]): Diagnosis | undefined {
   const { id, state, alarm, heardAt, heartbeat, lag = 0 } = node
   const [name, page] = [`Node ${node.name || id}`, `/admin/nodes/${id}`]
   if (alarm !== undefined)
@@ -95,13 +99,10 @@ function problemOf(node: NodeView, online: number): Diagnosis | undefined {
       page,
     )
   if (lag > MAX_LAG) return warning(`${name} is ${lag} changes behind`, 'Check its disk and its bandwidth', page)
-  if (heartbeat.peers === 0 && online > 1)
-    return advice(
-      `${name} has no peer`,
-      'Set CAIRN_MESH_HOST and CAIRN_MESH_PORT, and open that port to other nodes',
-      page,
-    )
-  return undefined
+  const { site, peers, neighbours } = heartbeat
+  // An older node tells only how many peers it has anywhere.
+  const others = () => online.filter((one) => site === undefined || one.heartbeat?.site === site).length - 1
+  return neighbourProblem(name, site, neighbours ?? { known: others(), connected: peers, relayed: 0 }, page)
 }
 
 function shortageOf({ id, name, state, heartbeat }: NodeView): Diagnosis | undefined {

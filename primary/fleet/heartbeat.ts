@@ -1,6 +1,7 @@
 /** The heartbeat: what a node reports every few seconds, and what the primary's list of members answers. */
 
 import { z } from 'zod'
+import { neighboursSchema } from '../../protocol/doctor/connections.js'
 import { contradictionShape } from '../../protocol/log/contradiction.js'
 import { LONGEST_REFUSED_NAME, STOPPING } from '../../protocol/observe/refusal-tally.js'
 import { TRAFFIC_SOURCES } from '../../protocol/observe/traffic.js'
@@ -38,6 +39,8 @@ export const heartbeatSchema = z.object({
   /** Set while the node's sync policies want more than its cache holds. Older nodes do not tell. */
   syncShortage: syncShortageSchema.optional().catch(undefined),
   peers: z.number().int().nonnegative(),
+  /** Older nodes do not tell. */
+  neighbours: neighboursSchema.optional().catch(undefined),
   version: z.string().max(64),
   /** What the node can do. Read it with `capabilityOf` (wire/capability.ts). */
   capability: z.int().positive().optional(),

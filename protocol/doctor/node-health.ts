@@ -2,12 +2,16 @@
 
 import { z } from 'zod'
 import { SHORTAGE_REMEDY } from '../wire/sync-policy.js'
+import { checkRoundTrip, neighbourProblem, neighboursSchema } from './connections.js'
 import { type DoctorChecks, failure, ok, orOk, warning } from './examine.js'
 import { checkClock } from './machine.js'
 
 const healthShape = z.object({
   primary: z.string(),
   peers: z.number(),
+  site: z.string().nullish(),
+  neighbours: neighboursSchema.optional(),
+  round_trip_ms: z.number().nullish(),
   records: z.string().optional(),
   alarm: z.string().nullish(),
   disk: z.string().nullish(),
@@ -39,7 +43,13 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
     },
     clock: () =>
       skew === undefined || (isCutOff && skew === 0) ? [] : checkClock(skew * 1000, 'this node and the primary'),
-    nodes: () => [ok(`Connected peers: ${peers}`)],
+    line: () => (isCutOff || typeof rest.round_trip_ms !== 'number' ? [] : [checkRoundTrip(rest.round_trip_ms)]),
+    nodes: () => {
+      const { site, neighbours } = rest
+      const problem = neighbours && neighbourProblem('This node', site ?? undefined, neighbours)
+      const alone = neighbours?.known === 0 ? `. This is the only node${site ? ' of its site' : ''}` : ''
+      return [problem ?? ok(`Connected peers: ${peers}${alone}`)]
+    },
     cache: () => (rest.sync_warning ? [warning(rest.sync_warning, SHORTAGE_REMEDY)] : []),
     consistency: () => {
       const problems = [

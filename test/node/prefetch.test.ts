@@ -69,6 +69,11 @@ describe('sync policies', () => {
     assert.match(await warnings(fleet.nodeUrls[0]), /"warning","text":"The sync policies ask for about 2/)
   })
 
+  it('the doctor of a running node tells its round trip and that it is the only node', async () => {
+    const reply = await fetch(`${fleet.nodeUrls[0]}/api/v1/doctor`, { headers: { authorization: fleet.admin } })
+    assert.match(await reply.text(), /^(?=.*A round trip to the primary takes)(?=.*This is the only node)/)
+  })
+
   it('prefetched files are served when the primary is gone', async () => {
     await fleet.stopPrimary()
     for (const [path, letter] of [

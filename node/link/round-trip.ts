@@ -1,0 +1,43 @@
+/** Measures the round trip to the primary, for the doctor. */
+import { deadline } from '../../protocol/runtime/deadline.js'
+import { type PrimaryLink, TIME_PATH } from './link.js'
+
+/** The quickest request counts, because the others may have waited for a handshake or for a busy process. */
+const REQUESTS = 3
+const MEASURE_MS = 10_000
+const VALID_MS = 600_000
+
+export class RoundTrip {
+  /** In milliseconds; undefined if the last measurement has failed. */
+  ms: number | undefined
+  readonly #link: Pick<PrimaryLink, 'request'>
+  readonly #nowMs: () => number
+  #dueMs = 0
+
+  constructor(link: Pick<PrimaryLink, 'request'>, nowMs: () => number = () => performance.now()) {
+    this.#link = link
+    this.#nowMs = nowMs
+  }
+
+  async measureIfDue(): Promise<void> {
+    if (this.#nowMs() >= this.#dueMs) await this.measure()
+  }
+
+  /** Never throws. */
+  async measure(): Promise<void> {
+    this.#dueMs = this.#nowMs() + VALID_MS
+    const signal = deadline(MEASURE_MS)
+    const times: number[] = []
+    try {
+      while (times.length < REQUESTS) {
+        const begunMs = this.#nowMs()
+        const { body } = await this.#link.request('GET', TIME_PATH, { signal })
+        times.push(this.#nowMs() - begunMs)
+        await body.dump()
+      }
+    } catch {
+      this.#dueMs = 0
+    }
+    this.ms = times.length > 0 ? Math.min(...times) : undefined
+  }
+}

@@ -1,0 +1,44 @@
+/** The doctor's checks of a node's line to the primary, and of its connections to the nodes with which it should share files. */
+import { z } from 'zod'
+import { advice, type Diagnosis, ok, warning } from './examine.js'
+
+/** The neighbours of a node are the other nodes of its site, or all other nodes if it names no site. */
+export const neighboursSchema = z.object({
+  /** As many as the primary has heard from lately. */
+  known: z.number(),
+  connected: z.number(),
+  /** As many of the connected ones as are reached only through another node. */
+  relayed: z.number(),
+})
+export type NeighbourCounts = z.infer<typeof neighboursSchema>
+
+const NEAR_MS = 10
+const VERY_FAR_MS = 300
+const OPEN_PORT = 'Set CAIRN_MESH_HOST and CAIRN_MESH_PORT, and open that port to other nodes'
+
+export function checkRoundTrip(ms: number): Diagnosis {
+  const takes = `A round trip to the primary takes ${ms < 1 ? 'less than 1' : Math.round(ms)} ms`
+  if (ms < NEAR_MS) return ok(`${takes}, which builds hardly notice`)
+  const text = `${takes}. A build waits that long for each file or current list that this node has to ask for, or ${Math.round(ms / 10)} s for 100 in a row. Files in the cache do not wait`
+  if (ms < VERY_FAR_MS) return ok(text)
+  return advice(text, 'Let sync policies or `cairn prefetch` fetch ahead, and build from lock files')
+}
+
+/** `name` begins the sentence. undefined: nothing is wrong, as for the only node of a site. */
+export function neighbourProblem(
+  name: string,
+  site: string | undefined,
+  { known, connected, relayed }: NeighbourCounts,
+  page?: string,
+): Diagnosis | undefined {
+  const where = site === undefined ? '' : ` at its site ${site}`
+  if (relayed > 0) {
+    const isOnlyWay = relayed === connected
+    const text = `${name} reaches ${isOnlyWay ? 'its' : `${relayed} of its ${connected}`} peers${where} only through a relay, so their files take a detour`
+    return (isOnlyWay ? warning : advice)(text, OPEN_PORT, page)
+  }
+  if (known === 0 || connected > 0) return undefined
+  const text = `${name} has no peer${where}, although other nodes run${where && ' there'}, so it shares no files with them`
+  if (site !== undefined) return warning(text, OPEN_PORT, page)
+  return advice(text, `${OPEN_PORT}. If it is alone in its office, name that in CAIRN_SITE`, page)
+}
