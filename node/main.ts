@@ -9,6 +9,7 @@ import { Gate } from '../protocol/access/gate.js'
 import { isWithinLimits } from '../protocol/access/rule.js'
 import { TokenUses } from '../protocol/access/uses.js'
 import { observeAdvisories } from '../protocol/advisories/gauges.js'
+import { openRegistry } from '../protocol/ahead/open.js'
 import { clientPort, createApp } from '../protocol/app/app.js'
 import { drainPorts } from '../protocol/app/drain.js'
 import { damageSentence } from '../protocol/blobs/packs/damage.js'
@@ -38,11 +39,12 @@ import { FLEET } from '../protocol/records/changes.js'
 import type { RepositoryRecord } from '../protocol/records/repositories.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import { openCaches } from '../protocol/serving/caches.js'
-import { Registry } from '../protocol/serving/registry.js'
+import type { Registry, RegistryOptions } from '../protocol/serving/registry.js'
 import type { NodeSettings, RunningPart } from '../protocol/settings.js'
 import type { Keyring } from '../protocol/trust/certificate.js'
 import { shortageSentence } from '../protocol/wire/sync-policy.js'
 import { openAdvisories } from './advisories.js'
+import { nodeAhead } from './ahead.js'
 import { NodeBlobs } from './cache/blobs.js'
 import { Prefetch } from './cache/prefetch.js'
 import { machineDisk } from './disk/machine-disk.js'
@@ -51,6 +53,7 @@ import { publishing } from './lease/publishing.js'
 import { LinkBytes } from './link/bytes.js'
 import { forward } from './link/forward.js'
 import { LinkIndexProgress } from './link/index-progress.js'
+import { LinkListings } from './link/listings.js'
 import { RoundTrip } from './link/round-trip.js'
 import { SiteArrivals } from './link/site-arrivals.js'
 import { ADDRESSES_DUE_MS, KeptAddresses } from './membership/kept-addresses.js'
@@ -196,6 +199,7 @@ async function compose(
     return repository !== undefined && gate.stale(repository) !== undefined
   }
   const primary = new LinkBytes(link)
+  const guessedPrimary = new LinkBytes(link, true)
   const recordedFor = cachedEntitlement(
     async ({ repositories }, scope, digest) => {
       if (!covers(repositories, scope)) return undefined
@@ -220,6 +224,7 @@ async function compose(
     cache,
     mesh: tracing?.mesh(mesh) ?? mesh,
     primary,
+    guessedPrimary,
     limits,
     entitled,
     rebuilder: settings.patches ? patches.patching : undefined,
@@ -351,7 +356,18 @@ async function compose(
       return record?.type === 'remote' && holds(record) ? registry.repository(record, gate.anonymous) : undefined
     },
   })
-  const registry: Registry = new Registry({
+  const linkListings = new LinkListings({
+    link,
+    metadata: state,
+    blobs,
+    reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
+    onArrived: (bytes) => {
+      relayed.fromPrimary += bytes
+    },
+  })
+  const isCurrent = () => !guard.hasGaps && !replica.isBorrowing
+  const ahead = settings.lookAhead ? nodeAhead({ link, listings: linkListings, blobs, isCurrent, life }) : undefined
+  const serving: RegistryOptions = {
     advisories,
     publicUrls: settings.publicUrls,
     metadata: state,
@@ -382,6 +398,7 @@ async function compose(
       ending: life.ending,
       absences,
       listings,
+      linkListings,
       onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
     }),
     indexProgress: new LinkIndexProgress({
@@ -417,7 +434,8 @@ async function compose(
     doubted: (error) => incompleteRecordsError(error, replica.isComplete),
     ...caches,
     listings,
-  })
+  }
+  const registry: Registry = openRegistry(serving, ahead).registry
   const lockReporter = new LockReporter({
     node: self.node,
     link,
@@ -436,6 +454,7 @@ async function compose(
   const prefetch = new Prefetch({
     metadata: state,
     blobs: publishes.blobs,
+    openListing: (scope, name, blob) => linkListings.open(scope, name, blob),
     passes,
     arrived: () => pushes.settled(),
     pins: cache,
@@ -543,7 +562,7 @@ async function compose(
   const counters = () => ({
     toClients: served.bytes,
     toPeers: blobs.served + patches.supply.counts.toPeers + siteArrivals.counts.toPeers,
-    fromPrimary: primary.received + relayed.fromPrimary + patches.supply.counts.fromPrimary,
+    fromPrimary: primary.received + guessedPrimary.received + relayed.fromPrimary + patches.supply.counts.fromPrimary,
     fromUpstreams: relayed.fromUpstreams,
     fromPeers: blobs.received + patches.supply.counts.fromPeers + siteArrivals.counts.fromPeers,
     rebuilt: patches.patching.counts.rebuiltBytes,

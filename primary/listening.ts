@@ -37,7 +37,7 @@ const FOR_CLIENTS: Preference = {
   name: 'node',
   reason: 'a primary takes what is published: strict parsing matters more than speed',
 }
-const FOR_NODES: Preference = { name: 'uws', reason: 'nodes fetch bytes here: speed matters most' }
+const FOR_NODES: Preference = { name: 'node', reason: 'distant nodes need HTTP/2' }
 
 type Answer = (request: HttpRequest) => Promise<Reply> | Reply
 

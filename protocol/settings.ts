@@ -79,6 +79,8 @@ export interface PrimarySettings extends PartSettings {
   readImages?: boolean
   /** The operator says that container runtimes pull only through Cairn. Otherwise nobody knows whether they get refused images elsewhere. */
   strictMirror?: boolean
+  /** Guess what builds will ask for next, here and at all nodes. */
+  lookAhead?: boolean
   /** How long verified bytes are assumed to be unchanged, in seconds; 0: they are hashed on every read. */
   reverifySeconds: number
   /** Rate at which the disk is read again to find damaged blobs, in bytes per second; 0: never. */
@@ -195,6 +197,8 @@ export interface NodeSettings extends PartSettings {
   linkRate: Bandwidth | undefined
   /** Rebuild files from patches where that is faster than the line. */
   patches: boolean
+  /** Guess what builds will ask for next, if the primary does. */
+  lookAhead?: boolean
   /** Discover peers on the local network by multicast DNS. */
   mdns: boolean
   anonymous: boolean

@@ -103,6 +103,9 @@ export const SETTINGS = {
   scrubRate: setting(kinds.bytes, SERVERS, '16MB', {
     help: 'Bytes per second for the daily check of stored blobs for damage; 0: no check',
   }),
+  lookAhead: setting(kinds.flag, SERVERS, 'yes', {
+    help: 'Prepare the lists and files that a running build will probably ask for next',
+  }),
   drainSeconds: setting(kinds.seconds, ['primary', 'node'], '0', {
     help: 'How long a stopping process still answers, while /ready sends balancers elsewhere',
   }),

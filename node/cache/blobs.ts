@@ -11,7 +11,7 @@ import { verifyPiece } from '../../protocol/blobs/piece.js'
 import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import { hashed } from '../../protocol/runtime/chunks.js'
+import { hashed, singleChunk } from '../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { NodeCertificate } from '../../protocol/trust/certificate.js'
@@ -20,7 +20,7 @@ import { blobUnavailable } from '../mesh/fetching/blob-unavailable.js'
 import { LimitedPrimary } from '../mesh/fetching/limited-primary.js'
 import { MemoryBudget } from '../mesh/fetching/memory-budget.js'
 import { type FetchedPiece, PieceFetcher, uncachedBytes } from '../mesh/fetching/piece-fetcher.js'
-import { isSmall } from '../mesh/fetching/pieces.js'
+import { geometryOf, isSmall } from '../mesh/fetching/pieces.js'
 import type { PrimaryBytes } from '../mesh/fetching/primary-bytes.js'
 import type { PieceRebuilder } from '../mesh/fetching/rebuilder.js'
 import { PRIMARY } from '../mesh/fetching/request-plan.js'
@@ -28,6 +28,7 @@ import { MeshSwarm } from '../mesh/fetching/swarm.js'
 import { Transfer } from '../mesh/fetching/transfer.js'
 import type { Neighbours } from '../mesh/neighbours.js'
 import { BlobServer, type EntitlementCheck, type LocalBlobs } from '../mesh/serving/blob-server.js'
+import { GuessedBlobs } from './guessed-blobs.js'
 import { SmallBlobs } from './small-blobs.js'
 import type { Store } from './store.js'
 import { UpstreamArrivals } from './upstream-arrivals.js'
@@ -36,6 +37,8 @@ export interface NodeBlobsOptions {
   cache: Store
   mesh: Neighbours
   primary: PrimaryBytes
+  /** The primary as it is asked for guesses. Default: `primary`. */
+  guessedPrimary?: PrimaryBytes
   /** Returns the blob's record as this node has it, if the certificate's owner may have the blob in this scope. */
   entitled: EntitlementCheck
   /** True if the certificate's owner may hold the content of the scope. */
@@ -61,6 +64,8 @@ export class NodeBlobs implements Blobs {
   readonly #swarm: MeshSwarm
   readonly #serving: BlobServer
   readonly #primary: LimitedPrimary
+  readonly #guessedPrimary: LimitedPrimary
+  readonly #guessed = new GuessedBlobs()
   readonly #budget: MemoryBudget
   readonly #transfers = new Map<Digest, Transfer>()
   readonly #starting = new Map<Digest, Promise<Transfer | undefined>>()
@@ -78,6 +83,7 @@ export class NodeBlobs implements Blobs {
     const limits = options.limits ?? new BandwidthLimits({}, now)
     this.#swarm = new MeshSwarm(options.mesh, options.covers, clock, limits)
     this.#primary = new LimitedPrimary(options.primary, limits, clock)
+    this.#guessedPrimary = new LimitedPrimary(options.guessedPrimary ?? options.primary, limits, clock)
     this.#budget = new MemoryBudget(BUDGET_BYTES)
     this.#arrivingSmall = new SmallBlobs({
       has: (digest) => this.#cache.has(digest),
@@ -128,6 +134,9 @@ export class NodeBlobs implements Blobs {
     const cached = await this.#cached(file, scope)
     if (cached) return cached
     this.#stop.signal.throwIfAborted()
+    const guessed = this.#guessed.get(file.digest)
+    const fetched = guessed && (await guessed)
+    if (fetched) return this.#claimed(file, fetched)
     if (isSmall(file.size)) return this.#small(file, scope, name, 'client')
     const transfer = await this.#begin(file, scope, name)
     if (!transfer) return this.#pass(file, scope, name)
@@ -140,6 +149,34 @@ export class NodeBlobs implements Blobs {
       if (!isDiskFailure(error)) throw error
       return this.#pass(file, scope, name)
     }
+  }
+
+  /** Brings a blob into memory, where it waits for a client (guessed-blobs.ts). */
+  async guess(stored: StoredBlob, scope: string): Promise<Bytes> {
+    const { digest, size } = stored
+    const fetching = new PieceFetcher({
+      stored,
+      scope,
+      name: digest,
+      swarm: this.#swarm,
+      primary: this.#guessedPrimary,
+    })
+    const fetch = async (): Promise<FetchedPiece> => {
+      const indexes = Array.from({ length: geometryOf(size).pieces }, (_, index) => index)
+      const pieces = await Promise.all(indexes.map((index) => fetching.piece(index, this.#stop.signal, false)))
+      return { bytes: Buffer.concat(pieces.map(({ bytes }) => bytes)), source: pieces[0]?.source ?? 'primary' }
+    }
+    const fetched = this.#transfers.has(digest) ? undefined : await this.#guessed.add(stored, fetch)
+    if (!fetched) throw blobUnavailable(stored, digest, this.#primary.reachable)
+    return new BufferedBytes(fetched.bytes, fetched.source)
+  }
+
+  /** A client has asked for a guessed blob, so it enters the cache. */
+  async #claimed(stored: StoredBlob, fetched: FetchedPiece): Promise<Bytes> {
+    if (isSmall(stored.size)) await this.#arrivingSmall.get(stored, 'client', async () => fetched)
+    else if (!this.#cache.has(stored.digest)) await this.#cache.take(singleChunk(fetched.bytes), { size: stored.size })
+    this.#guessed.forget(stored.digest)
+    return new BufferedBytes(fetched.bytes, fetched.source)
   }
 
   ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {

@@ -8,7 +8,7 @@
  */
 
 import { folderOfPackage } from '../../protocol/access/denied-files.js'
-import type { Blobs } from '../../protocol/blobs/store.js'
+import type { Blobs, Bytes } from '../../protocol/blobs/store.js'
 import type { Cache } from '../../protocol/cache/cache.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
@@ -17,7 +17,7 @@ import { changedPackage } from '../../protocol/metadata/reduce.js'
 import { isMark } from '../../protocol/metadata/review-mark.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { Change } from '../../protocol/records/changes.js'
-import type { Digest, PackageFile, RecordedFile } from '../../protocol/records/files.js'
+import type { Digest, PackageFile, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord, VersionKey } from '../../protocol/records/packages.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { lru } from '../../protocol/runtime/lru.js'
@@ -34,6 +34,8 @@ export interface PrefetchOptions {
   blobs: Blobs
   /** They tell what versions, tags and platforms are. Default: none. */
   formats?: readonly Format[]
+  /** Default: listings are opened like other blobs. */
+  openListing?: (scope: string, name: string, blob: StoredBlob) => Promise<Bytes>
   /** True if the rules of the scope allow the blob. Default: all are allowed. */
   passes?: (scope: string, digest: Digest) => Promise<boolean>
   pins?: PinnableCache
@@ -416,13 +418,13 @@ export class Prefetch {
 
   /** Throws if the blob is not in the cache afterwards. */
   async #fetch({ file, scope, isListing, origin }: QueuedFetch): Promise<void> {
-    const { metadata, blobs, passes, room } = this.#options
+    const { metadata, blobs, passes, room, openListing } = this.#options
     if (origin === 'change') await this.#options.arrived?.()
     // A node that catches up meets many listings of one package, and needs only the last.
     if (isListing && (await metadata.listing(scope, file.path))?.blob.digest !== file.digest) return
     if (file.size === 0 || (await blobs.has(file.digest)) || (await passes?.(scope, file.digest)) === false) return
     if (room?.fits(file.size) === false) throw noRoom(file.path)
-    const bytes = await blobs.open(file, scope)
+    const bytes = await ((isListing && openListing?.(scope, file.path, file)) || blobs.open(file, scope))
     // Reading the blob stores it in the cache.
     for await (const _ of bytes.read()) if (this.#closed) return
     await blobs.settled?.(file.digest)

@@ -9,13 +9,19 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { type BundleAsk, type BundledBlob, decodeBundle, encodeBundleAsk } from '../../protocol/wire/swarm.js'
 import type { LinkReply, PrimaryLink } from './link.js'
 
+/** A larger blob gets connections of its own, so that it delays no others. */
+const LARGEST_ON_LANE = 8 * 1024 * 1024
+
 export class LinkBytes {
   readonly #link: Pick<PrimaryLink, 'reachable' | 'quietMs' | 'request'>
+  readonly #isGuess: boolean
   #received = 0
   #receivedMs = Number.NEGATIVE_INFINITY
 
-  constructor(link: Pick<PrimaryLink, 'reachable' | 'quietMs' | 'request'>) {
+  /** `isGuess`: no client has asked for these bytes yet, so the primary counts no use, and sends only what it has. */
+  constructor(link: Pick<PrimaryLink, 'reachable' | 'quietMs' | 'request'>, isGuess = false) {
     this.#link = link
+    this.#isGuess = isGuess
   }
 
   get reachable(): boolean {
@@ -49,7 +55,8 @@ export class LinkBytes {
 
   async *bundle(ask: BundleAsk, signal: AbortSignal): AsyncGenerator<BundledBlob, void, undefined> {
     const body = encodeBundleAsk(ask).toString()
-    const reply = await this.#link.request('POST', '/fleet/v1/bundle', { body, signal })
+    const [query, lane] = this.#isGuess ? (['?guess', 'bytes'] as const) : []
+    const reply = await this.#link.request('POST', `/fleet/v1/bundle${query ?? ''}`, { body, signal, lane })
     if (reply.status !== 200) {
       await reply.body.dump()
       if (reply.status === 404) throw new RegistryError('unsupported', 'The primary is older than bundles')
@@ -85,8 +92,9 @@ export class LinkBytes {
     headers: Record<string, string>,
     signal?: AbortSignal,
   ): Promise<LinkReply> {
-    const path = `/fleet/v1/${what}/${stored.digest}?scope=${encodeURIComponent(scope)}`
-    const reply = await this.#link.request('GET', path, { headers, ...(signal ? { signal } : {}) })
+    const path = `/fleet/v1/${what}/${stored.digest}?scope=${encodeURIComponent(scope)}${this.#isGuess ? '&guess' : ''}`
+    const lane = what === 'blobs' && stored.size <= LARGEST_ON_LANE ? 'bytes' : undefined
+    const reply = await this.#link.request('GET', path, { headers, lane, ...(signal ? { signal } : {}) })
     if (reply.status === 200 || reply.status === 206) return reply
     await reply.body.dump()
     throw new RegistryError(

@@ -1,6 +1,9 @@
 /**
  * A node's connection to its primary: HTTPS with the key that the join token pins, and every request signed by the node. It knows from past
  * requests whether the primary can be reached. The primary is not in the mesh: writes are HTTP anyway, and a node has to know one key only.
+ *
+ * What clients wait for travels on two warm lanes (lane.ts): one for small answers, and one for the bytes of files, which would delay
+ * those. The log, large files and clients' own requests have connections of their own.
  */
 
 import type { KeyObject } from 'node:crypto'
@@ -16,6 +19,7 @@ import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { pinned } from '../../protocol/trust/pinned.js'
 import { NODE_HEADER, NODE_REVOKED, nodeIdentity, nodeRevokedError } from '../../protocol/wire/identity.js'
 import { withheldError } from '../../protocol/wire/withheld.js'
+import { Lane, type LaneReply } from './lane.js'
 import { pacedConnector } from './paced-connector.js'
 
 const FIRST_BYTE_MS = 30_000
@@ -24,15 +28,37 @@ const WRITE_MS = 600_000
 const IDLE_MS = 30_000
 const REFRESH_BEFORE_MS = 60_000
 /**
- * The primary closes connections that were idle for about 10 s, and a request that is sent at that moment is lost. Heartbeats are 5 s
- * apart, and should not need a new TLS handshake each.
+ * A primary on uWebSockets.js closes connections that were idle for about 10 s, and a request that is sent at that moment is lost. Heartbeats
+ * are 5 s apart, and should not need a new TLS handshake each.
  */
 const KEPT_MS = 6_500
+/** The same for a primary that says how long it keeps them. */
+const LONGEST_KEPT_MS = 30_000
 const OWN_CONNECTIONS = 64
 /** Further writes wait at the node. The primary takes 512 uploads of all nodes together at the same time. */
 const WRITE_CONNECTIONS = 128
 const FLEET_PATHS = '/fleet/v1/'
 export const TIME_PATH = `${FLEET_PATHS}time`
+
+export type LaneName = 'answers' | 'bytes'
+
+/** The lanes of the endpoints below /fleet/v1/. Heartbeats keep the first one open. */
+const LANES = new Map<string, LaneName>([
+  ...[
+    'heartbeat',
+    'listing',
+    'packed',
+    'dates',
+    'silence',
+    'indexes',
+    'bundle',
+    'leaves',
+    'base',
+    'builds',
+    'authenticate',
+  ].map((verb) => [verb, 'answers'] as const),
+  ['arriving', 'bytes'],
+])
 
 export interface LinkIdentity {
   key: KeyObject
@@ -56,20 +82,19 @@ export interface LinkOptions {
 
 export interface LinkRequest {
   headers?: Record<string, string>
-  body?: string | AsyncIterable<Uint8Array>
+  body?: string | Uint8Array | AsyncIterable<Uint8Array>
   signal?: AbortSignal
   /** The exchange ends after this long without a byte. */
   idleMs?: number
   /** The request comes from a client, so if it is aborted or remains unanswered, that says nothing about the primary. */
   fromClient?: boolean
+  /** Default: the lane of the endpoint, if it has one. */
+  lane?: LaneName | undefined
 }
 
-export interface LinkReply {
-  status: number
+export interface LinkReply extends LaneReply {
   /** The reason phrase of the status line. */
   reason?: string
-  headers: Record<string, string | string[] | undefined>
-  body: AsyncIterable<Uint8Array> & { dump(): Promise<void>; text(): Promise<string> }
 }
 
 export class PrimaryLink {
@@ -79,6 +104,7 @@ export class PrimaryLink {
   #writes: Dispatcher
   /** Earlier pools, whose last exchanges are still running. */
   readonly #retired = new Set<Dispatcher>()
+  readonly #lanes: Record<LaneName, Lane>
   #identity: { text: string; expiresMs: number } | undefined
   /** The primary's clock minus this one, so that a wrong clock here does not break the connection. */
   #skewMs = 0
@@ -97,6 +123,8 @@ export class PrimaryLink {
     this.#since = options.now()
     this.#own = this.#pool(OWN_CONNECTIONS)
     this.#writes = this.#pool(WRITE_CONNECTIONS)
+    const lane = () => new Lane(options.url, this.#watched(pinned(options.pin, { allowH2: true })))
+    this.#lanes = { answers: lane(), bytes: lane() }
   }
 
   /** True if the last exchange reached the primary. */
@@ -138,6 +166,8 @@ export class PrimaryLink {
     if (reachable === this.#reachable) return
     this.#reachable = reachable
     this.#since = this.#options.now()
+    // After an outage, TCP would leave the old connections waiting for its next retransmission.
+    if (!reachable) for (const lane of Object.values(this.#lanes)) lane.renew()
     for (const listener of this.#listeners) listener()
   }
 
@@ -156,7 +186,7 @@ export class PrimaryLink {
       sending = true
     }
     const { body } = options
-    const noted = typeof body === 'object' ? { ...options, body: noting(body, begin) } : options
+    const noted = isStreamed(body) ? { ...options, body: noting(body, begin) } : options
     try {
       const isWrite = options.fromClient && !isRead({ method })
       const reply = await (isWrite ? this.#sendWrite(method, path, noted) : this.#send(method, path, noted))
@@ -202,11 +232,18 @@ export class PrimaryLink {
     }
     this.#own = this.#pool(OWN_CONNECTIONS)
     this.#writes = this.#pool(WRITE_CONNECTIONS)
+    for (const lane of Object.values(this.#lanes)) lane.renew()
     for (const socket of this.#sockets) this.#forget(socket)
     this.#handshakes.clear()
   }
 
+  /** Opens the lanes, because a build is about to need them. */
+  warmUp(): void {
+    if (this.#reachable) for (const lane of Object.values(this.#lanes)) lane.open()
+  }
+
   async close(): Promise<void> {
+    for (const lane of Object.values(this.#lanes)) lane.close()
     await Promise.all([this.#own, this.#writes, ...this.#retired].map((pool) => pool.destroy()))
   }
 
@@ -219,6 +256,7 @@ export class PrimaryLink {
       headersTimeout: firstByteMs,
       bodyTimeout: IDLE_MS,
       keepAliveTimeout: KEPT_MS,
+      keepAliveMaxTimeout: LONGEST_KEPT_MS,
     }).compose(refuseUnsendable)
   }
 
@@ -253,6 +291,36 @@ export class PrimaryLink {
   async #send(method: string, path: string, options: LinkRequest, isWrite = false): Promise<LinkReply> {
     const headers: Record<string, string> = { ...(await this.#credentials()) }
     for (const [name, value] of Object.entries(options.headers ?? {})) headers[name] ??= encodeHeaderValue(value)
+    const reply =
+      (await this.#onLane(method, path, headers, options)) ??
+      (await this.#inPool(method, path, headers, options, isWrite))
+    const time = Number(reply.headers['x-cairn-time'])
+    if (Number.isFinite(time) && time > 0) this.#adjust(time)
+    else if (reply.status === 401 && path.startsWith(FLEET_PATHS) && path !== TIME_PATH) void this.#askTime()
+    return { ...reply, headers: texts(reply.headers) }
+  }
+
+  /** undefined: no lane can take the request now. While its own lane is opening, it takes the one for answers. */
+  #onLane(
+    method: string,
+    path: string,
+    headers: Record<string, string>,
+    { lane: name = laneOf(path), body, signal, idleMs = IDLE_MS }: LinkRequest,
+  ): Promise<LinkReply | undefined> | undefined {
+    if (name === undefined || isStreamed(body)) return undefined
+    const { [name]: own, answers } = this.#lanes
+    if (this.#reachable) own.open()
+    const { firstByteMs = FIRST_BYTE_MS } = this.#options
+    return (own.isOpen ? own : answers).request({ method, path, headers, body, signal, firstByteMs, idleMs })
+  }
+
+  async #inPool(
+    method: string,
+    path: string,
+    headers: Record<string, string>,
+    options: LinkRequest,
+    isWrite: boolean,
+  ): Promise<LinkReply> {
     const reply = await (isWrite ? this.#writes : this.#own).request({
       origin: this.#options.url,
       path,
@@ -265,13 +333,10 @@ export class PrimaryLink {
       ...(isWrite ? { headersTimeout: WRITE_MS } : {}),
       ...(options.idleMs === undefined ? {} : { bodyTimeout: options.idleMs }),
     })
-    const time = Number(reply.headers['x-cairn-time'])
-    if (Number.isFinite(time) && time > 0) this.#adjust(time)
-    else if (reply.statusCode === 401 && path.startsWith(FLEET_PATHS) && path !== TIME_PATH) void this.#askTime()
     return {
       status: reply.statusCode,
       reason: reply.statusText,
-      headers: texts(reply.headers),
+      headers: reply.headers,
       body: reply.body as unknown as LinkReply['body'],
     }
   }
@@ -298,6 +363,14 @@ export class PrimaryLink {
       this.#identity = await nodeIdentity(identity.key, identity.node, identity.fleet, at, identity.certificate?.())
     return { [NODE_HEADER]: this.#identity.text }
   }
+}
+
+function isStreamed(body: LinkRequest['body']): body is AsyncIterable<Uint8Array> {
+  return typeof body === 'object' && !(body instanceof Uint8Array)
+}
+
+function laneOf(path: string): LaneName | undefined {
+  return path.startsWith(FLEET_PATHS) ? LANES.get(path.slice(FLEET_PATHS.length).split(/[/?]/, 1)[0] ?? '') : undefined
 }
 
 function texts(headers: LinkReply['headers']): LinkReply['headers'] {

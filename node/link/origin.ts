@@ -19,10 +19,12 @@ import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { ArrivingAsk } from '../../protocol/wire/arriving.js'
 import { ArrivingFile, type ArrivingFileParts } from './arriving-file.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'
+import type { LinkListings } from './listings.js'
 
 export interface LinkOriginParts
   extends Pick<ArrivingFileParts, 'site' | 'received' | 'crossedLine' | 'now' | 'ending'> {
   link: Pick<PrimaryLink, 'request' | 'reachable'>
+  listings: Pick<LinkListings, 'check'>
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
   /**
    * Resolves with the record of a path once this node has it, with the given digest if any. After the timeout, resolves with whatever
@@ -68,20 +70,8 @@ export class LinkOrigin implements RepositoryOrigin {
     }
   }
 
-  async check(
-    { scope }: RepositoryRecord,
-    name: string,
-    reference?: string,
-    mustRevalidate?: boolean,
-  ): Promise<OriginCheck> {
-    const asked = { scope, package: name, ...(reference === undefined ? {} : { reference }), ...demand(mustRevalidate) }
-    const reply = await this.#get(`listing?${new URLSearchParams(asked)}`)
-    const answer: unknown = JSON.parse(await limited(reply.body, MAX_ANSWER))
-    const { known, stale, age, epoch, number } = (
-      typeof answer === 'object' && answer !== null ? answer : {}
-    ) as Record<string, unknown>
-    if (typeof epoch === 'number' && typeof number === 'number') await this.#reached({ epoch, number })
-    return { known: known === true, stale: stale === true, ...(typeof age === 'number' ? { ageSeconds: age } : {}) }
+  check({ scope }: RepositoryRecord, name: string, reference?: string, mustRevalidate?: boolean): Promise<OriginCheck> {
+    return this.#parts.listings.check({ scope, name, reference, mustRevalidate })
   }
 
   /** A primary of the previous version does not know the question, and answers 404. */

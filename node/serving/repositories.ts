@@ -11,6 +11,7 @@ import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { RegistryOptions } from '../../protocol/serving/registry.js'
 import type { NodeBlobs } from '../cache/blobs.js'
 import type { PrimaryLink } from '../link/link.js'
+import type { LinkListings } from '../link/listings.js'
 import { LinkOrigin, type LinkOriginParts } from '../link/origin.js'
 import type { NodePatches } from '../patches/open.js'
 import type { Replica } from '../replica/replica.js'
@@ -27,6 +28,7 @@ export interface NodeRepositoriesParts extends Pick<LinkOriginParts, 'site' | 'e
   hosted: HostedParts
   absences: Absences
   listings: ListingCache
+  linkListings: LinkListings
   onListingRead: (scope: string, name: string) => void
   /** Called with the number of bytes whenever some have arrived from an upstream. */
   onArrived: (bytes: number) => void
@@ -40,6 +42,7 @@ export function openRepositories({
   hosted,
   absences,
   listings,
+  linkListings,
   onListingRead,
   onArrived,
   patches,
@@ -50,6 +53,7 @@ export function openRepositories({
   const licences = new FileLicences(archiveReader())
   const origin = new LinkOrigin({
     link,
+    listings: linkListings,
     reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
     recorded: (scope, path, timeoutMs, digest) => replica.recorded(scope, path, timeoutMs, digest),
     open: (file, scope) => blobs.open(file, scope),
@@ -65,6 +69,7 @@ export function openRepositories({
     site,
     ending,
   })
+  const openListing = linkListings.open.bind(linkListings)
   const open: RegistryOptions['open'] = (record) => {
     const format = formats.find(({ name }) => name === record.format)
     const { upstream, grammar } = format ?? {}
@@ -75,7 +80,7 @@ export function openRepositories({
     if (record.type !== 'remote' || !upstream)
       return new RemoteRepository(record, state, blobs, undefined, grammar?.name)
     const times = { nowMs: Date.now, absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }
-    const parts = { origin, upstream, listings, absences, licences, onListingRead, ...times }
+    const parts = { origin, upstream, listings, openListing, absences, licences, onListingRead, ...times }
     return new RemoteRepository(record, state, blobs, parts)
   }
   return {

@@ -21,11 +21,16 @@ const MOST_SLICE_BYTES = 65_536
 const [TRIAL_SHARE, TRIAL_MS] = [0.25, 2000]
 /** A smaller file is not worth the round trip with which the site's home begins to fetch it. */
 const LEAST_SHARED_BYTES = 1_048_576
+const SENT_AT_ONCE_BYTES = 256 * 1024
 
 /** Returns the record instead if the node should fetch the file like any other. */
 export async function arrivingAnswer(arrival: Arrival, ask: ArrivingAsk): Promise<Reply | FileRecord> {
   const { from = 0, to, tag = arrival.tag, least = LEAST_PATCHED_BYTES } = ask
   let file = await arrival.begun()
+  // A small file is sent at once, because fetching it by its record would take another round trip.
+  const isFirst = ask.from === 0 && ask.tag === undefined
+  if (file && isFirst && file.size <= SENT_AT_ONCE_BYTES)
+    return replyWith(arrival, 'bytes', bytesOf(arrival, 0, file.size), file.size)
   if (file) return file
   if (tag !== arrival.tag) return replyWith(arrival, 'bytes', new Uint8Array())
   if (to !== undefined) return replyWith(arrival, 'bytes', bytesOf(arrival, from, to, 'readAhead'))

@@ -16,7 +16,10 @@
  *     POST bundle                                             small blobs together: wire/swarm.ts
  *     POST base, POST patch                                   a blob as its difference from another: wire/patch.ts
  *     GET  leaves/{digest}?scope                           -> 32 bytes for each 64 KiB
- *     GET  listing?scope&package&reference&anew            -> {known, stale, age, epoch, number}: recorded at that position of the log
+ *     GET  listing?scope&package&reference&anew&holds      -> {known, stale, age, epoch, number}: recorded at that position of the log;
+ *                                                             then the listing, unless the node holds it: listings.ts
+ *     GET  packed?scope&package&holds                      -> only that listing
+ *     POST, PUT builds?scope                                  wire/builds.ts
  *     GET  indexes?scope                                   -> {listed, epoch, number}: waits for the index sets that are due
  *     GET  arriving?scope&path&…                              bytes that are arriving from an upstream: wire/arriving.ts
  *     PUT, POST leases/…                                      lease-returns.ts
@@ -25,6 +28,8 @@
  *     GET  locks/{id}                                      -> the question of a survey: wire/lock-survey.ts
  *     PUT  locks/{id}, a report                            -> {}
  *     POST authenticate  {authorization}                   -> {user}
+ *
+ * `listing`, `blobs`, `leaves` and `bundle` take `guess`, which says that no client has asked yet (kinds/guessing.ts).
  */
 
 import { z } from 'zod'
@@ -62,10 +67,12 @@ import { rangeLog } from '../database/log/postgres-log.js'
 import type { Signer } from '../database/log/signer.js'
 import type { PieceRequests } from '../storage/content/piece-requests.js'
 import { FleetBlobs, type FleetBlobsParts } from './blobs.js'
+import { answerBuilds, type FleetBuildsParts } from './builds.js'
 import { encodeBatch, feed } from './feed.js'
 import { type FleetMembers, type Heartbeat, heartbeatSchema, MAX_HEARTBEAT_BYTES } from './heartbeat.js'
 import type { HoldingsSurvey } from './holdings-survey.js'
 import type { LeaseReturns } from './lease-returns.js'
+import { FleetListings } from './listings.js'
 import type { LockSurveys } from './lock-surveys.js'
 import { NodeAuthenticator } from './node-authenticator.js'
 import type { FleetPatches, PermittedBlob } from './patches.js'
@@ -84,6 +91,8 @@ const MAX_PIECE_BYTES = MOST_WANTED_LEAVES * LEAF_BYTES + 4096
 export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   keys: LogKeys
   metadata: Metadata
+  /** undefined: the primary does not look ahead. `blobs`: the content store itself, in which reading is no use. */
+  guessing: (FleetUpstreamsParts['guessing'] & FleetBuildsParts & Pick<FleetBlobsParts, 'blobs'>) | undefined
   gate: Pick<Gate, 'node' | 'decide'>
   signer: Signer
   listed: IndexProgress['listed']
@@ -112,6 +121,8 @@ export class Fleet {
   readonly #authenticator: NodeAuthenticator
   readonly #ranges: RangeAnswerer
   readonly #blobs: FleetBlobs
+  readonly #guessedBlobs: FleetBlobs
+  readonly #listings: FleetListings
   readonly #upstreams: FleetUpstreams
   readonly #stop = new AbortController()
 
@@ -120,6 +131,8 @@ export class Fleet {
     this.#ranges = new RangeAnswerer(rangeLog(options.pool, options.signer))
     this.#authenticator = new NodeAuthenticator(options)
     this.#blobs = new FleetBlobs(options)
+    this.#guessedBlobs = new FleetBlobs({ ...options, blobs: options.guessing?.blobs ?? options.blobs })
+    this.#listings = new FleetListings(options)
     this.#upstreams = new FleetUpstreams(options)
   }
 
@@ -150,6 +163,7 @@ export class Fleet {
     const principal = this.#options.gate.node(node.id)
     const sees = (scope: string) => this.#covers(principal, node.id, scope)
     const permitted: PermittedBlob = (digest, scope) => this.#blobs.permitted(digest, scope, sees)
+    const blobs = query.has('guess') ? this.#guessedBlobs : this.#blobs
     switch (`${request.method} ${verb}`) {
       case 'POST renew':
         return json({ certificate: await this.#options.issue(node) })
@@ -177,18 +191,18 @@ export class Fleet {
         return this.#rows(request, sees)
       case 'HEAD blobs':
       case 'GET blobs': {
-        const body = await this.#blobs.open(argument, query.get('scope') ?? '', sees)
+        const body = await blobs.open(argument, query.get('scope') ?? '', sees)
         return { status: 200, headers: { ...BYTES, etag: `"${argument}"` }, body }
       }
       case 'GET leaves':
         return {
           status: 200,
           headers: BYTES,
-          body: await this.#blobs.leaves(argument, query.get('scope') ?? '', sees),
+          body: await blobs.leaves(argument, query.get('scope') ?? '', sees),
         }
       case 'POST bundle': {
         const ask = decodeBundleAsk(await collect(request.body, MAX_BODY_BYTES))
-        return { status: 200, headers: BYTES, body: await this.#blobs.bundle(ask, sees) }
+        return { status: 200, headers: BYTES, body: await blobs.bundle(ask, sees) }
       }
       case 'POST base': {
         const ask = await readJson(request, baseAskShape, MAX_BODY_BYTES)
@@ -211,7 +225,12 @@ export class Fleet {
         return json({})
       }
       case 'GET listing':
-        return this.#upstreams.listing(query, sees)
+        return this.#listings.enclose(await this.#upstreams.listing(query, sees), query, permitted)
+      case 'GET packed':
+        return this.#packed(query, sees, permitted)
+      case 'POST builds':
+      case 'PUT builds':
+        return this.#builds(query.get('scope') ?? '', request, sees)
       case 'GET dates':
         return this.#upstreams.dates(query, sees)
       case 'GET silence':
@@ -234,6 +253,17 @@ export class Fleet {
       default:
         throw new RegistryError('missing', 'There is no such fleet endpoint')
     }
+  }
+
+  #packed(query: URLSearchParams, sees: (scope: string) => boolean, permitted: PermittedBlob): Promise<Reply> {
+    if (!sees(query.get('scope') ?? '')) throw new RegistryError('missing', 'There is no such scope')
+    return this.#listings.enclose({}, query, permitted)
+  }
+
+  #builds(scope: string, request: HttpRequest, sees: (scope: string) => boolean): Promise<Reply> {
+    const { guessing, metadata } = this.#options
+    if (!guessing) throw new RegistryError('missing', 'This primary does not look ahead')
+    return answerBuilds(guessing, metadata.scope(scope), request, sees)
   }
 
   async #rows(request: HttpRequest, sees: (scope: string) => boolean): Promise<Reply> {

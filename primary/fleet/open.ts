@@ -60,7 +60,7 @@ export interface OpenFleet {
 }
 
 export interface OpenFleetParts
-  extends Pick<OpenRepositories, 'registry' | 'downloads' | 'refusals' | 'traffic' | 'indexer'> {
+  extends Pick<OpenRepositories, 'registry' | 'guessing' | 'downloads' | 'refusals' | 'traffic' | 'indexer'> {
   storage: PrimaryStorage
   access: AccessControl
   upstreams: PrimaryUpstreams
@@ -75,7 +75,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   const { storage, access, upstreams, baselines, webhooks, log, life } = parts
   const { pool, state, rows, ledger, blobs, keys, signing, signer, pieceRequests, clock } = storage
   const { accounts, gate } = access
-  const { registry, downloads, traffic, indexer, admission } = parts
+  const { registry, guessing, downloads, traffic, indexer, admission } = parts
 
   const primary = {
     url: `https://${fleetAddress(settings, settings.fleetUrl)}`,
@@ -153,6 +153,12 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     patches,
     rowLender: new RowLender({ pool, rows, metadata: state, signing, signer }),
     open: (record) => registry.repository(record, gate.anonymous),
+    guessing: guessing && {
+      open: (record) => guessing.registry.repository(record, gate.anonymous),
+      memory: guessing.memory,
+      membersOf: (record) => registry.members(record).map((member) => member.record),
+      blobs,
+    },
     listed: (record) => indexer.listed(record),
     buildIndexes: (record, set) => indexer.include(record, set),
     passes: (scope, digest, sees) => registry.passes(scope, digest, (member) => sees(member.scope)),

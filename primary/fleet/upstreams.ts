@@ -4,6 +4,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { ageHeaders } from '../../protocol/http/age.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
+import { notGuessed } from '../../protocol/kinds/not-guessed.js'
 import { isInterruption } from '../../protocol/kinds/resumed.js'
 import { UNANSWERED } from '../../protocol/kinds/silence.js'
 import type { Metadata } from '../../protocol/ports.js'
@@ -19,6 +20,8 @@ export interface FleetUpstreamsParts {
   metadata: Pick<Metadata, 'scope' | 'head'>
   /** Opens a repository that is not virtual, as the primary itself serves it. */
   open: (repository: RepositoryRecord) => Repository
+  /** The same for guesses. undefined: the primary does not look ahead. */
+  guessing: { open: (repository: RepositoryRecord) => Repository } | undefined
   /** Builds an index set of a virtual repository. False: no member has it. */
   buildIndexes: (repository: RepositoryRecord, set: string) => Promise<boolean>
 }
@@ -40,19 +43,19 @@ export class FleetUpstreams {
    * Asks the upstream about a package, and returns the position of the log at which the answer is recorded. For a virtual repository the
    * name is that of an index set.
    */
-  async listing(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
+  async listing(query: URLSearchParams, sees: ScopeFilter): Promise<object> {
     const name = query.get('package') ?? ''
     const scope = query.get('scope') ?? ''
     const { metadata, buildIndexes } = this.#parts
     const record = metadata.scope(scope)
     if (record?.type === 'virtual' && isIndexSet(name) && sees(scope)) {
       const known = await withinUpstreamTimeout(buildIndexes(record, name))
-      return json({ known, stale: false, ...metadata.head })
+      return { known, stale: false, ...metadata.head }
     }
     const repository = this.#remote(query, sees)
     const check = await withinUpstreamTimeout(repository.renew?.(name, query.get('reference') ?? undefined))
     const { known = false, stale = false, ageSeconds: age } = check ?? {}
-    return json({ known, stale, age, ...this.#parts.metadata.head })
+    return { known, stale, age, ...this.#parts.metadata.head }
   }
 
   /** Asks the upstream for dates that a node's rules depend on, and returns the position of the log at which they are recorded. */
@@ -91,7 +94,8 @@ export class FleetUpstreams {
     const scope = query.get('scope') ?? ''
     const record = this.#parts.metadata.scope(scope)
     if (record?.type === 'remote' && sees(scope)) {
-      const repository = this.#parts.open(record)
+      const repository = (query.has('guess') ? this.#parts.guessing : this.#parts)?.open(record)
+      if (!repository) throw notGuessed()
       return (query.has('anew') ? repository.revalidating?.() : undefined) ?? repository
     }
     throw new RegistryError('missing', 'There is no such remote repository, or this node may not hold it')

@@ -3,10 +3,13 @@
  * the origin was asked. A client waits a few seconds for the answer; then it gets the cached data while the request to the origin
  * continues in the background. While the origin has problems, clients that can be served from the cache do not wait at all. The same holds
  * for the origin's last answer that something does not exist (absences.ts).
+ *
+ * A guess (guessing.ts) asks before a client does. Its answer counts like any other, but its failure is forgotten.
  */
 import type { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
 import { lru } from '../runtime/lru.js'
+import { notGuessed } from './not-guessed.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
 
 /** How much is cached. `part`: good enough only if the origin cannot be asked. `final`: it never changes. */
@@ -19,6 +22,8 @@ export interface OriginInquiry {
   wasAbsent?: () => Promise<boolean>
   /** When the origin last confirmed the cached data, used if this process does not remember an answer. Milliseconds since 1970. */
   confirmedMs?: number
+  /** The origin may not answer from its own cache. */
+  mustRevalidate?: boolean
 }
 
 export interface OriginChecksOptions {
@@ -68,10 +73,19 @@ const TROUBLE_MS = 30_000
 /** Minimum time between two requests about the same object, even if clients demand revalidation. */
 const AGAIN_MS = 5_000
 
+/** A guess asks about data that is due within this time, so that it is still fresh when the client comes. */
+const GUESS_AHEAD_MS = 2_500
+/** A guess may wait long for its turn at the upstream, so a client that needs its answer asks by itself after this time. */
+const GUESS_PATIENCE_MS = 1_000
+
+/** What a remote repository uses of `OriginChecks`. */
+export type UpstreamChecks = Pick<OriginChecks, keyof OriginChecks>
+
 export class OriginChecks {
   readonly #options: OriginChecksOptions
   readonly #checks: LRUCache<string, Check>
   readonly #flights = new Map<string, Flight>()
+  readonly #guesses = new Map<string, { answer: Promise<void>; revalidating: boolean }>()
   #troubleUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: OriginChecksOptions) {
@@ -105,7 +119,7 @@ export class OriginChecks {
   /** Like `known`, but returns what the origin said. */
   async renew(key: string, inquiry: () => OriginInquiry, revalidating = false): Promise<OriginCheck> {
     await this.known(key, inquiry, revalidating)
-    return { known: this.#checks.get(key)?.held === true, stale: false, ...this.freshness(key) }
+    return this.#said(key)
   }
 
   /** Waits for the origin as long as necessary. */
@@ -148,6 +162,54 @@ export class OriginChecks {
     this.#checks.set(key, { held: true, untilMs: askedMs + RETRY_MS, askedMs, confirmedMs, stale: true })
   }
 
+  /** The same checks for guesses, which record nothing but a confirmation. */
+  forGuesses(): UpstreamChecks {
+    const guesses: UpstreamChecks = {
+      freshness: (key) => this.freshness(key),
+      confirmedMs: (key) => this.confirmedMs(key),
+      known: (key, inquiry, revalidating = false) => this.#guess(key, inquiry, revalidating),
+      renew: async (key, inquiry, revalidating = false) => {
+        await this.#guess(key, inquiry, revalidating)
+        return this.#said(key)
+      },
+      ask: () => Promise.reject(notGuessed()),
+      unlessAway: (answer) => answer,
+      heard: () => undefined,
+      doubt: () => undefined,
+      forGuesses: () => guesses,
+    }
+    return guesses
+  }
+
+  #said(key: string): OriginCheck {
+    return { known: this.#checks.get(key)?.held === true, stale: false, ...this.freshness(key) }
+  }
+
+  #guess(key: string, inquiry: () => OriginInquiry, revalidating: boolean): Promise<void> | undefined {
+    const check = this.#checks.peek(key)
+    if (check && !this.#isDue(check, revalidating, GUESS_AHEAD_MS)) return undefined
+    const running = this.#guesses.get(key) ?? this.#flights.get(key)
+    if (running) return running.answer
+    // With a shorter time to live, the answer would be too old when the client comes.
+    if (this.#isInTrouble || this.#options.ttlMs < AGAIN_MS) return Promise.reject(notGuessed())
+    const answer = this.#askAhead(key, inquiry()).finally(() => this.#guesses.delete(key))
+    this.#guesses.set(key, { answer, revalidating })
+    return answer
+  }
+
+  /** Only what a client has asked about before is asked about again. */
+  async #askAhead(key: string, { kept, ask, wasAbsent, mustRevalidate }: OriginInquiry): Promise<void> {
+    const state = await kept()
+    if (state === 'final') return this.#settle(key)
+    if (state !== 'all' && !(await wasAbsent?.())) throw notGuessed()
+    const said = await ask()
+    if (said.stale || said.known !== (state === 'all')) throw notGuessed()
+    this.heard(key, said)
+    // An old answer from the origin's cache must not meet a client's demand for revalidation.
+    const check = this.#checks.peek(key)
+    if (check && !mustRevalidate) check.askedMs = check.confirmedMs ?? this.#now - AGAIN_MS
+  }
+
   get #now(): number {
     return this.#options.nowMs()
   }
@@ -157,10 +219,10 @@ export class OriginChecks {
     return (leftMs > 0 && leftMs <= TROUBLE_MS) || this.#options.isUnreachable?.() === true
   }
 
-  #isDue({ untilMs, askedMs }: Check, revalidating: boolean): boolean {
+  #isDue({ untilMs, askedMs }: Check, revalidating: boolean, aheadMs = 0): boolean {
     // If the clock was set back, nobody knows how old the answer is.
     if (this.#now < askedMs - AGAIN_MS && Number.isFinite(untilMs)) return true
-    return this.#now >= (revalidating ? Math.min(untilMs, askedMs + AGAIN_MS) : untilMs)
+    return this.#now + aheadMs >= (revalidating ? Math.min(untilMs, askedMs + AGAIN_MS) : untilMs)
   }
 
   async #first(key: string, inquiry: OriginInquiry): Promise<void> {
@@ -221,7 +283,10 @@ export class OriginChecks {
     return flight
   }
 
-  async #ask(key: string, { kept, ask }: OriginInquiry, flight: Flight): Promise<void> {
+  async #ask(key: string, { kept, ask, mustRevalidate }: OriginInquiry, flight: Flight): Promise<void> {
+    const guess = this.#guesses.get(key)
+    const isEnough = guess && (guess.revalidating || !mustRevalidate)
+    if (isEnough && (await unlessLate(guess.answer, GUESS_PATIENCE_MS).catch(() => AWAY)) !== AWAY) return
     try {
       const said = await ask()
       if (said.known && (await kept()) === 'final') this.#settle(key)

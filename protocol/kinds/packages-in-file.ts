@@ -7,6 +7,7 @@ import type { PackagesInFile } from '../rules/reason.js'
 import { abortable } from '../runtime/abortable.js'
 import { deadline } from '../runtime/deadline.js'
 import { lru } from '../runtime/lru.js'
+import { isNotGuessed } from './not-guessed.js'
 
 const READ_MS = 50_000
 /** The results by digest, for the whole process. Requests for one file share one reading. */
@@ -20,7 +21,12 @@ export function packagesInFile(
 ): Promise<PackagesInFile> {
   const key = `${file.digest} ${file.path}`
   const remembered = known.get(key)
-  if (remembered) return remembered
+  // A client does not share the failure of a guess.
+  if (remembered)
+    return remembered.catch((error: unknown) => {
+      if (!isNotGuessed(error)) throw error
+      return packagesInFile(repackaging, repository, file)
+    })
   const signal = deadline(READ_MS)
   const reading = repository.open(file).then((bytes) => repackaging.packagesIn(file.path, bytes, signal))
   const result = abortable(reading, signal).catch((error: unknown): PackagesInFile => {

@@ -124,6 +124,11 @@ export class RecordedRepository implements SingleRepository {
   held(): SingleRepository {
     return new RecordedRepository(this.record, this.metadata, onlyHere(this.blobs), this.#nameOf)
   }
+
+  /** The view for requests that no client has sent yet (guessing.ts). */
+  guessing({ blobs }: { blobs: ReadableBlobs }): SingleRepository {
+    return new RecordedRepository(this.record, this.metadata, blobs, this.#nameOf)
+  }
 }
 
 /** Limits a blob store to bytes on this machine. */

@@ -8,7 +8,7 @@ import { isIndexSet } from '../format/index-set.js'
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { hasReviews, reviewRefusal, withholds } from '../rules/review.js'
-import { OriginChecks, type OriginInquiry, type StoredState } from './checks.js'
+import { OriginChecks, type OriginInquiry, type StoredState, type UpstreamChecks } from './checks.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
 import { RemoteSections } from './outlines/remote.js'
@@ -24,7 +24,7 @@ export const LOOK_AGAIN_MS = 5_000
 
 export class RemoteIndex {
   /** Keys are a package and reference, or a path. */
-  readonly checks: OriginChecks
+  readonly checks: UpstreamChecks
   /** True for the view that clients with a demand for revalidation use. */
   readonly mustRevalidate: boolean
   /** Set if the upstream lists its packages by section. */
@@ -42,7 +42,7 @@ export class RemoteIndex {
     parts?: RemoteParts,
     plain?: RemoteIndex,
   ) {
-    this.checks = plain ? plain.checks : checksOf(record, parts)
+    this.checks = plain?.checks ?? parts?.checks ?? checksOf(record, parts)
     this.mustRevalidate = plain !== undefined
     this.sections = parts?.upstream.listing?.sections && new RemoteSections(record.scope, metadata, blobs, parts)
     this.#record = record
@@ -135,8 +135,10 @@ export class RemoteIndex {
     if (this.sections) return this.sections.listing(name)
     const { scope } = this.#record
     const row = await this.#metadata.listing(scope, name)
-    if (row) this.#parts?.onListingRead?.(scope, name)
-    const listing = row && (await this.#parts?.listings.read(name, row.blob, () => this.#blobs.open(row.blob, scope)))
+    if (!row) return undefined
+    this.#parts?.onListingRead?.(scope, name)
+    const open = () => this.#parts?.openListing?.(scope, name, row.blob) ?? this.#blobs.open(row.blob, scope)
+    const listing = await this.#parts?.listings.read(name, row.blob, open)
     return listing && { listing, at: row.at }
   }
 
@@ -180,6 +182,7 @@ export class RemoteIndex {
         void absences?.note(question, !said.known)
         return said
       },
+      mustRevalidate,
       wasAbsent: async () => (await absences?.has(question)) === true,
     }
   }

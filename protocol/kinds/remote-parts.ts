@@ -1,8 +1,11 @@
 /** What a machine gives to a remote repository: the origin, the upstream's protocol, caches, a clock and limits. */
 
+import type { Bytes } from '../blobs/store.js'
 import type { UpstreamProtocol } from '../format/upstream.js'
+import type { StoredBlob } from '../records/files.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Absences } from './absences.js'
+import type { UpstreamChecks } from './checks.js'
 import type { FileLicences } from './file-facts.js'
 import type { ListingCache } from './listings.js'
 import type { RepositoryOrigin } from './origin.js'
@@ -11,6 +14,10 @@ export interface RemoteParts {
   origin: RepositoryOrigin
   upstream: UpstreamProtocol
   listings: Pick<ListingCache, 'read'>
+  /** Opens the listing of a package. Default: like any other blob. */
+  openListing?: ((scope: string, name: string, blob: StoredBlob) => Promise<Bytes>) | undefined
+  /** Default: the repository has its own. */
+  checks?: UpstreamChecks | undefined
   /** Default: the origin's "absent" is forgotten after `absentMs`. */
   absences?: Pick<Absences, 'has' | 'note'> | undefined
   /** Default: no file is read for its licence. */
@@ -23,9 +30,9 @@ export interface RemoteParts {
   /** Maximum number of package names to remember. */
   remembered?: number
   /** Called with the reason when recorded data could not be refreshed. */
-  onFault?: (error: unknown, repository: RepositoryRecord, name: string) => void
+  onFault?: ((error: unknown, repository: RepositoryRecord, name: string) => void) | undefined
   /** Called when a request needs a recorded listing. */
-  onListingRead?: (scope: string, name: string) => void
+  onListingRead?: ((scope: string, name: string) => void) | undefined
 }
 
 /** The default of `remembered`. */

@@ -21,6 +21,7 @@ import { AWAY, unlessLate } from './checks.js'
 import { DateQuestions } from './date-questions.js'
 import { type DatedFile, type FileDates, fileDatesOf, type ListedDates } from './dates.js'
 import { frozenOrigin } from './frozen-origin.js'
+import { type GuessParts, partsForGuesses } from './guessing.js'
 import { ALL_PACKAGES } from './listing.js'
 import type { ListingCache } from './listings.js'
 import type { OriginCheck, RepositoryOrigin, UpstreamFreshness } from './origin.js'
@@ -262,6 +263,11 @@ export class RemoteRepository extends RecordedRepository {
     return this.#revalidating
   }
 
+  override guessing(guess: GuessParts): SingleRepository {
+    const parts = this.#parts && partsForGuesses(this.#parts, this.#index.checks, guess)
+    return new RemoteRepository(this.record, this.metadata, guess.blobs, parts, this.#nameOf)
+  }
+
   /** The same code, with an origin that is never reachable. */
   override held(): SingleRepository {
     const [parts, blobs] = [this.#parts, onlyHere(this.blobs)]
@@ -271,8 +277,8 @@ export class RemoteRepository extends RecordedRepository {
       const bytes = await open()
       return parts.listings.read(name, blob, async () => bytes)
     }
-    const { onFault: _, onListingRead: __, ...rest } = parts
-    const cut = { ...rest, origin: NOWHERE, listings: { read }, remembered: REMEMBERED_OFFLINE }
+    const unused = { onFault: undefined, onListingRead: undefined, openListing: undefined, checks: undefined }
+    const cut = { ...parts, ...unused, origin: NOWHERE, listings: { read }, remembered: REMEMBERED_OFFLINE }
     return new RemoteRepository(this.record, this.metadata, blobs, cut)
   }
 

@@ -16,7 +16,7 @@ import { ageHeaders } from '../http/age.js'
 import type { IndexCache } from '../http/index-cache.js'
 import { encodePath } from '../http/path.js'
 import { type PreparedReply, preparedOf } from '../http/prepared.js'
-import type { Reply } from '../http/reply.js'
+import { empty, type Reply } from '../http/reply.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
 import { lastingStamp } from '../kinds/allowed-files.js'
 import type { Arrival } from '../kinds/arrival.js'
@@ -46,6 +46,8 @@ interface CallParts {
   /** Whether the caller wants `made`. */
   isToBeRepeated: boolean
   count: CountDownload | undefined
+  /** The request is a guess (ahead/look-ahead.ts), so no index is rendered for it. */
+  isGuess: boolean
   /** Opens a repository as the principal sees it. */
   repository: (record: RepositoryRecord) => Repository
   metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head' | 'accessAll' | 'versions'> &
@@ -287,6 +289,7 @@ export class RepositoryCall implements RouteCall {
     const { indexes, isPublic } = this.#parts
     const stamped = repository.stamp(name, reference)
     const stamp = typeof stamped === 'string' ? stamped : await stamped
+    if (this.#parts.isGuess) return empty()
     const lookup = new IndexLookup({ indexes, repository, request, isPublic, base, name, variant, reference, stamp })
     const kept = lookup.shared()
     const found = kept ?? (await lookup.find(render))

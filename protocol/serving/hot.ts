@@ -6,6 +6,7 @@
 import { LRUCache } from 'lru-cache'
 import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
+import type { LookAhead } from '../ahead/look-ahead.js'
 import { credentialsOf, type Format } from '../format.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
@@ -22,6 +23,7 @@ export interface HotParts {
   gate: Gate
   views: Pick<RepositoryViews, 'forRepeats'>
   countFor: CountFor
+  ahead: Pick<LookAhead, 'isWatching' | 'repeated'> | undefined
   maxBytes: number
 }
 
@@ -30,6 +32,8 @@ interface MadeReply {
   configured: number
   record: RepositoryRecord
   format: Format
+  /** The path within the repository. */
+  path: string
   /** The package or path that the gate decides about; undefined: the whole repository. */
   subject: string | undefined
   /** The file, or the folder of the package, that the reply was made from. */
@@ -99,14 +103,14 @@ export class HotReplies {
       other.configured !== made.configured ||
       (isSameForm(other.form, form) && other.repeatable.variant === made.repeatable.variant)
     const others = this.#hot.get(request.path)?.filter((other) => !isOutdated(other)) ?? []
-    const { configured, record, format, subject, drawnFrom, repeatable, progress } = made
-    const hot = { configured, record, format, subject, drawnFrom, repeatable, progress, form }
+    const { configured, record, format, path, subject, drawnFrom, repeatable, progress } = made
+    const hot = { configured, record, format, path, subject, drawnFrom, repeatable, progress, form }
     this.#turnover.spend(bytesOf(hot, request.path))
     this.#hot.set(request.path, [hot].concat(others.slice(0, FORMS - 1)))
   }
 
   #again(hot: HotReply, request: HttpRequest, scratch: Buffer | undefined): Reply | undefined {
-    const { metadata, gate, views, countFor } = this.#parts
+    const { metadata, gate, views, countFor, ahead } = this.#parts
     const { record } = hot
     if (hot.configured !== metadata.configured || hot.progress?.isBehind(record)) return undefined
     const principal = this.#principal(request, hot.format)
@@ -117,7 +121,9 @@ export class HotReplies {
     const members = hot.format.areCopies && virtual?.members
     if (members?.some((one) => touches(gate.deniedPaths(principal, 'read', one.record), hot.drawnFrom)))
       return undefined
-    return hot.repeatable.again(request, virtual, countFor(principal, request), scratch)
+    const reply = hot.repeatable.again(request, virtual, countFor(principal, request), scratch)
+    if (reply && ahead?.isWatching) ahead.repeated({ request, principal, record, path: hot.path })
+    return reply
   }
 
   #principal(request: HttpRequest, format: Format): Principal | undefined {

@@ -19,6 +19,7 @@ import {
 } from '../access/refusal.js'
 import { hasUrlSignature, SignedUrls, type UrlSigningKeys } from '../access/signed-urls.js'
 import { RepositoryAudit } from '../advisories/audit.js'
+import type { LookAhead } from '../ahead/look-ahead.js'
 import { inBuildStep } from '../builds.js'
 import { RegistryError } from '../errors.js'
 import { isArtifactoryWrite, unsupportedWriteError, writeAsArtifactory } from '../foreign/artifactory/deploy.js'
@@ -28,6 +29,7 @@ import { IndexCache } from '../http/index-cache.js'
 import type { IndexFile } from '../http/index-file.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, isRead } from '../http/request.js'
+import { notGuessed } from '../kinds/not-guessed.js'
 import { compositeParts } from '../kinds/screen.js'
 import type { RefusalTally } from '../observe/refusal-tally.js'
 import type { Metadata, Principal } from '../ports.js'
@@ -105,6 +107,10 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   indexFile?: IndexFile | undefined
   /** The clock by which the ages of versions are measured. Default: the machine's. */
   nowMs?: () => number
+  /** Learns of the requests that are answered here. Default: nothing is guessed. */
+  ahead?: Pick<LookAhead, 'watch' | 'isWatching' | 'repeated'> | undefined
+  /** This registry answers guesses, and no clients. */
+  answersGuesses?: true
 }
 
 const REST = '/api/v1/'
@@ -156,7 +162,14 @@ export class Registry {
     this.#sharedCaches = new SharedCaches(access, metadata)
     this.#countFor = counting(metadata, options.count)
     const [views, countFor] = [this.#views, this.#countFor]
-    this.#hot = new HotReplies({ metadata, gate: access, views, countFor, maxBytes: memory.replies })
+    this.#hot = new HotReplies({
+      metadata,
+      gate: access,
+      views,
+      countFor,
+      ahead: options.ahead,
+      maxBytes: memory.replies,
+    })
     this.#indexes = new IndexCache(memory.indexes, options.indexFile, () => options.listings?.unusedBytes ?? 0)
     this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request), options.publicUrls)
   }
@@ -235,6 +248,7 @@ export class Registry {
     const target = address && this.#resolver.resolve(request, address)
     if (!target || !this.#options.access.sees(principal, target.record))
       throw hiddenRepositoryError(this.#options.access, principal, address?.key ?? '')
+    if (this.#options.answersGuesses && (target.route?.writes || target.route?.asksUpstreams)) throw notGuessed()
     const handling = this.#publishMembers.targetFor(target, request, principal)
     return this.#answerHere(request, address, handling, principal, onCommit)
   }
@@ -301,8 +315,9 @@ export class Registry {
         if (routed.route?.writes && routed.route.action !== 'read') refuseSnapshot(seen.record)
         const handling = this.#publishMembers.targetFor(routed, request, principal)
         const here = (asked: HttpRequest) => this.#answerHere(asked, address, handling, principal)
-        const reply = await this.#forwarding.answer(sent, handling, caller, here)
-        return this.#sharedCaches.corrected(seen.record, reply)
+        const reply = this.#forwarding.answer(sent, handling, caller, here)
+        this.#options.ahead?.watch({ request, principal, record: seen.record, path: seen.path }, reply)
+        return this.#sharedCaches.corrected(seen.record, await reply)
       }
       // The primary is asked alike about what is hidden and about what never existed.
       if (this.#callers.mayPrimaryKnowMore(request, named)) return await this.#forwarding.send(request)
@@ -389,7 +404,7 @@ export class Registry {
     // With denies, the members of a virtual repository are not those that others see.
     const { repeatable, drawnFrom } = made
     if (record.type === 'virtual' ? denied.length === 0 : !touches(denied, drawnFrom))
-      this.#hot.remember(request, { repeatable, drawnFrom, configured, record, format, subject, progress })
+      this.#hot.remember(request, { repeatable, drawnFrom, configured, record, format, path, subject, progress })
     return reply
   }
 
@@ -406,7 +421,7 @@ export class Registry {
     principal: Principal,
     isWriter = route?.writes && route.action !== 'read' && !route.seesAsReader,
   ): RepositoryCall {
-    const { access, accounts, metadata, holders, gateway, indexed } = this.#options
+    const { access, accounts, metadata, holders, gateway, indexed, answersGuesses = false } = this.#options
     // Plain files have no lists of versions.
     const denied = format.isPlain ? [] : access.deniedPaths(principal, 'read', record)
     const whole = isWriter
@@ -424,7 +439,8 @@ export class Registry {
         signedUrls: this.#signedUrls,
         indexes: this.#indexes,
         isPublic: this.#sharedCaches.mayKeep(record),
-        isToBeRepeated: this.#hot.wants(request) && !hasUrlSignature(request),
+        isToBeRepeated: !answersGuesses && this.#hot.wants(request) && !hasUrlSignature(request),
+        isGuess: answersGuesses,
         count: this.#countFor(principal, request),
         repository: (other) => this.repository(other, principal),
         address,

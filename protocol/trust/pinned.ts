@@ -14,6 +14,8 @@ const HTTPS_PORT = 443
 export interface PinnedOptions {
   /** The TCP sockets of the handshakes that are under way are kept in this set. Their `bytesRead` includes the handshake. */
   handshakes?: Set<Socket>
+  /** Offers HTTP/2 in the handshake. The socket's `alpnProtocol` tells what the server chose. */
+  allowH2?: boolean
   clock?: Pick<TimerClock, 'after'>
 }
 
@@ -21,9 +23,18 @@ export interface PinnedOptions {
  * Connects with TLS and continues only if the server holds the pinned key. Host names and certificate authorities do not matter.
  * `pin`: base64url SHA-256 of the server's SubjectPublicKeyInfo.
  */
-export function pinned(pin: string, { handshakes, clock = wallClock }: PinnedOptions = {}): buildConnector.connector {
+export function pinned(
+  pin: string,
+  { handshakes, allowH2 = false, clock = wallClock }: PinnedOptions = {},
+): buildConnector.connector {
   // A resumed TLS session shows no certificate, so sessions are never resumed.
-  const secure = buildConnector({ rejectUnauthorized: false, timeout: 0, keepAlive: true, maxCachedSessions: 0 })
+  const secure = buildConnector({
+    rejectUnauthorized: false,
+    timeout: 0,
+    keepAlive: true,
+    maxCachedSessions: 0,
+    allowH2,
+  })
   return (options, callback) => {
     const tcp = connectTcp({ host: options.hostname, port: Number(options.port) || HTTPS_PORT })
     let isOver = false

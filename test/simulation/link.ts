@@ -30,7 +30,7 @@ export class SimulatedLink implements Pick<PrimaryLink, 'reachable' | 'quietMs' 
 
   async request(method: string, path: string, options: LinkRequest = {}): Promise<LinkReply> {
     const { signal, body = '' } = options
-    const sent = typeof body === 'string' ? Buffer.from(body) : await collect(body)
+    const sent = typeof body === 'string' || body instanceof Uint8Array ? Buffer.from(body) : await collect(body)
     const ends = { from: this.#node.id, to: 'primary', silentMs: CONNECT_MS, signal }
     try {
       const reply = await this.#network.exchange(ends, () => this.#ask(method, path, options, sent))

@@ -272,7 +272,8 @@ export class World {
           return isHere()
         },
         request: async (method, path, { body = '' } = {}) => {
-          const reply = await this.#carry(method, path, typeof body === 'string' ? [Buffer.from(body)] : body)
+          const isWhole = typeof body === 'string' || body instanceof Uint8Array
+          const reply = await this.#carry(method, path, isWhole ? [Buffer.from(body)] : body)
           return { status: reply.status, headers: {}, body: Object.assign(chunks(reply.text), unused) }
         },
         json: async (method, path, body) => {

@@ -5,6 +5,7 @@ import type { Digest } from '../../../protocol/records/files.js'
 import { openCaches } from '../../../protocol/serving/caches.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
+import { openAhead } from './ahead.js'
 import { artifactEndpoints } from './artifacts.endpoints.js'
 import { checkConsistency } from './checks.js'
 import type { OpenRepositoriesParts } from './open.js'
@@ -27,7 +28,11 @@ async function open(parts: RepositoriesFeatureParts) {
     nowMs: storage.clock.nowMs,
     keeps: (digest) => baselines.has(digest),
   })
-  const opened = openRepositories(settings, parts, await openCaches(settings, parts.life))
+  const { upstreams, life } = parts
+  const ahead = settings.lookAhead
+    ? await openAhead(settings.data, { blobs: storage.blobs, origin: upstreams.origin, life })
+    : undefined
+  const opened = openRepositories(settings, parts, await openCaches(settings, life), ahead)
   const { registry } = opened
   return {
     ...opened,

@@ -8,6 +8,8 @@ import { formats } from '../../../formats/index.js'
 import type { Accounts } from '../../../protocol/access/accounts.js'
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import { type AheadOptions, openRegistry } from '../../../protocol/ahead/open.js'
+import type { BuildMemory } from '../../../protocol/ahead/past-builds.js'
 import { FileLicences } from '../../../protocol/kinds/file-facts.js'
 import { HostedRepository } from '../../../protocol/kinds/hosted.js'
 import { RecordedRepository } from '../../../protocol/kinds/recorded.js'
@@ -19,7 +21,7 @@ import { repositoryAfter } from '../../../protocol/restored-repository.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { OpenCaches } from '../../../protocol/serving/caches.js'
-import { Registry } from '../../../protocol/serving/registry.js'
+import type { Registry, RegistryOptions } from '../../../protocol/serving/registry.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { holdersIn } from '../../database/postgres/holders.js'
@@ -47,6 +49,8 @@ export interface OpenRepositories {
   repositories: Repositories
   /** Serves them. */
   registry: Registry
+  /** undefined: the primary does not look ahead. */
+  guessing: { registry: Registry; memory: BuildMemory } | undefined
   downloads: Downloads
   downloaders: Downloaders
   downloadWays: DownloadWays
@@ -79,6 +83,7 @@ export function openRepositories(
   settings: PrimarySettings,
   parts: OpenRepositoriesParts,
   caches: OpenCaches,
+  ahead: AheadOptions | undefined,
 ): OpenRepositories {
   const { storage, access, upstreams, admission, jobs, log, life } = parts
   const { pool, state, ledger, clock } = storage
@@ -120,11 +125,11 @@ export function openRepositories(
   jobs.define(upkeepJob({ metadata: state, formats, open, dates: { pool, metadata: state }, onError }))
 
   /** The repositories that a download may have come from. */
-  const holdersOf = (scope: string) => {
+  const holdersOf = (scope: string): string[] => {
     const record = state.scope(scope)
     return record?.type === 'virtual' ? registry.members(record).map((member) => member.record.scope) : [scope]
   }
-  const registry = new Registry({
+  const serving: RegistryOptions = {
     publicUrls: settings.publicUrls,
     metadata: state,
     access: gate,
@@ -150,7 +155,8 @@ export function openRepositories(
     indexed: (scope) => indexer.built(scope),
     indexProgress: { isBehind: (record) => indexer.isBehind(record), listed: (record) => indexer.listed(record) },
     buildIndexes: (record, set) => indexer.include(record, set),
-  })
+  }
+  const { registry, guesses } = openRegistry(serving, ahead)
   admission.start({ repositories, recorded: (record) => registry.recorded(record), refusals: refusals.pending })
   const indexer: Indexer = openIndexer({
     state,
@@ -174,6 +180,7 @@ export function openRepositories(
   return {
     repositories,
     registry,
+    guessing: ahead && guesses && { registry: guesses, memory: ahead.memory },
     downloads,
     downloaders,
     downloadWays,

@@ -105,6 +105,8 @@ export class HostBudget {
   async enter(host: string, { quota, spare = false, ...request }: TurnOptions = {}): Promise<() => void> {
     const { concurrency, waiting } = this.#options
     const { signal } = request
+    // A guess is no probe of a failing host, since its failure would not count.
+    if (request.claim?.priority === 'guessed' && this.#isOpen) throw this.#later(host)
     await this.#pace(host, request)
     await this.#patience(host, quota, signal)
     // While the circuit is open, a single request probes whether the host is back. The others wait a moment for its result.

@@ -9,6 +9,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
+import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
 import { interruption } from '../../../protocol/kinds/resumed.js'
 import { Egress, type EgressOptions } from '../../network/egress.js'
 import { retryAfterMs } from '../../network/retry-after.js'
@@ -146,7 +147,7 @@ export class UpstreamClient {
       } catch (error) {
         const host = this.#host(url)
         const isPaused = host.budget.paused || this.#circuit(host, options).paused
-        if (attempt === ATTEMPTS || !isPassing(error) || isPaused) throw error
+        if (attempt === ATTEMPTS || !isPassing(error) || isPaused || isGuess(options)) throw error
         const { signal } = options
         await delay(RETRY_MS * attempt * (0.5 + this.#random()), undefined, signal && { signal })
       }
@@ -225,6 +226,7 @@ export class UpstreamClient {
         code: 'upstream_throttled',
       })
     }
+    if (status >= 500 && isGuess(options)) return notGuessed()
     // 501 says that the server never does this, not that it is in trouble.
     host.hasLastFailed = status >= 500 && status !== 501
     if (!host.hasLastFailed) {
@@ -278,7 +280,7 @@ export class UpstreamClient {
     if (options.signal?.aborted) return options.signal.reason
     if (this.#stopped) return this.#stopped
     const own = ownError(error)
-    if (own) return own
+    if (own || isGuess(options)) return own ?? notGuessed(error)
     const kind = error instanceof Error ? error.name + ('code' in error ? String(error.code) : '') : ''
     const hung = kind.includes('Timeout')
     const blamed = kind.includes('HeadersTimeout') ? this.#circuit(host, options) : host.budget
@@ -344,6 +346,11 @@ function ownError(error: unknown): RegistryError | undefined {
   if (error instanceof RegistryError) return error
   if (error instanceof AggregateError) return error.errors.map(ownError).find((one) => one !== undefined)
   return error instanceof Error && error.cause !== undefined ? ownError(error.cause) : undefined
+}
+
+/** The failure of a guess is not held against the upstream. */
+function isGuess({ claim }: UpstreamGetOptions): boolean {
+  return claim?.priority === 'guessed'
 }
 
 function isPassing(error: unknown): boolean {

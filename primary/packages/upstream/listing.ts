@@ -8,6 +8,7 @@ import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../..
 import { earliest } from '../../../protocol/kinds/dates.js'
 import { encodeAbout, encodeListing, encodeOffer, type OfferedVersion } from '../../../protocol/kinds/listing.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
+import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
 import type { OriginCheck } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -41,6 +42,8 @@ export interface ListingCheck {
   repository: RepositoryRecord
   listing: NonNullable<UpstreamProtocol['listing']>
   name: string
+  /** No client has asked yet (kinds/guessing.ts). */
+  isGuess?: boolean
   /** The upstream's address. */
   base: URL
   /** What is remembered from the last request for the document. */
@@ -118,6 +121,7 @@ export async function recordListing(
   const { repository, name } = check
   const { scope } = repository
   let { versions } = parsed
+  if (check.isGuess && (!before || check.listing.hasMovableTags)) throw notGuessed()
   if (check.listing.hasMovableTags) {
     const previous = before && (await parts.listings.read(name, before, () => parts.blobs.open(before, scope)))
     const seen = lastModifiedOf(reply, parts.now()) ?? parts.now()
@@ -188,10 +192,11 @@ async function* lines(
 
 /**
  * Dates a version that the upstream gives no date for. It keeps what the previous listing knew. Otherwise it was first seen now, or at the
- * latest when the document was last changed. The same applies to a file that joins such a version.
+ * latest when the document was last changed. The same applies to a file that joins such a version. The minimum age counts from
+ * that date, so a guess must not set it.
  */
 export function firstSightings(
-  { repository: { scope }, name }: Pick<ListingCheck, 'repository' | 'name'>,
+  { repository: { scope }, name, isGuess }: Pick<ListingCheck, 'repository' | 'name' | 'isGuess'>,
   reply: UpstreamReply,
   before: StoredBlob | undefined,
   { blobs, listings, now }: ListingParts,
@@ -203,6 +208,7 @@ export function firstSightings(
     reading ??= known()
     const listing = await reading
     const previous = await listing?.version(offer.version)
+    if (isGuess && (!previous || offer.files.some(({ path }) => !listing?.owner(path)))) throw notGuessed()
     if (!listing || !previous) return { ...offer, publishedAt: seen, seenAt: seen }
     const { dateLookup } = previous
     // A date in the future comes from a clock that was ahead.

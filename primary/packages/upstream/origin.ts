@@ -28,6 +28,7 @@ import { UpstreamRequests, type UpstreamRequestsParts } from './requests.js'
 import { UpstreamSections } from './sections.js'
 import { SideDocuments } from './side-documents.js'
 import { checkSplitListing } from './split-listing.js'
+import { TurnClaim } from './turns.js'
 import { UnusableAnswers } from './unusable-answers.js'
 import { WholeDocuments } from './whole-documents.js'
 
@@ -59,6 +60,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
   readonly #sections: UpstreamSections
   readonly #dates: DateLookups
   readonly #late: LateFiles
+  readonly #guesses = new Map<string, { claim: TurnClaim; answer: Promise<OriginCheck> }>()
 
   constructor(given: UpstreamOriginParts) {
     const parts = {
@@ -86,10 +88,25 @@ export class UpstreamOrigin implements RepositoryOrigin {
   }
 
   check(repository: RepositoryRecord, name: string, reference?: string): Promise<OriginCheck> {
+    const guess = this.#guesses.get(`${repository.scope} ${name}`)
+    if (guess) {
+      // The guess must end first, or its older answer could be recorded last.
+      guess.claim.priority = 'awaited'
+      const again = () => this.check(repository, name, reference)
+      return guess.answer.then(again, again)
+    }
     const checking =
       reference === undefined ? this.#checkPackage(repository, name) : this.#lookUp(repository, name, reference)
     this.unusable.watch(repository, checking, ({ known, stale }) => known && !stale)
     return checking
+  }
+
+  /** Like `check` for a package, with requests that yield to all others. Its outcome says nothing about the upstream. */
+  guess(repository: RepositoryRecord, name: string): Promise<OriginCheck> {
+    const [key, claim] = [`${repository.scope} ${name}`, new TurnClaim('guessed')]
+    const answer = this.#checkPackage(repository, name, claim).finally(() => this.#guesses.delete(key))
+    this.#guesses.set(key, { claim, answer })
+    return answer
   }
 
   askDates(repository: RepositoryRecord, name: string, path?: string): Promise<void> {
@@ -153,7 +170,8 @@ export class UpstreamOrigin implements RepositoryOrigin {
     return readDocument(reply, limit)
   }
 
-  async #checkPackage(repository: RepositoryRecord, name: string): Promise<OriginCheck> {
+  async #checkPackage(repository: RepositoryRecord, name: string, claim?: TurnClaim): Promise<OriginCheck> {
+    const isGuess = claim !== undefined
     const { listing } = this.#requests.formatOf(repository).upstream ?? {}
     if (!listing) return { known: false, stale: false }
     if (listing.sections) return this.#sections.check(repository, listing.sections, name)
@@ -162,9 +180,11 @@ export class UpstreamOrigin implements RepositoryOrigin {
       repository,
       listing,
       name,
+      isGuess,
       base,
       before: () => documentOf(this.#parts.documents, repository, name),
-      get: (path, headers) => this.#requests.get(repository, { subject: name, url: new URL(path, base), headers }),
+      get: (path, headers) =>
+        this.#requests.get(repository, { subject: name, url: new URL(path, base), headers, claim }),
       source: this.#sideDocuments.sourceOf(repository, name),
       contextOf: (reply, headers) => this.#sideDocuments.contextOf(repository, name, reply, headers),
       elsewhere: (urls) => urlsElsewhere(urls, base),
@@ -172,7 +192,8 @@ export class UpstreamOrigin implements RepositoryOrigin {
     const checkOwn = listing.askMore ? checkSplitListing : checkListing
     const checking = listing.parts ? this.#wholeDocuments.check(check) : checkOwn(check, this.#parts)
     return checking.catch((error: unknown) => {
-      if (error instanceof RegistryError && error.kind === 'upstream') this.#sideDocuments.forget(repository)
+      if (!isGuess && error instanceof RegistryError && error.kind === 'upstream')
+        this.#sideDocuments.forget(repository)
       throw error
     })
   }

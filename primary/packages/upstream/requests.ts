@@ -5,6 +5,7 @@
 
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
+import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
 import { SILENT_MS } from '../../../protocol/kinds/silence.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -115,7 +116,7 @@ export class UpstreamRequests {
   /** Only requests at the upstream's own host, with the repository's credentials, tell whether it still admits this repository. */
   async #unlessLockedOut(
     repository: RepositoryRecord,
-    { subject, url, headers: { accept }, body, issued }: RepositoryRequest,
+    { subject, url, headers: { accept }, body, issued, claim }: RepositoryRequest,
     reply: UpstreamReply,
   ): Promise<UpstreamReply> {
     const base = this.baseOf(repository)
@@ -123,6 +124,7 @@ export class UpstreamRequests {
     if (REFUSALS.has(reply.status)) {
       // The check needs a connection to the same host, and simultaneous refusals could hold all of them.
       reply.cancel()
+      if (claim?.priority === 'guessed') throw notGuessed()
       await this.#lockouts.requireAdmitted(repository, base, subject)
     }
     // A query may contain a signature, which is secret and expires.

@@ -36,6 +36,8 @@ const PARSER_LIMIT = 64 * 1024
 /** Flow-control windows of one HTTP/2 upload and of a whole connection. The defaults of 64 KiB slow distant clients down. */
 const STREAM_WINDOW = 1024 * 1024
 const SESSION_WINDOW = 4 * STREAM_WINDOW
+/** Each of a connection's 100 replies may have a slice waiting. Beyond this much memory, Node refuses new requests. */
+const SESSION_MEGABYTES = 64
 
 const OPTIONS = {
   maxHeaderSize: PARSER_LIMIT,
@@ -48,6 +50,7 @@ const OPTIONS = {
   // Overrides NODE_OPTIONS.
   insecureHTTPParser: false,
   keepAlive: true,
+  noDelay: true,
 } satisfies ServerOptions
 
 async function listen({ host, port, tls, maxHeaderBytes }: ListenOptions, accept: Accept): Promise<OpenPort> {
@@ -135,7 +138,7 @@ function plainConnections(
 /** HTTP/2 for clients that offer it (ALPN), HTTP/1.1 for all others. */
 async function secureServer(files: TlsFiles): Promise<Http2SecureServer> {
   const settings = { initialWindowSize: STREAM_WINDOW, maxConcurrentStreams: 100, maxHeaderListSize: PARSER_LIMIT }
-  const server = createSecureServer({ ...OPTIONS, allowHTTP1: true, settings })
+  const server = createSecureServer({ ...OPTIONS, allowHTTP1: true, settings, maxSessionMemory: SESSION_MEGABYTES })
   await useCertificate(server, files)
   // Node passes these options to its HTTP/1 part only as properties.
   Object.assign(server, OPTIONS)

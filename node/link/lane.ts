@@ -1,0 +1,208 @@
+/**
+ * One HTTP/2 connection to the primary that many requests share, so that none of them waits for a handshake or starts with a small window.
+ * Nobody waits for a lane: while it is closed or full, or if the primary speaks only HTTP/1.1, the link uses its other connections.
+ */
+
+import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
+import type { Socket } from 'node:net'
+import { type buildConnector, errors } from 'undici'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
+
+export interface LaneRequest {
+  method: string
+  path: string
+  headers: Record<string, string>
+  body: string | Uint8Array | undefined
+  signal: AbortSignal | undefined
+  /** How long the request waits for the head of its reply, and then for each further byte. */
+  firstByteMs: number
+  idleMs: number
+}
+
+export interface LaneReply {
+  status: number
+  headers: Record<string, string | string[] | undefined>
+  body: AsyncIterable<Uint8Array> & { dump(): Promise<void>; text(): Promise<string> }
+}
+
+/** Bytes of one reply, and of all replies, that may be on their way. The first fills 160 Mbit/s at a round trip of 200 ms. */
+const [STREAM_WINDOW, SESSION_WINDOW] = [4 * 1024 * 1024, 16 * 1024 * 1024]
+const SESSION_MEGABYTES = 64
+/** The primary's limit. Further requests would wait for a stream. */
+const MOST_STREAMS = 100
+/** A connection is pinged when a request has brought no byte for this long, and given up after as long again. */
+const SILENT_MS = 2_500
+/** Delays before the next attempt to connect, after a failure and after the primary has chosen HTTP/1.1. */
+const [RETRY_MS, UNSUPPORTED_MS] = [2_000, 600_000]
+const UNREAD_MS = 120_000
+const MAX_TEXT_BYTES = 4 * 1024 * 1024
+
+interface LaneConnection {
+  session: ClientHttp2Session
+  socket: Socket
+  streams: number
+  isWatched: boolean
+}
+
+export class Lane {
+  readonly #url: URL
+  readonly #connector: buildConnector.connector
+  readonly #clock: TimerClock
+  /** All connections, also those that only finish what they have begun. */
+  readonly #sessions = new Set<ClientHttp2Session>()
+  #current: LaneConnection | undefined
+  /** Identifies the handshake that is under way. */
+  #opening: object | undefined
+  #nextAttemptMs = Number.NEGATIVE_INFINITY
+
+  /** `connector` must offer HTTP/2 in its handshake. */
+  constructor(url: string, connector: buildConnector.connector, clock: TimerClock = wallClock) {
+    this.#url = new URL(url)
+    this.#connector = connector
+    this.#clock = clock
+  }
+
+  get isOpen(): boolean {
+    const session = this.#current?.session
+    return session !== undefined && !session.closed && !session.destroyed
+  }
+
+  /** Connects in the background, unless the lane is open. */
+  open(): void {
+    if (this.#current || this.#opening || this.#clock.now() < this.#nextAttemptMs) return
+    const attempt = {}
+    this.#opening = attempt
+    const { host, hostname, port } = this.#url
+    this.#connector({ host, hostname: hostname.replace(/^\[|\]$/g, ''), port, protocol: 'https:' }, (_, socket) => {
+      if (this.#opening !== attempt) return void socket?.destroy()
+      this.#opening = undefined
+      if (socket && 'alpnProtocol' in socket && socket.alpnProtocol === 'h2') return this.#begin(socket)
+      this.#nextAttemptMs = this.#clock.now() + (socket ? UNSUPPORTED_MS : RETRY_MS)
+      socket?.destroy()
+    })
+  }
+
+  /** undefined: the primary has not seen the request, so it can be sent another way. */
+  async request(request: LaneRequest): Promise<LaneReply | undefined> {
+    const connection = this.#current
+    if (!connection || !this.isOpen || connection.streams >= MOST_STREAMS) return undefined
+    const { method, path, headers, body, signal } = request
+    signal?.throwIfAborted()
+    const stream = connection.session.request(
+      { ...headers, ':method': method, ':path': path },
+      { endStream: body === undefined },
+    )
+    const abort = () => stream.destroy(signal?.reason)
+    signal?.addEventListener('abort', abort, { once: true })
+    connection.streams++
+    stream.once('close', () => {
+      connection.streams--
+      signal?.removeEventListener('abort', abort)
+    })
+    if (body !== undefined) stream.end(body)
+    this.#watch(connection)
+    return this.#reply(stream, request)
+  }
+
+  /** Sends further requests on a new connection. The present one only finishes what it has begun. */
+  renew(): void {
+    this.#current?.session.close()
+    this.#current = undefined
+    this.#opening = undefined
+    this.#nextAttemptMs = Number.NEGATIVE_INFINITY
+  }
+
+  close(): void {
+    this.renew()
+    this.#nextAttemptMs = Number.POSITIVE_INFINITY
+    for (const session of this.#sessions) session.destroy()
+  }
+
+  #begin(socket: Socket): void {
+    const session = connect(this.#url, {
+      createConnection: () => socket,
+      maxSessionMemory: SESSION_MEGABYTES,
+      settings: { initialWindowSize: STREAM_WINDOW, enablePush: false },
+    })
+    const connection = { session, socket, streams: 0, isWatched: false }
+    const forget = () => {
+      if (this.#current === connection) this.#current = undefined
+    }
+    // Each stream gets the error of its connection.
+    session.on('error', forget).on('goaway', forget)
+    session.once('close', () => {
+      forget()
+      this.#sessions.delete(session)
+      socket.destroy()
+    })
+    session.once('connect', () => session.destroyed || session.setLocalWindowSize(SESSION_WINDOW))
+    this.#sessions.add(session)
+    this.#current = connection
+  }
+
+  /** A connection that has died unnoticed, as when a firewall forgets it, would otherwise swallow every request. */
+  #watch(connection: LaneConnection): void {
+    if (connection.isWatched) return
+    connection.isWatched = true
+    const { session, socket } = connection
+    const { bytesRead } = socket
+    const unlessHeard = (then: () => void) =>
+      this.#clock.after(SILENT_MS, () => {
+        if (this.#current !== connection || session.destroyed || session.closed) return
+        if (socket.bytesRead === bytesRead) return then()
+        connection.isWatched = false
+        if (connection.streams > 0) this.#watch(connection)
+      })
+    unlessHeard(() => {
+      session.ping(() => undefined)
+      unlessHeard(() => this.renew())
+    })
+  }
+
+  #reply(stream: ClientHttp2Stream, { firstByteMs, idleMs }: LaneRequest): Promise<LaneReply | undefined> {
+    return new Promise((resolve, reject) => {
+      const cancel = this.#clock.after(firstByteMs, () => stream.destroy(new errors.HeadersTimeoutError()))
+      const fail = (error: unknown) => {
+        cancel()
+        if (stream.rstCode === constants.NGHTTP2_REFUSED_STREAM) resolve(undefined)
+        else reject(error)
+      }
+      stream.on('error', fail).once('close', () => fail(brokenOff()))
+      stream.once('response', ({ ':status': status = 0, ...headers }) => {
+        cancel()
+        // A reply that nobody reads must not keep its stream for ever.
+        const keep = this.#clock.after(UNREAD_MS, () => stream.destroy(new errors.BodyTimeoutError()))
+        stream.once('close', keep)
+        const chunks = () => {
+          keep()
+          return this.#chunks(stream, idleMs)
+        }
+        const dump = async () =>
+          void (stream.closed ? stream.resume() : stream.resume().close(constants.NGHTTP2_CANCEL))
+        const text = async () => (await collect(chunks(), MAX_TEXT_BYTES)).toString('utf8')
+        resolve({ status, headers, body: { [Symbol.asyncIterator]: chunks, dump, text } })
+      })
+    })
+  }
+
+  /** Node ends a stream whose connection broke as if it were complete, so its code is checked. */
+  async *#chunks(stream: ClientHttp2Stream, idleMs: number): AsyncGenerator<Uint8Array, void, undefined> {
+    const wait = () => this.#clock.after(idleMs, () => stream.destroy(new errors.BodyTimeoutError()))
+    let cancel = wait()
+    try {
+      for await (const chunk of stream) {
+        cancel()
+        yield chunk
+        cancel = wait()
+      }
+    } finally {
+      cancel()
+    }
+    if (stream.rstCode) throw brokenOff()
+  }
+}
+
+function brokenOff(): Error {
+  return new errors.SocketError('The reply broke off')
+}

@@ -1,0 +1,55 @@
+/** What the primary needs to look ahead (protocol/ahead/): the memory of builds, which it keeps in a file, and its way of making guesses. */
+
+import { readFile, rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { z } from 'zod'
+import type { AheadOptions } from '../../../protocol/ahead/open.js'
+import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
+import type { Blobs } from '../../../protocol/blobs/store.js'
+import { unopened } from '../../../protocol/kinds/guessing.js'
+import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
+import { onlyHere } from '../../../protocol/kinds/recorded.js'
+import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
+import type { UpstreamOrigin } from '../upstream/origin.js'
+
+export interface PrimaryAheadParts {
+  /** The content store itself, which neither notes uses nor fetches evicted files again. */
+  blobs: Blobs
+  origin: Pick<UpstreamOrigin, 'guess'>
+  life: Lifetime
+}
+
+const SAVE_MS = 60_000
+const savedShape = z.array(z.tuple([z.string(), z.array(z.string())]))
+
+export async function openAhead(data: string, { blobs, origin, life }: PrimaryAheadParts): Promise<AheadOptions> {
+  const here = onlyHere(blobs)
+  const fail = (error: unknown) => Promise.reject(notGuessed(error))
+  return {
+    memory: await keptBuilds(join(data, 'builds.json'), life),
+    check: (repository, name) => origin.guess(repository, name),
+    blobs: {
+      has: here.has,
+      open: async (file, scope) => unopened(file, 'cache', () => here.open(file, scope).catch(fail)),
+    },
+    life,
+  }
+}
+
+/** A file that is missing or damaged only means that the next builds get no guesses. */
+async function keptBuilds(file: string, life: Lifetime): Promise<PastBuilds> {
+  const saved = savedShape.safeParse(jsonIn(await readFile(file, 'utf8').catch(() => '')))
+  const builds = new PastBuilds(saved.data)
+  let savedRevision = builds.revision
+  const save = async () => {
+    const { revision } = builds
+    if (revision === savedRevision) return
+    await writeFile(`${file}.new`, JSON.stringify(builds), { mode: 0o600 })
+    await rename(`${file}.new`, file)
+    savedRevision = revision
+  }
+  life.onClose(() => save().catch(() => undefined))
+  life.regularly(save, SAVE_MS, 'the memory of builds was not kept')
+  return builds
+}

@@ -1,0 +1,195 @@
+/**
+ * Watches the requests that a registry answers, tells the builds of different clients apart, and guesses for each (running-build.ts). A
+ * guess is the request that the client will probably send, answered for the same principal by a second registry that only prepares
+ * (kinds/guessing.ts). It therefore passes the same gate, routing and rules as the real one, in every format.
+ */
+import { setImmediate } from 'node:timers/promises'
+
+import { encodePath } from '../http/path.js'
+import { isStream, isWhole, type Reply } from '../http/reply.js'
+import type { HttpRequest } from '../http/request.js'
+import type { Principal } from '../ports.js'
+import type { RepositoryRecord } from '../records/repositories.js'
+import { type TimerClock, wallClock } from '../runtime/clock.js'
+import { type BuildMemory, isLearnable } from './past-builds.js'
+import { type LackedBytes, RunningBuild } from './running-build.js'
+
+export interface LookAheadParts {
+  memory: BuildMemory
+  /** Answers a guess. Throws if it is refused or cannot be made. */
+  answer: (principal: Principal, request: HttpRequest) => Promise<Reply>
+  /** False while this machine cannot reach its origin, or doubts its records. Default: always true. */
+  isPossible?: () => boolean
+  clock?: TimerClock
+}
+
+/** A client's request for a path of a repository. */
+export interface BuildRequest {
+  request: HttpRequest
+  principal: Principal
+  record: RepositoryRecord
+  /** Decoded, with a leading slash. */
+  path: string
+}
+
+interface WatchedBuild {
+  build: RunningBuild
+  /** The latest request, which guesses are modelled on. */
+  latest: BuildRequest
+  /** The client has demanded revalidation, so guesses do too. */
+  cacheControl: string | undefined
+  unanswered: number
+  isActive: boolean
+  cancel: () => void
+}
+
+/** A build has ended when it has asked for nothing new between two looks. Guessing across a longer pause would save nothing noticeable. */
+const LOOK_MS = 1_500
+const MOST_BUILDS = 256
+const NOTHING: AsyncIterable<Uint8Array> = { async *[Symbol.asyncIterator]() {} }
+
+export class LookAhead {
+  readonly #parts: LookAheadParts
+  readonly #clock: TimerClock
+  readonly #builds = new Map<string, WatchedBuild>()
+  readonly #running = new Set<Promise<unknown>>()
+  readonly #stop = new AbortController()
+
+  constructor(parts: LookAheadParts) {
+    this.#parts = parts
+    this.#clock = parts.clock ?? wallClock
+  }
+
+  /** While this is false, `repeated` need not be called. */
+  get isWatching(): boolean {
+    return this.#builds.size > 0
+  }
+
+  /** Notes a request that is being answered. */
+  watch(asked: BuildRequest, reply: Promise<Reply>): void {
+    const path = pathOf(asked)
+    const watched = path === undefined ? undefined : (this.#builds.get(keyOf(asked)) ?? this.#begin(asked))
+    if (path === undefined || !watched) return
+    this.#note(watched, asked, path)
+    watched.unanswered++
+    const end = (status?: number) => {
+      watched.unanswered--
+      if (status !== undefined && status < 400) watched.build.succeeded(path)
+    }
+    reply.then(
+      ({ status }) => end(status),
+      () => end(),
+    )
+  }
+
+  /** Notes a request that got a repeated reply. It belongs to a build that is running, but does not begin one. */
+  repeated(asked: BuildRequest): void {
+    const watched = this.#builds.get(keyOf(asked))
+    const path = watched && pathOf(asked)
+    if (path === undefined || !watched) return
+    this.#note(watched, asked, path)
+    watched.build.succeeded(path)
+  }
+
+  /** Ends all builds, and resolves when they are learned and no guess is under way. */
+  async settle(): Promise<void> {
+    // The end of a guess may begin the next one.
+    while (this.#running.size > 0) await Promise.allSettled(this.#running).then(() => setImmediate())
+    for (const key of this.#builds.keys()) this.#end(key)
+    await Promise.allSettled(this.#running)
+  }
+
+  close(): void {
+    this.#stop.abort()
+    for (const key of this.#builds.keys()) this.#end(key)
+  }
+
+  #note(watched: WatchedBuild, asked: BuildRequest, path: string): void {
+    watched.latest = asked
+    watched.cacheControl ??= asked.request.headers.get('cache-control')
+    if (watched.build.begin(path)) watched.isActive = true
+    if (watched.build.isFull) this.#end(keyOf(asked))
+  }
+
+  #begin(asked: BuildRequest): WatchedBuild | undefined {
+    const { memory, isPossible = () => true } = this.#parts
+    if (this.#builds.size >= MOST_BUILDS || this.#stop.signal.aborted || !isPossible()) return undefined
+    const key = keyOf(asked)
+    const build = new RunningBuild({
+      recall: (recent) => this.#tracked(memory.recall(asked.record.scope, recent)),
+      guess: async (path) => (isPossible() ? this.#tracked(this.#guess(watched, path)) : undefined),
+      nowMs: () => this.#clock.now(),
+    })
+    const look = () => {
+      if (!watched.isActive && watched.unanswered === 0) return this.#end(key)
+      watched.isActive = false
+      watched.cancel = this.#clock.after(LOOK_MS, look)
+    }
+    const cancel = this.#clock.after(LOOK_MS, look)
+    const watched: WatchedBuild = {
+      build,
+      latest: asked,
+      cacheControl: undefined,
+      unanswered: 0,
+      isActive: true,
+      cancel,
+    }
+    this.#builds.set(key, watched)
+    return watched
+  }
+
+  #end(key: string): void {
+    const watched = this.#builds.get(key)
+    if (!watched) return
+    this.#builds.delete(key)
+    watched.cancel()
+    const paths = watched.build.end()
+    // A build that is not learned only leaves the next one without guesses.
+    if (paths) this.#tracked(this.#parts.memory.learn(watched.latest.record.scope, paths)).catch(() => undefined)
+  }
+
+  async #guess(
+    { latest: { principal, record }, cacheControl }: WatchedBuild,
+    path: string,
+  ): Promise<LackedBytes | undefined> {
+    const { signal } = this.#stop
+    const { body } = await this.#parts.answer(principal, {
+      id: 'guess',
+      method: 'GET',
+      path: `/repository/${encodeURIComponent(record.key)}${path}`,
+      query: '',
+      headers: new Map(cacheControl === undefined ? [] : [['cache-control', cacheControl]]),
+      length: undefined,
+      body: NOTHING,
+      signal,
+      remote: '',
+      origin: 'http://guess.invalid',
+      prefix: '',
+      isUncounted: true,
+    })
+    if (body === undefined || isWhole(body) || isStream(body) || body.source === 'cache') return undefined
+    const read = async () => {
+      for await (const _ of body.read(undefined, signal));
+    }
+    return { size: body.size, fetch: () => this.#tracked(read()) }
+  }
+
+  #tracked<T>(work: Promise<T>): Promise<T> {
+    const forget = () => this.#running.delete(work)
+    this.#running.add(work)
+    work.then(forget, forget)
+    return work
+  }
+}
+
+/** One program of one user on one machine makes one build in a repository. */
+function keyOf({ request, principal, record }: BuildRequest): string {
+  return `${record.scope} ${request.remote} ${principal.user?.name ?? ''} ${request.headers.get('user-agent') ?? ''}`
+}
+
+/** undefined: the request is not of the kind that is guessed. A query is left out of a guess, since it may hold a secret. */
+function pathOf({ request: { method, headers }, path }: BuildRequest): string | undefined {
+  if (method !== 'GET' || headers.has('range')) return undefined
+  const encoded = encodePath(path)
+  return isLearnable(encoded) ? encoded : undefined
+}

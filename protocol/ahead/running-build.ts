@@ -1,0 +1,182 @@
+/**
+ * Decides what is guessed for one client while it builds. The client's requests are matched with past builds, and what came next there is
+ * guessed, a window ahead of the client. Only guesses that the client goes on to ask for widen the window, so guessing that does not pay
+ * stops by itself.
+ */
+import { FEWEST_PATHS, MOST_PATHS, MOST_RECENT } from './past-builds.js'
+
+/** A guessed file whose bytes are not on this machine. */
+export interface LackedBytes {
+  size: number
+  fetch(): Promise<void>
+}
+
+export interface RunningBuildParts {
+  recall(recent: readonly string[]): Promise<readonly string[]>
+  /** Makes a list current. Returns the bytes of a file if they still have to come. */
+  guess(path: string): Promise<LackedBytes | undefined>
+  nowMs(): number
+}
+
+/** A past build that the client seems to repeat. */
+interface BuildPlan {
+  paths: readonly string[]
+  places: ReadonlyMap<string, number>
+}
+
+interface OpenGuess {
+  atMs: number
+  /** Set while the bytes wait for room in the window. */
+  lacked?: LackedBytes | undefined
+  /** The size of the bytes once they were requested. */
+  bytes: number
+}
+
+/** Guesses that may be open at first, and further ones for each hit: many while the client follows a plan closely, otherwise few. */
+const [FIRST_WINDOW, CLOSE_GAIN, LOOSE_GAIN] = [32, 4, 0.5]
+/** A client follows a plan closely if it has at least this many hits for each miss. */
+const CLOSE_HITS = 10
+/** Unclaimed bytes for each hit, their ceiling, and the share of the claimed bytes that is allowed on top of that. */
+const [BYTES_PER_HIT, WINDOW_BYTES, CLAIMED_SHARE] = [256 * 1024, 4 * 1024 * 1024, 0.25]
+/** A larger file takes so long to cross that its round trip does not count. */
+export const LARGEST_GUESS = 8 * 1024 * 1024
+/** Guesses that are under way. They leave half of a lane to real requests. */
+const AT_ONCE = 48
+/** A confirmation may last only five seconds, so the nearest guesses are renewed this often. */
+const RENEW_MS = 2_500
+const MOST_PLANS = 4
+/** While questions to the memory find nothing, they become rarer, down to one for this many misses. */
+const RAREST_RECALL = 32
+
+export class RunningBuild {
+  readonly #parts: RunningBuildParts
+  /** The client's requests in their order, and whether each has succeeded. */
+  readonly #asked = new Map<string, boolean>()
+  /** The plan with the latest hit comes first. */
+  #plans: BuildPlan[] = []
+  /** The place of that hit. */
+  #place = 0
+  /** Guesses that the client has not asked for yet. */
+  readonly #open = new Map<string, OpenGuess>()
+  #hits = 0
+  #running = 0
+  #unclaimedBytes = 0
+  #claimedBytes = 0
+  #recent: string[] = []
+  #isRecalling = false
+  /** Misses that must pass before the next question to the memory, and after a further one in vain. */
+  #missesToPass = 0
+  #backoff = 0
+  #isOver = false
+
+  constructor(parts: RunningBuildParts) {
+    this.#parts = parts
+  }
+
+  get isFull(): boolean {
+    return this.#asked.size >= MOST_PATHS
+  }
+
+  /** Call this when a request arrives. Returns false if the client has asked for the path before. */
+  begin(path: string): boolean {
+    if (this.#asked.has(path)) return false
+    this.#asked.set(path, false)
+    this.#recent = [...this.#recent.slice(1 - MOST_RECENT), path]
+    const { bytes = 0 } = this.#open.get(path) ?? {}
+    this.#open.delete(path)
+    this.#unclaimedBytes -= bytes
+    this.#claimedBytes += bytes
+    const plan = this.#plans.find(({ places }) => places.has(path))
+    if (plan) {
+      this.#hits++
+      this.#follow(plan, plan.places.get(path) ?? 0)
+    } else if (this.#missesToPass-- <= 0) void this.#recall()
+    return true
+  }
+
+  succeeded(path: string): void {
+    this.#asked.set(path, true)
+  }
+
+  /** Stops guessing. Returns the successful requests, unless the memory knows them already. */
+  end(): readonly string[] | undefined {
+    this.#isOver = true
+    const paths = [...this.#asked].flatMap(([path, hasSucceeded]) => (hasSucceeded ? [path] : []))
+    const isKnown = this.#plans.some(({ places }) => paths.every((path) => places.has(path)))
+    return isKnown || paths.length < FEWEST_PATHS ? undefined : paths
+  }
+
+  async #recall(): Promise<void> {
+    if (this.#isRecalling) return
+    this.#isRecalling = true
+    const recent = this.#recent
+    const paths = await this.#parts.recall(recent).catch(() => [])
+    this.#isRecalling = false
+    if (paths.length === 0) {
+      this.#missesToPass = this.#backoff
+      this.#backoff = Math.min(RAREST_RECALL, 2 * this.#backoff + 1)
+      return
+    }
+    const plan = { paths, places: new Map(paths.map((path, place) => [path, place])) }
+    const plans = [plan, ...this.#plans.slice(0, MOST_PLANS - 1)]
+    this.#plans = plans
+    this.#hits = [...this.#asked.keys()].filter((path) => plans.some(({ places }) => places.has(path))).length
+    this.#missesToPass = this.#backoff
+    this.#follow(plan, plan.places.get(recent.at(-1) ?? '') ?? 0)
+  }
+
+  #follow(plan: BuildPlan, place: number): void {
+    if (plan !== this.#plans[0]) this.#plans = [plan, ...this.#plans.filter((other) => other !== plan)]
+    this.#place = place
+    this.#advance()
+  }
+
+  #advance(): void {
+    if (this.#isOver) return
+    const { paths = [] } = this.#plans[0] ?? {}
+    const isClose = this.#hits >= CLOSE_HITS * (this.#asked.size - this.#hits)
+    const window = FIRST_WINDOW + this.#hits * (isClose ? CLOSE_GAIN : LOOSE_GAIN)
+    const dueMs = this.#parts.nowMs() - RENEW_MS
+    let ahead = 0
+    // Clients that ask in parallel do not keep their order exactly, so the window begins a little before the latest hit.
+    for (let place = Math.max(0, this.#place - MOST_RECENT); place < paths.length; place++) {
+      const path = paths[place] ?? ''
+      if (this.#running >= AT_ONCE || ahead >= window) return
+      if (this.#asked.has(path)) continue
+      ahead++
+      const open = this.#open.get(path)
+      if (open?.lacked) this.#fetchIfRoom(open, open.lacked)
+      else if (open ? ahead <= FIRST_WINDOW && open.bytes === 0 && open.atMs <= dueMs : this.#open.size < window)
+        this.#guess(path, open ?? { atMs: 0, bytes: 0 })
+    }
+  }
+
+  #guess(path: string, open: OpenGuess): void {
+    open.atMs = this.#parts.nowMs()
+    this.#open.set(path, open)
+    this.#run(async () => {
+      const lacked = await this.#parts.guess(path)
+      if (lacked && lacked.size <= LARGEST_GUESS) open.lacked = lacked
+    })
+  }
+
+  #fetchIfRoom(open: OpenGuess, lacked: LackedBytes): void {
+    const window = Math.min(WINDOW_BYTES, this.#hits * BYTES_PER_HIT) + this.#claimedBytes * CLAIMED_SHARE
+    // A client that has filled the window with its hits may exceed it by one file.
+    if (this.#unclaimedBytes + (window < WINDOW_BYTES ? lacked.size : 0) > window) return
+    open.lacked = undefined
+    open.bytes = lacked.size
+    this.#unclaimedBytes += lacked.size
+    this.#run(() => lacked.fetch())
+  }
+
+  /** A guess that fails has no consequences: the client's own request meets the same problem, and reports it. */
+  #run(work: () => Promise<void>): void {
+    this.#running++
+    const next = () => {
+      this.#running--
+      this.#advance()
+    }
+    work().then(next, next)
+  }
+}
