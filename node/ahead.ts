@@ -58,10 +58,9 @@ class PrimaryBuilds implements BuildMemory {
     return performance.now() >= this.#askAgainMs
   }
 
-  async recall(scope: string, recent: readonly string[]): Promise<readonly string[]> {
-    const paths = await this.#send('POST', scope, recent)
-    if (paths.length > 0) this.#link.warmUp()
-    return paths
+  recall(scope: string, recent: readonly string[]): Promise<readonly string[]> {
+    this.#link.warmUp()
+    return this.#send('POST', scope, recent)
   }
 
   async learn(scope: string, paths: readonly string[]): Promise<void> {

@@ -39,12 +39,16 @@ interface WatchedBuild {
   /** The client has demanded revalidation, so guesses do too. */
   cacheControl: string | undefined
   unanswered: number
-  isActive: boolean
+  /** The looks since it last asked for something new, or waited for a reply. */
+  quietLooks: number
   cancel: () => void
 }
 
-/** A build has ended when it has asked for nothing new between two looks. Guessing across a longer pause would save nothing noticeable. */
-const LOOK_MS = 1_500
+/**
+ * A build is learned as soon as it pauses between two looks, since another office may be about to repeat it. It has ended only after a longer
+ * pause, because clients pause to read a large list or to download a large file.
+ */
+const [LOOK_MS, PAUSED_LOOKS, ENDED_LOOKS] = [1_500, 2, 8]
 const MOST_BUILDS = 256
 const NOTHING: AsyncIterable<Uint8Array> = { async *[Symbol.asyncIterator]() {} }
 
@@ -68,7 +72,7 @@ export class LookAhead {
   /** Notes a request that is being answered. */
   watch(asked: BuildRequest, reply: Promise<Reply>): void {
     const path = pathOf(asked)
-    const watched = path === undefined ? undefined : (this.#builds.get(keyOf(asked)) ?? this.#begin(asked))
+    const watched = path === undefined ? undefined : (this.#buildOf(asked, path) ?? this.#begin(asked))
     if (path === undefined || !watched) return
     this.#note(watched, asked, path)
     watched.unanswered++
@@ -104,10 +108,18 @@ export class LookAhead {
     for (const key of this.#builds.keys()) this.#end(key)
   }
 
+  /** A client that asks for the same path again after a pause has begun anew. */
+  #buildOf(asked: BuildRequest, path: string): WatchedBuild | undefined {
+    const key = keyOf(asked)
+    const watched = this.#builds.get(key)
+    if (watched && watched.quietLooks >= PAUSED_LOOKS && watched.build.has(path)) this.#end(key)
+    return this.#builds.get(key)
+  }
+
   #note(watched: WatchedBuild, asked: BuildRequest, path: string): void {
     watched.latest = asked
     watched.cacheControl ??= asked.request.headers.get('cache-control')
-    if (watched.build.begin(path)) watched.isActive = true
+    if (watched.build.begin(path)) watched.quietLooks = 0
     if (watched.build.isFull) this.#end(keyOf(asked))
   }
 
@@ -121,8 +133,9 @@ export class LookAhead {
       nowMs: () => this.#clock.now(),
     })
     const look = () => {
-      if (!watched.isActive && watched.unanswered === 0) return this.#end(key)
-      watched.isActive = false
+      watched.quietLooks = watched.unanswered > 0 ? 0 : watched.quietLooks + 1
+      if (watched.quietLooks === ENDED_LOOKS) return this.#end(key)
+      if (watched.quietLooks === PAUSED_LOOKS) this.#learn(watched)
       watched.cancel = this.#clock.after(LOOK_MS, look)
     }
     const cancel = this.#clock.after(LOOK_MS, look)
@@ -131,7 +144,7 @@ export class LookAhead {
       latest: asked,
       cacheControl: undefined,
       unanswered: 0,
-      isActive: true,
+      quietLooks: 0,
       cancel,
     }
     this.#builds.set(key, watched)
@@ -143,9 +156,14 @@ export class LookAhead {
     if (!watched) return
     this.#builds.delete(key)
     watched.cancel()
-    const paths = watched.build.end()
+    watched.build.end()
+    this.#learn(watched)
+  }
+
+  #learn({ build, latest }: WatchedBuild): void {
+    const paths = build.takeNews()
     // A build that is not learned only leaves the next one without guesses.
-    if (paths) this.#tracked(this.#parts.memory.learn(watched.latest.record.scope, paths)).catch(() => undefined)
+    if (paths) this.#tracked(this.#parts.memory.learn(latest.record.scope, paths)).catch(() => undefined)
   }
 
   async #guess(

@@ -67,6 +67,8 @@ export class RunningBuild {
   /** Misses that must pass before the next question to the memory, and after a further one in vain. */
   #missesToPass = 0
   #backoff = 0
+  /** The number of successful requests when news were last taken. */
+  #told = 0
   #isOver = false
 
   constructor(parts: RunningBuildParts) {
@@ -98,12 +100,21 @@ export class RunningBuild {
     this.#asked.set(path, true)
   }
 
-  /** Stops guessing. Returns the successful requests, unless the memory knows them already. */
-  end(): readonly string[] | undefined {
-    this.#isOver = true
+  has(path: string): boolean {
+    return this.#asked.has(path)
+  }
+
+  /** The successful requests so far, unless the memory knows them already or was told of them. */
+  takeNews(): readonly string[] | undefined {
     const paths = [...this.#asked].flatMap(([path, hasSucceeded]) => (hasSucceeded ? [path] : []))
-    const isKnown = this.#plans.some(({ places }) => paths.every((path) => places.has(path)))
-    return isKnown || paths.length < FEWEST_PATHS ? undefined : paths
+    if (paths.length < FEWEST_PATHS || paths.length === this.#told) return undefined
+    this.#told = paths.length
+    return this.#plans.some(({ places }) => paths.every((path) => places.has(path))) ? undefined : paths
+  }
+
+  /** Stops guessing. */
+  end(): void {
+    this.#isOver = true
   }
 
   async #recall(): Promise<void> {

@@ -41,7 +41,7 @@ describe('a running build', () => {
     const { seen, build, ask } = await client([past])
     await ask(past)
     assert.deepEqual([seen.unguessed, seen.recalls, seen.guessed.length], [['/a-0'], 1, 499])
-    assert.equal(build.end(), undefined)
+    assert.equal(build.takeNews(), undefined)
   })
 
   it('with an added dependency goes on following the past one, and is learned', async () => {
@@ -50,7 +50,7 @@ describe('a running build', () => {
     const { seen, build, ask } = await client([past, [...paths('new', 10), ...paths('other', 300)]])
     await ask(changed)
     assert.deepEqual(seen.unguessed, ['/a-0', '/new-0'])
-    assert.deepEqual(build.end(), changed)
+    assert.deepEqual(build.takeNews(), changed)
   })
 
   it('that shares little with a past one wastes few guesses, and asks the memory ever less', async () => {
@@ -85,7 +85,7 @@ describe('a running build', () => {
     const { build, ask } = await client([])
     build.begin('/refused')
     await ask(paths('a', 4))
-    assert.deepEqual(build.end(), paths('a', 4))
+    assert.deepEqual(build.takeNews(), paths('a', 4))
   })
 })
 

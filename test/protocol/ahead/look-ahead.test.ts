@@ -1,0 +1,62 @@
+/** Which requests belong to one build. */
+import assert from 'node:assert/strict'
+import { describe, it } from 'node:test'
+import { LookAhead } from '../../../protocol/ahead/look-ahead.js'
+import { empty } from '../../../protocol/http/reply.js'
+import type { HttpRequest } from '../../../protocol/http/request.js'
+import type { Principal } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { ManualClock } from '../../support/manual-clock.js'
+
+function watcher() {
+  const clock = new ManualClock()
+  const [learned, recalled]: [string[], string[]] = [[], []]
+  const ahead = new LookAhead({
+    clock,
+    answer: async () => empty(),
+    memory: {
+      recall: async (_, recent) => {
+        recalled.push(recent.join(''))
+        return []
+      },
+      learn: async (_, paths) => void learned.push(paths.join('')),
+    },
+  })
+  const record = { scope: 'scope', key: 'key' } as RepositoryRecord
+  const ask = (names: string, remote = '10.0.0.1') => {
+    const request = { method: 'GET', headers: new Map(), remote } as unknown as HttpRequest
+    for (const name of names)
+      ahead.watch({ request, principal: {} as Principal, record, path: `/${name}` }, Promise.resolve(empty()))
+  }
+  return { clock, learned, recalled, ahead, ask }
+}
+
+describe('the builds that a registry watches', () => {
+  it('are learned at their first pause, go on after it, and end after a long one', async () => {
+    const { clock, learned, ahead, ask } = watcher()
+    ask('abcd')
+    await clock.advance(5_000)
+    assert.deepEqual(learned, ['/a/b/c/d'])
+    ask('ef')
+    await clock.advance(15_000)
+    assert.deepEqual([learned, ahead.isWatching], [['/a/b/c/d', '/a/b/c/d/e/f'], false])
+  })
+
+  it('are told apart by their machines', async () => {
+    const { clock, learned, ask } = watcher()
+    for (const [one, other] of ['aw', 'bx', 'cy', 'dz']) {
+      ask(one ?? '')
+      ask(other ?? '', '10.0.0.2')
+    }
+    await clock.advance(5_000)
+    assert.deepEqual(learned, ['/a/b/c/d', '/w/x/y/z'])
+  })
+
+  it('begin anew when the client repeats a request after a pause', async () => {
+    const { clock, recalled, ask } = watcher()
+    ask('abcda')
+    await clock.advance(5_000)
+    ask('a')
+    assert.deepEqual(recalled, ['/a', '/a'])
+  })
+})
