@@ -1,7 +1,7 @@
 /** What Cairn promises, whatever fails. A simulated history that breaks a promise names it, and each is the title of a test. */
 export const PROMISES = {
   1: 'every acknowledged publish is readable, byte for byte, after any single crash',
-  2: 'no response body is completed whose digest was not verified against a committed record',
+  2: 'no download of a whole file is completed whose digest was not verified against a committed record',
   3: 'a current record refers only to blobs that exist with the recorded size and digest',
   4: 'at most one digest is ever seen for a path, even after a removal, unless redeploy is allowed there',
   5: 'a version is visible in all its views or in none',
