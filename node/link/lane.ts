@@ -6,6 +6,7 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
 import type { Socket } from 'node:net'
 import { type buildConnector, errors } from 'undici'
+import { requestEvents } from '../../protocol/observe/request-events.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 
@@ -87,12 +88,9 @@ export class Lane {
   async request(request: LaneRequest): Promise<LaneReply | undefined> {
     const connection = this.#current
     if (!connection || !this.isOpen || connection.streams >= MOST_STREAMS) return undefined
-    const { method, path, headers, body, signal } = request
+    const { body, signal } = request
     signal?.throwIfAborted()
-    const stream = connection.session.request(
-      { ...headers, ':method': method, ':path': path },
-      { endStream: body === undefined },
-    )
+    const stream = this.#send(connection.session, request)
     const abort = () => stream.destroy(signal?.reason)
     signal?.addEventListener('abort', abort, { once: true })
     connection.streams++
@@ -117,6 +115,23 @@ export class Lane {
     this.renew()
     this.#nextAttemptMs = Number.POSITIVE_INFINITY
     for (const session of this.#sessions) session.destroy()
+  }
+
+  #send(session: ClientHttp2Session, { method, path, headers, body }: LaneRequest): ClientHttp2Stream {
+    const request = { origin: this.#url, method, path, headers: Object.entries(headers).flat() }
+    requestEvents.create.publish({ request })
+    const fields: Record<string, string> = { ':method': method, ':path': path }
+    for (let at = 0; at < request.headers.length; at += 2)
+      fields[request.headers[at] ?? ''] = request.headers[at + 1] ?? ''
+    const stream = session.request(fields, { endStream: body === undefined })
+    if (!requestEvents.create.hasSubscribers) return stream
+    let error: unknown
+    return stream
+      .once('response', (head) => requestEvents.headers.publish({ request, response: { statusCode: head[':status'] } }))
+      .once('error', (cause) => {
+        error = cause
+      })
+      .once('close', () => (error ? requestEvents.error : requestEvents.trailers).publish({ request, error }))
   }
 
   #begin(socket: Socket): void {

@@ -14,7 +14,7 @@ const PLACES = ['first', 'middle', 'last'] as const
 /** Paths that were served with wrong bytes. They are collected because `until` would swallow a failed assertion. */
 const wronglyServed: string[] = []
 
-describe('no response body is completed whose digest was not verified against a committed record', () => {
+describe('no download of a whole file is completed whose digest was not verified against a committed record', () => {
   let fleet: TestFleet
   let book: Book
   const files = new Map<string, Buffer>()

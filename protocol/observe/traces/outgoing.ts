@@ -1,5 +1,5 @@
 /**
- * Spans for the requests that this process sends with undici: to the primary, upstreams, identity providers and validators. A span names
+ * Spans for the requests that this process sends: to the primary, upstreams, identity providers and validators. A span names
  * only the host, since paths elsewhere may hold secrets. `traceparent` goes to the primary and to hosts in the house. Registries outside
  * could only use it to link the requests of one build, so they get none.
  */
@@ -7,29 +7,17 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Span } from '@opentelemetry/api'
 import type { Lifetime } from '../../runtime/lifetime.js'
 import { NODE_HEADER } from '../../wire/identity.js'
+import { OWN_REQUESTS, type RequestEvent, type SentRequest } from '../request-events.js'
 import { errorType, fail, type Spans, traceparentOf } from './spans.js'
 
-interface UndiciRequest {
-  origin: string | URL
-  /** A whole URL if the request goes to a proxy. */
-  path: string
-  method: string
-  /** Names and values in turn. */
-  headers: string[] | string
-}
-
-interface UndiciEvent {
-  request: UndiciRequest
-  response?: { statusCode: number }
-  error?: unknown
-}
-
 export function traceOutgoing(spans: Spans, isInHouse: (host: string) => boolean, life: Lifetime): void {
-  const running = new WeakMap<UndiciRequest, { span: Span; isAnswered: boolean }>()
-  const listen = (event: string, listener: (event: UndiciEvent) => void) => {
-    const [channel, heard] = [`undici:request:${event}`, (message: unknown) => listener(message as UndiciEvent)]
-    subscribe(channel, heard)
-    life.onClose(async () => unsubscribe(channel, heard))
+  const running = new WeakMap<SentRequest, { span: Span; isAnswered: boolean }>()
+  const listen = (event: string, listener: (event: RequestEvent) => void) => {
+    const heard = (message: unknown) => listener(message as RequestEvent)
+    for (const channel of [`undici:request:${event}`, `${OWN_REQUESTS}:${event}`]) {
+      subscribe(channel, heard)
+      life.onClose(async () => unsubscribe(channel, heard))
+    }
   }
 
   listen('create', ({ request }) => {
@@ -53,7 +41,7 @@ export function traceOutgoing(spans: Spans, isInHouse: (host: string) => boolean
   })
 }
 
-function begin(request: UndiciRequest, spans: Spans, isInHouse: (host: string) => boolean): Span | undefined {
+function begin(request: SentRequest, spans: Spans, isInHouse: (host: string) => boolean): Span | undefined {
   const { method, path, headers } = request
   const address = path.startsWith('/') ? String(request.origin) : path
   if (method === 'CONNECT' || !URL.canParse(address) || !Array.isArray(headers)) return undefined

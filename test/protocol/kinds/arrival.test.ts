@@ -70,7 +70,7 @@ async function all(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(found)
 }
 
-describe('no response body is completed whose digest was not verified against a committed record', () => {
+describe('no download of a whole file is completed whose digest was not verified against a committed record', () => {
   it('an arriving file is complete for readers that start at any time, and for those that read a part', async () => {
     const body = randomBytes(1000 * KIB)
     const { arrival, open, commit } = world(body)
