@@ -38,6 +38,8 @@ const [FIRST_WINDOW, CLOSE_GAIN, LOOSE_GAIN] = [32, 4, 0.5]
 const CLOSE_HITS = 10
 /** Unclaimed bytes for each hit, their ceiling, and the share of the claimed bytes that is allowed on top of that. */
 const [BYTES_PER_HIT, WINDOW_BYTES, CLAIMED_SHARE] = [256 * 1024, 4 * 1024 * 1024, 0.25]
+/** A build that begins with so many hits and no miss gets that ceiling at once, since its first files may be its largest. */
+const EXACT_HITS = 3
 /** A larger file takes so long to cross that its round trip does not count. */
 export const LARGEST_GUESS = 8 * 1024 * 1024
 /** Guesses that are under way. They leave half of a lane to real requests. */
@@ -172,7 +174,9 @@ export class RunningBuild {
   }
 
   #fetchIfRoom(open: OpenGuess, lacked: LackedBytes): void {
-    const window = Math.min(WINDOW_BYTES, this.#hits * BYTES_PER_HIT) + this.#claimedBytes * CLAIMED_SHARE
+    const isExact = this.#hits >= EXACT_HITS && this.#hits === this.#asked.size
+    const earned = isExact ? WINDOW_BYTES : Math.min(WINDOW_BYTES, this.#hits * BYTES_PER_HIT)
+    const window = earned + this.#claimedBytes * CLAIMED_SHARE
     // A client that has filled the window with its hits may exceed it by one file.
     if (this.#unclaimedBytes + (window < WINDOW_BYTES ? lacked.size : 0) > window) return
     open.lacked = undefined

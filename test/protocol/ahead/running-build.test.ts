@@ -67,9 +67,11 @@ describe('a running build', () => {
     const { seen, ask } = await client([past], MIB)
     await ask(past.slice(0, 1))
     assert.deepEqual(seen.fetched, [])
-    await ask(past.slice(1, 20))
+    await ask(past.slice(1, 3))
+    assert.ok(seen.fetched.length >= 4, `${seen.fetched.length} files`)
+    await ask(past.slice(3, 20))
     const unclaimed = seen.fetched.filter((path) => past.indexOf(path) >= 20).length
-    assert.ok(unclaimed >= 4 && unclaimed <= 9, `${unclaimed} MiB`)
+    assert.ok(unclaimed >= 4 && unclaimed <= 10, `${unclaimed} MiB`)
   })
 
   it('keeps its nearest guesses confirmed', async () => {
