@@ -87,6 +87,7 @@ export const cargo: Format = {
   },
   promotion,
   facts,
+  nextRequests: async () => (await import('./cargo/next.js')).readNextRequests,
   installed,
   advisories: { ecosystems: ['crates'] },
   lock,

@@ -69,6 +69,7 @@ export const maven: Format = {
   },
   facts,
   dependencies: async () => (await import('./maven/needs.js')).readDependencies,
+  nextRequests: async () => (await import('./maven/next.js')).readNextRequests,
   installed,
   advisories: { ecosystems: ['Maven'] },
   purl: { name: (coordinates) => coordinates.replace(':', '/') },

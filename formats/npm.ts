@@ -115,6 +115,7 @@ export const npm: Format = {
   grammar,
   facts,
   dependencies: async () => (await import('./npm/needs.js')).readDependencies,
+  nextRequests: async () => (await import('./npm/next.js')).readNextRequests,
   installed,
   advisories: { ecosystems: ['npm'] },
   provenance,

@@ -87,6 +87,7 @@ export const pypi: Format = {
   facts,
   suits: suitsByPath(/-([\w.]{1,200})\.whl(?:\.metadata)?$/),
   dependencies: async () => (await import('./pypi/needs.js')).readDependencies,
+  nextRequests: async () => (await import('./pypi/next.js')).readNextRequests,
   places,
   merging: mergedByFile('files'),
   purl: { name: normalName },

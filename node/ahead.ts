@@ -10,12 +10,14 @@ import { deadline } from '../protocol/runtime/deadline.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import { decodePaths, encodePaths } from '../protocol/wire/builds.js'
 import type { NodeBlobs } from './cache/blobs.js'
+import type { LinkDrafts } from './link/drafts.js'
 import type { PrimaryLink } from './link/link.js'
 import type { LinkListings } from './link/listings.js'
 
 export interface NodeAheadParts {
   link: PrimaryLink
   listings: LinkListings
+  drafts: LinkDrafts
   blobs: NodeBlobs
   /** False while the node's records may be outdated or incomplete. */
   isCurrent: () => boolean
@@ -26,20 +28,24 @@ const DEADLINE_MS = 10_000
 /** A primary that does not look ahead is asked again after this time, since it may have been upgraded or configured. */
 const UNSUPPORTED_MS = 600_000
 
-export function nodeAhead({ link, listings, blobs, isCurrent, life }: NodeAheadParts): AheadOptions {
+export function nodeAhead({ link, listings, drafts, blobs, isCurrent, life }: NodeAheadParts): AheadOptions {
   const memory = new PrimaryBuilds(link)
   const fail = (error: unknown) => Promise.reject(notGuessed(error))
   const open: ReadableBlobs['open'] = async (file, scope) => {
     if (file.size === 0 || (await blobs.has(file.digest)))
       return unopened(file, 'cache', () => blobs.open(file, scope).catch(fail))
-    return unopened(file, 'primary', () =>
-      file.size > LARGEST_GUESS ? fail(undefined) : blobs.guess(file, scope).catch(fail),
-    )
+    return unopened(file, 'primary', async () => {
+      // A client may be fetching the file.
+      await blobs.settled(file.digest)
+      if (await blobs.has(file.digest)) return blobs.open(file, scope).catch(fail)
+      return file.size > LARGEST_GUESS ? fail(undefined) : blobs.guess(file, scope).catch(fail)
+    })
   }
   return {
     memory,
     isPossible: () => link.reachable && memory.isOffered && isCurrent(),
     check: ({ scope }, name, mustRevalidate) => listings.check({ scope, name, mustRevalidate, isGuess: true }),
+    drafts,
     openListing: (scope, _, blob) => listings.peek(scope, blob),
     blobs: { has: (digest) => blobs.has(digest), open },
     life,

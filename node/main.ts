@@ -51,6 +51,7 @@ import { machineDisk } from './disk/machine-disk.js'
 import { Pending } from './lease/pending.js'
 import { publishing } from './lease/publishing.js'
 import { LinkBytes } from './link/bytes.js'
+import { LinkDrafts } from './link/drafts.js'
 import { forward } from './link/forward.js'
 import { LinkIndexProgress } from './link/index-progress.js'
 import { LinkListings } from './link/listings.js'
@@ -365,8 +366,19 @@ async function compose(
       relayed.fromPrimary += bytes
     },
   })
+  const drafts = new LinkDrafts({
+    link,
+    blobs,
+    isShared: async (scope, path) =>
+      (siteArrivals.homeOf(scope, path) ?? (await patches.thinLine(scope, path))) !== undefined,
+    onArrived: (bytes) => {
+      relayed.fromUpstreams += bytes
+    },
+  })
   const isCurrent = () => !guard.hasGaps && !replica.isBorrowing
-  const ahead = settings.lookAhead ? nodeAhead({ link, listings: linkListings, blobs, isCurrent, life }) : undefined
+  const ahead = settings.lookAhead
+    ? nodeAhead({ link, listings: linkListings, drafts, blobs, isCurrent, life })
+    : undefined
   const serving: RegistryOptions = {
     advisories,
     publicUrls: settings.publicUrls,
@@ -399,6 +411,7 @@ async function compose(
       absences,
       listings,
       linkListings,
+      drafts,
       onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
     }),
     indexProgress: new LinkIndexProgress({

@@ -21,6 +21,7 @@ import type { IndexSetSupport, SigningKeyType } from './format/index-set.js'
 import type { InstalledArchive, InstalledFile, InstalledProgram } from './format/installed.js'
 import type { Inventory } from './format/inventory.js'
 import type { ExportLayout } from './format/layout.js'
+import type { NextRequestReader } from './format/next-requests.js'
 import type { WantedPlatform } from './format/platform.js'
 import type { PromotionSupport } from './format/promotion.js'
 import type { ProvenanceSupport } from './format/provenance.js'
@@ -119,6 +120,8 @@ export interface Format {
   facts?(version: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts
   /** Loads the code that reads the dependencies of a version from its stored files. Default: its facts tell them. */
   dependencies?(): Promise<DependencyReader>
+  /** Loads the code that tells what a client asks for after a path. Default: only past builds tell. */
+  nextRequests?(): Promise<NextRequestReader>
   /** The files by which installed packages are found in images and packages. Default: they are not found. */
   readonly installed?: readonly (InstalledFile | InstalledArchive | InstalledProgram)[]
   /** Loads what SBOMs need to know about images. Default: its versions are no images. */

@@ -80,6 +80,7 @@ const FIELDS = {
   places: callable.optional(),
   suits: callable.optional(),
   dependencies: callable.optional(),
+  nextRequests: callable.optional(),
   retractions: callable.optional(),
   promotion: having({ relations: callable, notes: callable, check: callable }).partial().optional(),
   upstream: having({ listing: having({ ask: callable, parse: callable, packageOf: callable }).optional() }).optional(),

@@ -39,10 +39,12 @@ export const readDependencies: DependencyReader = async (source) => {
   // A snapshot has a POM for each build, and clients get the newest.
   const file = stored.findLast(({ path }) => path.endsWith('.pom'))
   if (file) {
-    const { dependencies, gaps } = await new PomResolver(source).dependenciesOf({
-      file,
-      open: () => repository.open(file),
-    })
+    const find = async (wanted: PomDependency) => {
+      const found = await source.lookUp((other) => pomIn(other, wanted).catch(ignoreRefusal))
+      return found && modelOf(found, source)
+    }
+    const model = await modelOf({ file, open: () => repository.open(file) }, source)
+    const { dependencies, gaps } = await new PomResolver(find).dependenciesOf(model)
     const module = stored.findLast(({ path }) => path.endsWith('.module'))
     const ofGradle = module
       ? dependenciesOfModule(await collect((await repository.open(module)).read(), MODULE_LIMIT))
@@ -57,18 +59,28 @@ export const readDependencies: DependencyReader = async (source) => {
   return { dependencies: [], gaps: lacksPom ? [{ reason: 'its POM is not stored here' }] : [] }
 }
 
-class PomResolver {
-  readonly #source: DependencySource
+interface ResolvedPom {
+  dependencies: VersionDependency[]
+  gaps: DependencyGap[]
+  /** The BOMs that the POM and its parents import. */
+  imports: PomDependency[]
+}
+
+/** Reads a parent or a BOM. undefined: it is not stored here. */
+type FindPom = (wanted: PomDependency) => Promise<PomModel | undefined>
+
+export class PomResolver {
+  readonly #find: FindPom
   readonly #gaps: DependencyGap[] = []
   readonly #imported = new Set<string>()
   #read = 0
 
-  constructor(source: DependencySource) {
-    this.#source = source
+  constructor(find: FindPom) {
+    this.#find = find
   }
 
-  async dependenciesOf(found: FoundFile): Promise<{ dependencies: VersionDependency[]; gaps: DependencyGap[] }> {
-    const pom = await this.#effective(await this.#model(found))
+  async dependenciesOf(model: PomModel): Promise<ResolvedPom> {
+    const pom = await this.#effective(model)
     const declared = firstOfEach(pom.dependencies)
     const unversioned = new Set([...declared].flatMap(([key, { version }]) => (version === '' ? key : [])))
     const managed = await this.#managed(pom, unversioned)
@@ -81,14 +93,14 @@ class PomResolver {
       const kind = kindOf(one.scope || managed.get(key)?.scope, one.optional)
       return name.includes('${') ? [] : [{ name, range: isKnown ? version : UNKNOWN_VERSION, kind }]
     })
-    return { dependencies, gaps: this.#gaps }
+    return { dependencies, gaps: this.#gaps, imports: importsOf(pom) }
   }
 
   /** BOMs are read only until the versions in `wanted` are known. It removes those that it finds. */
-  async #managed({ managed }: EffectivePom, wanted: Set<string>): Promise<Map<string, PomDependency>> {
-    const found = firstOfEach(managed.filter(({ scope }) => scope !== 'import'))
+  async #managed(pom: EffectivePom, wanted: Set<string>): Promise<Map<string, PomDependency>> {
+    const found = firstOfEach(pom.managed.filter(({ scope }) => scope !== 'import'))
     for (const key of found.keys()) wanted.delete(key)
-    for (const bom of firstOfEach(managed.filter(({ scope }) => scope === 'import')).values()) {
+    for (const bom of importsOf(pom)) {
       if (wanted.size === 0) break
       if (this.#imported.has(coordinatesOf(bom))) continue
       this.#imported.add(coordinatesOf(bom))
@@ -114,19 +126,22 @@ class PomResolver {
       if (this.#read === MOST_POMS + 1) this.#gaps.push({ reason: `it has more than ${MOST_POMS} parents and BOMs` })
       return undefined
     }
-    const found = await this.#source.lookUp((repository) => pomIn(repository, wanted).catch(ignoreRefusal))
-    if (found) return this.#model(found)
+    const found = await this.#find(wanted)
+    if (found) return found
     const awaits = `${wanted.group}:${wanted.artifact}`
     this.#gaps.push({ reason: `the ${what} ${coordinatesOf(wanted)} is not stored here`, awaits })
     return undefined
   }
+}
 
-  async #model({ file, open }: FoundFile): Promise<PomModel> {
-    const model =
-      models.get(file.digest) ?? (await readPomModel((await open()).read(), undefined, this.#source.reading))
-    models.set(file.digest, model)
-    return model
-  }
+async function modelOf({ file, open }: FoundFile, { reading }: DependencySource): Promise<PomModel> {
+  const model = models.get(file.digest) ?? (await readPomModel((await open()).read(), undefined, reading))
+  models.set(file.digest, model)
+  return model
+}
+
+function importsOf({ managed }: EffectivePom): PomDependency[] {
+  return [...firstOfEach(managed.filter(({ scope }) => scope === 'import')).values()]
 }
 
 /** For a snapshot, this is the POM of its newest build. */

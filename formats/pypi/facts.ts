@@ -38,11 +38,16 @@ export function factsOfMetadata({ fields, description }: CoreMetadata): VersionF
   })
 }
 
-/** `requests[socks] (>=2.0,<3) ; extra == "net"`. What only an extra needs is optional. */
+/** What only an extra needs is optional. */
 function dependencyOf(requirement: string): VersionDependency[] {
+  const { name, range = '', marker = '' } = parseRequirement(requirement) ?? {}
+  return name === undefined ? [] : [{ name, range, kind: /\bextra\b/.test(marker) ? 'optional' : 'runtime' }]
+}
+
+/** Reads a text such as `requests[socks] (>=2.0,<3) ; extra == "net"`. */
+export function parseRequirement(text: string): { name: string; range: string; marker: string } | undefined {
   const [, name, written = '', marker = ''] =
-    /^\s*([A-Za-z0-9][\w.-]*)\s*(?:\[[^\]]*\])?\s*([^;]*)(?:;(.*))?/s.exec(requirement) ?? []
-  if (name === undefined) return []
-  const range = written.trim().replace(/^\((.*)\)$/s, '$1')
-  return [{ name: normalName(name), range, kind: /\bextra\b/.test(marker) ? 'optional' : 'runtime' }]
+    /^\s*([A-Za-z0-9][\w.-]*)\s*(?:\[[^\]]*\])?\s*([^;]*)(?:;(.*))?/s.exec(text) ?? []
+  if (name === undefined) return undefined
+  return { name: normalName(name), range: written.trim().replace(/^\((.*)\)$/s, '$1'), marker }
 }

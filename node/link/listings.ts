@@ -39,6 +39,8 @@ export interface ListingQuestion {
   mustRevalidate?: boolean | undefined
   /** No client has asked yet (kinds/guessing.ts). */
   isGuess?: boolean
+  /** The digest of a draft that this node has (drafts.ts). */
+  holds?: Digest | undefined
 }
 
 interface PackedListing {
@@ -100,7 +102,7 @@ export class LinkListings {
   }
 
   /** Like `RepositoryOrigin.check`. */
-  async check({ scope, name, reference, mustRevalidate, isGuess }: ListingQuestion): Promise<OriginCheck> {
+  async check({ scope, name, reference, mustRevalidate, isGuess, holds }: ListingQuestion): Promise<OriginCheck> {
     const {
       known = false,
       stale = false,
@@ -112,6 +114,7 @@ export class LinkListings {
       ...(reference === undefined ? {} : { reference }),
       ...(mustRevalidate ? { anew: '' } : {}),
       ...(isGuess ? { guess: '' } : {}),
+      ...(holds && { holds }),
     }).answer
     const isRecorded = listing !== undefined && listing === (await this.#recorded(scope, name))?.digest
     if (!isRecorded && epoch !== undefined && number !== undefined) await this.#reached({ epoch, number })
@@ -176,7 +179,8 @@ export class LinkListings {
     const recorded = await this.#recorded(scope, name)
     // A listing that waits here need not come again, but only one in the cache can be a base.
     const waiting = recorded && this.#waiting.has(recorded.digest) ? recorded : undefined
-    const base = waiting ? undefined : await this.#firstHeld([recorded, this.#bases.get(keyOf(scope, name))])
+    const base =
+      waiting || more.holds ? undefined : await this.#firstHeld([recorded, this.#bases.get(keyOf(scope, name))])
     const query = new URLSearchParams({ scope, package: name, holds: (waiting ?? base)?.digest ?? '', ...more })
     return { reply: await this.#parts.link.request('GET', `/fleet/v1/${verb}?${query}`), base }
   }

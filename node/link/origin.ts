@@ -18,6 +18,7 @@ import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { ArrivingAsk } from '../../protocol/wire/arriving.js'
 import { ArrivingFile, type ArrivingFileParts } from './arriving-file.js'
+import type { LinkDrafts } from './drafts.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'
 import type { LinkListings } from './listings.js'
 
@@ -25,6 +26,8 @@ export interface LinkOriginParts
   extends Pick<ArrivingFileParts, 'site' | 'received' | 'crossedLine' | 'now' | 'ending'> {
   link: Pick<PrimaryLink, 'request' | 'reachable'>
   listings: Pick<LinkListings, 'check'>
+  /** Default: the node does not look ahead. */
+  drafts?: Pick<LinkDrafts, 'keepListing' | 'keepFile'> | undefined
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
   /**
    * Resolves with the record of a path once this node has it, with the given digest if any. After the timeout, resolves with whatever
@@ -70,8 +73,15 @@ export class LinkOrigin implements RepositoryOrigin {
     }
   }
 
-  check({ scope }: RepositoryRecord, name: string, reference?: string, mustRevalidate?: boolean): Promise<OriginCheck> {
-    return this.#parts.listings.check({ scope, name, reference, mustRevalidate })
+  async check(
+    repository: RepositoryRecord,
+    name: string,
+    reference?: string,
+    mustRevalidate?: boolean,
+  ): Promise<OriginCheck> {
+    const { listings, drafts } = this.#parts
+    const holds = await drafts?.keepListing(repository, name)
+    return listings.check({ scope: repository.scope, name, reference, mustRevalidate, holds })
   }
 
   /** A primary of the previous version does not know the question, and answers 404. */
@@ -83,9 +93,11 @@ export class LinkOrigin implements RepositoryOrigin {
   }
 
   async fetch(
-    { scope }: RepositoryRecord,
+    repository: RepositoryRecord,
     { path, held, mustRevalidate }: OriginFileRequest,
   ): Promise<Arrival | UpstreamFreshness | undefined> {
+    const { scope } = repository
+    const drafted = !held && (await this.#parts.drafts?.keepFile(repository, path))
     const file = new ArrivingFile({
       ...this.#parts,
       scope,
@@ -93,7 +105,12 @@ export class LinkOrigin implements RepositoryOrigin {
       isReplacement: held !== undefined,
       thinLine: await this.#parts.thinLine(scope, path),
       request: (ask, signal) => {
-        const asked = { scope, path, ...demand(mustRevalidate && ask.tag === undefined), ...textsOf(ask) }
+        const asked = {
+          scope,
+          path,
+          ...demand(mustRevalidate && ask.tag === undefined),
+          ...textsOf({ ...ask, ...(drafted && { holds: 1 }) }),
+        }
         return this.#get(`arriving?${new URLSearchParams(asked)}`, signal)
       },
       record: async (reply) => {

@@ -10,6 +10,7 @@ import { RemoteRepository } from '../../protocol/kinds/remote.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { RegistryOptions } from '../../protocol/serving/registry.js'
 import type { NodeBlobs } from '../cache/blobs.js'
+import type { LinkDrafts } from '../link/drafts.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { LinkListings } from '../link/listings.js'
 import { LinkOrigin, type LinkOriginParts } from '../link/origin.js'
@@ -29,6 +30,7 @@ export interface NodeRepositoriesParts extends Pick<LinkOriginParts, 'site' | 'e
   absences: Absences
   listings: ListingCache
   linkListings: LinkListings
+  drafts: LinkDrafts
   onListingRead: (scope: string, name: string) => void
   /** Called with the number of bytes whenever some have arrived from an upstream. */
   onArrived: (bytes: number) => void
@@ -43,6 +45,7 @@ export function openRepositories({
   absences,
   listings,
   linkListings,
+  drafts,
   onListingRead,
   onArrived,
   patches,
@@ -54,6 +57,7 @@ export function openRepositories({
   const origin = new LinkOrigin({
     link,
     listings: linkListings,
+    drafts,
     reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
     recorded: (scope, path, timeoutMs, digest) => replica.recorded(scope, path, timeoutMs, digest),
     open: (file, scope) => blobs.open(file, scope),
@@ -81,7 +85,7 @@ export function openRepositories({
       return new RemoteRepository(record, state, blobs, undefined, grammar?.name)
     const times = { nowMs: Date.now, absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }
     const parts = { origin, upstream, listings, openListing, absences, licences, onListingRead, ...times }
-    return new RemoteRepository(record, state, blobs, parts)
+    return new RemoteRepository(record, state, blobs, { ...parts, drafts: drafts.claimed })
   }
   return {
     open,

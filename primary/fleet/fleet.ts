@@ -19,6 +19,7 @@
  *     GET  listing?scope&package&reference&anew&holds      -> {known, stale, age, epoch, number}: recorded at that position of the log;
  *                                                             then the listing, unless the node holds it: listings.ts
  *     GET  packed?scope&package&holds                      -> only that listing
+ *     GET  draft?scope&guess&…                                a listing or file that is not recorded yet: wire/draft.ts
  *     POST, PUT builds?scope                                  wire/builds.ts
  *     GET  indexes?scope                                   -> {listed, epoch, number}: waits for the index sets that are due
  *     GET  arriving?scope&path&…                              bytes that are arriving from an upstream: wire/arriving.ts
@@ -228,6 +229,8 @@ export class Fleet {
         return this.#listings.enclose(await this.#upstreams.listing(query, sees), query, permitted)
       case 'GET packed':
         return this.#packed(query, sees, permitted)
+      case 'GET draft':
+        return this.#upstreams.draft(query, sees)
       case 'POST builds':
       case 'PUT builds':
         return this.#builds(query.get('scope') ?? '', request, sees)

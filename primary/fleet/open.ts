@@ -156,6 +156,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     guessing: guessing && {
       open: (record) => guessing.registry.repository(record, gate.anonymous),
       memory: guessing.memory,
+      drafts: upstreams.origin.drafts,
       membersOf: (record) => registry.members(record).map((member) => member.record),
       blobs,
     },

@@ -15,13 +15,16 @@ import { lru } from '../../protocol/runtime/lru.js'
 import { decodeArrivingAsk } from '../../protocol/wire/arriving.js'
 import { arrivingAnswer } from './arriving.js'
 import type { ScopeFilter } from './blobs.js'
+import { answerDraft, type FleetDraftsParts } from './drafts.js'
 
 export interface FleetUpstreamsParts {
   metadata: Pick<Metadata, 'scope' | 'head'>
   /** Opens a repository that is not virtual, as the primary itself serves it. */
   open: (repository: RepositoryRecord) => Repository
   /** The same for guesses. undefined: the primary does not look ahead. */
-  guessing: { open: (repository: RepositoryRecord) => Repository } | undefined
+  guessing: ({ open: (repository: RepositoryRecord) => Repository } & FleetDraftsParts) | undefined
+  /** Called with the number of bytes of each draft that is sent. */
+  onBlobBytes: (bytes: number) => void
   /** Builds an index set of a virtual repository. False: no member has it. */
   buildIndexes: (repository: RepositoryRecord, set: string) => Promise<boolean>
 }
@@ -64,6 +67,12 @@ export class FleetUpstreams {
     return json(this.#parts.metadata.head)
   }
 
+  async draft(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
+    const { guessing, onBlobBytes } = this.#parts
+    if (!guessing || !query.has('guess')) throw notGuessed()
+    return withinUpstreamTimeout(answerDraft(guessing, this.#remote(query, sees), query, onBlobBytes))
+  }
+
   /** Tells a node that waits for an upstream's first index whether that upstream is silent. */
   async silence(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
     return json({ silent: (await this.#remote(query, sees).isSilent?.(query.get('package') ?? '')) === true })
@@ -83,7 +92,7 @@ export class FleetUpstreams {
       this.#failed.delete(key)
       if ('digest' in found) return found
       found.done.catch((error: unknown) => isInterruption(error) || this.#failed.set(key, found.tag))
-      return arrivingAnswer(found, ask)
+      return ask.holds === undefined ? arrivingAnswer(found, ask) : found.whole()
     }
     const answer = await withinUpstreamTimeout(find())
     if (!('digest' in answer)) return answer

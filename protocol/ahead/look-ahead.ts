@@ -3,8 +3,11 @@
  * guess is the request that the client will probably send, answered for the same principal by a second registry that only prepares
  * (kinds/guessing.ts). It therefore passes the same gate, routing and rules as the real one, in every format.
  */
+import { once } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
 
+import type { Bytes } from '../blobs/store.js'
+import type { NextRequest, NextRequestSource } from '../format/next-requests.js'
 import { encodePath } from '../http/path.js'
 import { isStream, isWhole, type Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
@@ -12,16 +15,23 @@ import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type TimerClock, wallClock } from '../runtime/clock.js'
 import { type BuildMemory, isLearnable } from './past-builds.js'
-import { type LackedBytes, RunningBuild } from './running-build.js'
+import { RunningBuild } from './running-build.js'
 
 export interface LookAheadParts {
   memory: BuildMemory
   /** Answers a guess. Throws if it is refused or cannot be made. */
   answer: (principal: Principal, request: HttpRequest) => Promise<Reply>
+  /** Tells what a client asks for after a path of a repository. undefined: its format does not know. */
+  nextIn: (record: RepositoryRecord) => NextInRepository | undefined
   /** False while this machine cannot reach its origin, or doubts its records. Default: always true. */
   isPossible?: () => boolean
   clock?: TimerClock
 }
+
+export type NextInRepository = (
+  principal: Principal,
+  source: Omit<NextRequestSource, 'repository' | 'grammar'>,
+) => Promise<readonly NextRequest[]>
 
 /** A client's request for a path of a repository. */
 export interface BuildRequest {
@@ -127,9 +137,11 @@ export class LookAhead {
     const { memory, isPossible = () => true } = this.#parts
     if (this.#builds.size >= MOST_BUILDS || this.#stop.signal.aborted || !isPossible()) return undefined
     const key = keyOf(asked)
+    const next = this.#parts.nextIn(asked.record)
     const build = new RunningBuild({
       recall: (recent) => this.#tracked(memory.recall(asked.record.scope, recent)),
       guess: async (path) => (isPossible() ? this.#tracked(this.#guess(watched, path)) : undefined),
+      next: next && (async (...step) => (isPossible() ? this.#tracked(this.#next(watched, next, ...step)) : [])),
       nowMs: () => this.#clock.now(),
     })
     const look = () => {
@@ -169,7 +181,7 @@ export class LookAhead {
   async #guess(
     { latest: { principal, record }, cacheControl }: WatchedBuild,
     path: string,
-  ): Promise<LackedBytes | undefined> {
+  ): Promise<Bytes | undefined> {
     const { signal } = this.#stop
     const { body } = await this.#parts.answer(principal, {
       id: 'guess',
@@ -185,11 +197,35 @@ export class LookAhead {
       prefix: '',
       isUncounted: true,
     })
-    if (body === undefined || isWhole(body) || isStream(body) || body.source === 'cache') return undefined
-    const read = async () => {
-      for await (const _ of body.read(undefined, signal));
+    if (body === undefined || isWhole(body) || isStream(body)) return undefined
+    return { size: body.size, source: body.source, read: (range) => this.#trackedChunks(body.read(range, signal)) }
+  }
+
+  /** Formats have paths as routes do, and builds have them as they are sent. */
+  async #next(
+    { latest: { principal, request } }: WatchedBuild,
+    next: NextInRepository,
+    { path, requirement }: NextRequest,
+    read: NextRequestSource['read'],
+  ): Promise<NextRequest[]> {
+    const requests = await next(principal, {
+      path: decodeURIComponent(path.slice(1)),
+      requirement,
+      read: (other) => read(encodePath(`/${other}`)),
+      userAgent: request.headers.get('user-agent') ?? '',
+      reading: { client: 'guesses', signal: this.#stop.signal },
+    })
+    return requests.map((one) => ({ ...one, path: encodePath(`/${one.path}`) })).filter((one) => isLearnable(one.path))
+  }
+
+  async *#trackedChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+    const ended = new AbortController()
+    void this.#tracked(once(ended.signal, 'abort'))
+    try {
+      yield* chunks
+    } finally {
+      ended.abort()
     }
-    return { size: body.size, fetch: () => this.#tracked(read()) }
   }
 
   #tracked<T>(work: Promise<T>): Promise<T> {

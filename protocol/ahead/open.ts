@@ -8,7 +8,7 @@ import type { Lifetime } from '../runtime/lifetime.js'
 import { Registry, type RegistryOptions } from '../serving/registry.js'
 import { LookAhead, type LookAheadParts } from './look-ahead.js'
 
-export interface AheadOptions extends Omit<GuessParts, 'listings'>, Omit<LookAheadParts, 'answer'> {
+export interface AheadOptions extends Omit<GuessParts, 'listings'>, Omit<LookAheadParts, 'answer' | 'nextIn'> {
   life: Pick<Lifetime, 'onClose' | 'following'>
 }
 
@@ -24,7 +24,16 @@ const NO_MEMORY = { indexes: 1024, replies: 1024 }
 /** Without `ahead`, nothing is guessed. */
 export function openRegistry(options: RegistryOptions, ahead: AheadOptions | undefined): RegistryAhead {
   if (!ahead) return { registry: new Registry(options), guesses: undefined }
-  const lookAhead = new LookAhead({ ...ahead, answer: (principal, request) => guesses.handleFor(principal, request) })
+  const nextIn: LookAheadParts['nextIn'] = (record) => {
+    const { nextRequests, grammar = {} } = options.formats.find(({ name }) => name === record.format) ?? {}
+    if (!nextRequests) return undefined
+    return async (principal, source) => {
+      const current = options.metadata.scope(record.scope) ?? refuse()
+      return (await nextRequests())({ ...source, grammar, repository: guesses.repository(current, principal) })
+    }
+  }
+  const answer: LookAheadParts['answer'] = (principal, request) => guesses.handleFor(principal, request)
+  const lookAhead = new LookAhead({ ...ahead, nextIn, answer })
   ahead.life.onClose(async () => lookAhead.close())
   ahead.life.following(() => lookAhead.settle())
   const registry = new Registry({ ...options, ahead: lookAhead })

@@ -1,21 +1,16 @@
 /**
  * Decides what is guessed for one client while it builds. The client's requests are matched with past builds, and what came next there is
  * guessed, a window ahead of the client. Only guesses that the client goes on to ask for widen the window, so guessing that does not pay
- * stops by itself.
+ * stops by itself. Requests that no past build explains are followed by what their packages declare (declared-guesses.ts).
  */
+import type { Bytes } from '../blobs/store.js'
+import { DeclaredGuesses, type DeclaredGuessesParts } from './declared-guesses.js'
 import { FEWEST_PATHS, MOST_PATHS, MOST_RECENT } from './past-builds.js'
 
-/** A guessed file whose bytes are not on this machine. */
-export interface LackedBytes {
-  size: number
-  fetch(): Promise<void>
-}
-
-export interface RunningBuildParts {
+export interface RunningBuildParts extends Pick<DeclaredGuessesParts, 'guess' | 'nowMs'> {
   recall(recent: readonly string[]): Promise<readonly string[]>
-  /** Makes a list current. Returns the bytes of a file if they still have to come. */
-  guess(path: string): Promise<LackedBytes | undefined>
-  nowMs(): number
+  /** undefined: the format does not tell what follows a path. */
+  next: DeclaredGuessesParts['next'] | undefined
 }
 
 /** A past build that the client seems to repeat. */
@@ -27,7 +22,7 @@ interface BuildPlan {
 interface OpenGuess {
   atMs: number
   /** Set while the bytes wait for room in the window. */
-  lacked?: LackedBytes | undefined
+  lacked?: Bytes | undefined
   /** The size of the bytes once they were requested. */
   bytes: number
 }
@@ -65,7 +60,9 @@ export class RunningBuild {
   #unclaimedBytes = 0
   #claimedBytes = 0
   #recent: string[] = []
-  #isRecalling = false
+  /** The question to the memory that is under way. */
+  #recalling: Promise<void> | undefined
+  readonly #declared: DeclaredGuesses | undefined
   /** Misses that must pass before the next question to the memory, and after a further one in vain. */
   #missesToPass = 0
   #backoff = 0
@@ -74,7 +71,9 @@ export class RunningBuild {
   #isOver = false
 
   constructor(parts: RunningBuildParts) {
+    const { next } = parts
     this.#parts = parts
+    this.#declared = next && new DeclaredGuesses({ ...parts, next, isAsked: (path) => this.#asked.has(path) })
   }
 
   get isFull(): boolean {
@@ -94,12 +93,17 @@ export class RunningBuild {
     if (plan) {
       this.#hits++
       this.#follow(plan, plan.places.get(path) ?? 0)
-    } else if (this.#missesToPass-- <= 0) void this.#recall()
+    } else if (this.#missesToPass-- <= 0) this.#recalling ??= this.#recall()
+    this.#declared?.claim(path)
     return true
   }
 
   succeeded(path: string): void {
+    if (this.#asked.get(path)) return
     this.#asked.set(path, true)
+    const follow = () => this.#plans.some(({ places }) => places.has(path)) || this.#declared?.follow(path)
+    if (this.#recalling) void this.#recalling.then(follow)
+    else follow()
   }
 
   has(path: string): boolean {
@@ -117,14 +121,13 @@ export class RunningBuild {
   /** Stops guessing. */
   end(): void {
     this.#isOver = true
+    this.#declared?.end()
   }
 
   async #recall(): Promise<void> {
-    if (this.#isRecalling) return
-    this.#isRecalling = true
     const recent = this.#recent
     const paths = await this.#parts.recall(recent).catch(() => [])
-    this.#isRecalling = false
+    this.#recalling = undefined
     if (paths.length === 0) {
       this.#missesToPass = this.#backoff
       this.#backoff = Math.min(RAREST_RECALL, 2 * this.#backoff + 1)
@@ -168,12 +171,12 @@ export class RunningBuild {
     open.atMs = this.#parts.nowMs()
     this.#open.set(path, open)
     this.#run(async () => {
-      const lacked = await this.#parts.guess(path)
-      if (lacked && lacked.size <= LARGEST_GUESS) open.lacked = lacked
+      const bytes = await this.#parts.guess(path)
+      if (bytes && bytes.source !== 'cache' && bytes.size <= LARGEST_GUESS) open.lacked = bytes
     })
   }
 
-  #fetchIfRoom(open: OpenGuess, lacked: LackedBytes): void {
+  #fetchIfRoom(open: OpenGuess, lacked: Bytes): void {
     const isExact = this.#hits >= EXACT_HITS && this.#hits === this.#asked.size
     const earned = isExact ? WINDOW_BYTES : Math.min(WINDOW_BYTES, this.#hits * BYTES_PER_HIT)
     const window = earned + this.#claimedBytes * CLAIMED_SHARE
@@ -182,7 +185,9 @@ export class RunningBuild {
     open.lacked = undefined
     open.bytes = lacked.size
     this.#unclaimedBytes += lacked.size
-    this.#run(() => lacked.fetch())
+    this.#run(async () => {
+      for await (const _ of lacked.read());
+    })
   }
 
   /** A guess that fails has no consequences: the client's own request meets the same problem, and reports it. */

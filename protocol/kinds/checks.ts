@@ -24,6 +24,8 @@ export interface OriginInquiry {
   confirmedMs?: number
   /** The origin may not answer from its own cache. */
   mustRevalidate?: boolean
+  /** For guesses: fetches what no client has asked about yet, without recording it (drafts.ts). */
+  draft?: (() => Promise<void>) | undefined
 }
 
 export interface OriginChecksOptions {
@@ -62,6 +64,9 @@ interface Flight {
   isLate: boolean
 }
 
+/** A draft answers nothing, since it is not recorded. */
+type GuessOutcome = 'answered' | 'drafted'
+
 /** The result of waiting for an origin that fails or hangs. */
 export const AWAY = Symbol('away')
 
@@ -71,10 +76,10 @@ export const RETRY_MS = 10_000
 /** After the origin failed: how long clients with cached data do not wait for it. */
 const TROUBLE_MS = 30_000
 /** Minimum time between two requests about the same object, even if clients demand revalidation. */
-const AGAIN_MS = 5_000
+export const AGAIN_MS = 5_000
 
 /** A guess asks about data that is due within this time, so that it is still fresh when the client comes. */
-const GUESS_AHEAD_MS = 2_500
+export const GUESS_AHEAD_MS = 2_500
 /** A guess may wait long for its turn at the upstream, so a client that needs its answer asks by itself after this time. */
 const GUESS_PATIENCE_MS = 1_000
 
@@ -85,7 +90,7 @@ export class OriginChecks {
   readonly #options: OriginChecksOptions
   readonly #checks: LRUCache<string, Check>
   readonly #flights = new Map<string, Flight>()
-  readonly #guesses = new Map<string, { answer: Promise<void>; revalidating: boolean }>()
+  readonly #guesses = new Map<string, { answer: Promise<GuessOutcome>; revalidating: boolean }>()
   #troubleUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: OriginChecksOptions) {
@@ -189,25 +194,33 @@ export class OriginChecks {
     const check = this.#checks.peek(key)
     if (check && !this.#isDue(check, revalidating, GUESS_AHEAD_MS)) return undefined
     const running = this.#guesses.get(key) ?? this.#flights.get(key)
-    if (running) return running.answer
+    if (running) return running.answer.then(() => undefined)
     // With a shorter time to live, the answer would be too old when the client comes.
     if (this.#isInTrouble || this.#options.ttlMs < AGAIN_MS) return Promise.reject(notGuessed())
     const answer = this.#askAhead(key, inquiry()).finally(() => this.#guesses.delete(key))
     this.#guesses.set(key, { answer, revalidating })
-    return answer
+    return answer.then(() => undefined)
   }
 
-  /** Only what a client has asked about before is asked about again. */
-  async #askAhead(key: string, { kept, ask, wasAbsent, mustRevalidate }: OriginInquiry): Promise<void> {
+  async #askAhead(key: string, { kept, ask, draft, wasAbsent, mustRevalidate }: OriginInquiry): Promise<GuessOutcome> {
     const state = await kept()
-    if (state === 'final') return this.#settle(key)
-    if (state !== 'all' && !(await wasAbsent?.())) throw notGuessed()
-    const said = await ask()
-    if (said.stale || said.known !== (state === 'all')) throw notGuessed()
+    if (state === 'final') this.#settle(key)
+    else if (state === 'all' || (await wasAbsent?.())) {
+      const said = await ask()
+      if (said.stale || said.known !== (state === 'all')) throw notGuessed()
+      this.#answered(key, said, mustRevalidate)
+    } else {
+      await (draft?.() ?? Promise.reject(notGuessed()))
+      return 'drafted'
+    }
+    return 'answered'
+  }
+
+  /** An old answer from the origin's cache must not meet a later demand for revalidation. */
+  #answered(key: string, said: OriginCheck, mustRevalidate: boolean | undefined): void {
     this.heard(key, said)
-    // An old answer from the origin's cache must not meet a client's demand for revalidation.
     const check = this.#checks.peek(key)
-    if (check && !mustRevalidate) check.askedMs = check.confirmedMs ?? this.#now - AGAIN_MS
+    if (check && !mustRevalidate && !said.stale) check.askedMs -= Math.min(AGAIN_MS, (said.ageSeconds ?? 0) * 1000)
   }
 
   get #now(): number {
@@ -286,11 +299,11 @@ export class OriginChecks {
   async #ask(key: string, { kept, ask, mustRevalidate }: OriginInquiry, flight: Flight): Promise<void> {
     const guess = this.#guesses.get(key)
     const isEnough = guess && (guess.revalidating || !mustRevalidate)
-    if (isEnough && (await unlessLate(guess.answer, GUESS_PATIENCE_MS).catch(() => AWAY)) !== AWAY) return
+    if (isEnough && (await unlessLate(guess.answer, GUESS_PATIENCE_MS).catch(() => AWAY)) === 'answered') return
     try {
       const said = await ask()
       if (said.known && (await kept()) === 'final') this.#settle(key)
-      else this.heard(key, said)
+      else this.#answered(key, said, mustRevalidate)
       if (said.stale) this.#trouble()
       else if (!flight.isLate) this.#troubleUntilMs = Number.NEGATIVE_INFINITY
     } catch (error) {

@@ -63,6 +63,8 @@ export interface RepositoryOrigin {
    * the package, or the version behind the reference. `mustRevalidate`: the client demands that the upstream is asked now.
    */
   check(repository: RepositoryRecord, name: string, reference?: string, mustRevalidate?: boolean): Promise<OriginCheck>
+  /** Only for guesses: makes a draft of a listing that is not recorded (drafts.ts). */
+  draft?(repository: RepositoryRecord, name: string, mustRevalidate: boolean): Promise<void>
   /**
    * Asks the upstream for the dates that the listing of a package lacks, or for that of the recorded file at `path`. When this resolves,
    * the answer is recorded here. Absent: nothing can be recorded any more.

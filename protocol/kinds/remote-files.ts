@@ -13,6 +13,7 @@ import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
 import { AWAY, ignoreOutage, type OriginInquiry, RETRY_MS } from './checks.js'
 import { indexDateOf } from './dates.js'
+import { DRAFT_MS } from './drafts.js'
 import type { OriginFileRequest, OwningVersion, UpstreamFreshness } from './origin.js'
 import { LOOK_AGAIN_MS, type RemoteIndex } from './remote-index.js'
 import { ABSENT_MS, REMEMBERED, type RemoteParts } from './remote-parts.js'
@@ -64,11 +65,19 @@ export class RemoteFiles {
     // More is left only if the clock was set back.
     if (leftMs > 0 && leftMs <= (this.#parts.absentMs ?? ABSENT_MS)) return undefined
     const arriving = this.#begin(path, () => this.#fetch(path))
-    const arrival = await ((await this.#wasFileAbsent(path)) ? this.#index.checks.unlessAway(arriving) : arriving)
+    const coming = this.#parts.drafts?.files.unlessDrafted(this.#record, path, arriving, DRAFT_MS) ?? arriving
+    // The wait below must not leave a failure unobserved.
+    coming.catch(noMatter)
+    const arrival = await ((await this.#wasFileAbsent(path)) ? this.#index.checks.unlessAway(coming) : coming)
     if (arrival === AWAY)
       this.#absent.set(path, this.#parts.nowMs() + Math.min(RETRY_MS, this.#parts.absentMs ?? ABSENT_MS))
     // The file may have arrived completely, and its record been committed, during the wait.
-    return arrival === AWAY || !arrival ? this.#recorded(path) : arrival
+    return arrival === AWAY || !arrival ? this.#recordedOrDrafted(path) : arrival
+  }
+
+  /** Resolves when the file that is being fetched is recorded, or has turned out to be absent. undefined: it is not being fetched. */
+  fetching(path: string): Promise<unknown> | undefined {
+    return this.#arriving.get(path)?.then((arrival) => arrival?.done)
   }
 
   /** `own`: the stamp of the file's record. A file that can change at its origin has no stamp, since it is checked on every request. */
@@ -191,7 +200,7 @@ export class RemoteFiles {
     const askable = this.#askable(path)
     const found = askable && (await origin.fetch(this.#record, { path, held: undefined, ...askable }))
     if (found && this.#mutable(path) && !this.#index.looksUp) this.#confirm(path, found)
-    const isAbsent = !found && !(await this.#recorded(path))
+    const isAbsent = !found && !(await this.#recordedOrDrafted(path))
     if (isAbsent) this.#absent.set(path, this.#parts.nowMs() + (await this.#absentMs(path)))
     if (askable) void absences?.note(this.#index.question('file', path), isAbsent)
     return found && 'done' in found ? found : undefined
@@ -243,6 +252,10 @@ export class RemoteFiles {
 
   #recorded(path: string): Promise<FileRecord | undefined> {
     return this.#metadata.file(this.#record.scope, path)
+  }
+
+  async #recordedOrDrafted(path: string): Promise<FileRecord | undefined> {
+    return (await this.#recorded(path)) ?? this.#parts.drafts?.files.get(this.#record, path)?.file
   }
 }
 

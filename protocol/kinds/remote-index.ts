@@ -3,12 +3,14 @@
  * live. After that the origin is asked first, and the recorded data is served if it does not answer soon (checks.ts).
  */
 
+import { BufferedBytes } from '../blobs/disk-bytes.js'
 import { RegistryError } from '../errors.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { hasReviews, reviewRefusal, withholds } from '../rules/review.js'
 import { OriginChecks, type OriginInquiry, type StoredState, type UpstreamChecks } from './checks.js'
+import { type ListingDraft, listingDraftMs } from './drafts.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
 import { RemoteSections } from './outlines/remote.js'
@@ -97,6 +99,14 @@ export class RemoteIndex {
     const one = this.looksUp ? reference : undefined
     const asked = this.#askedFor(name)
     const known = this.checks.known(keyOf(asked, one), () => this.#inquiry(asked, one), this.mustRevalidate)
+    const { drafts } = this.#parts
+    if (known && drafts && one === undefined)
+      return drafts.listings.unlessDrafted(
+        this.#record,
+        asked,
+        known,
+        listingDraftMs(this.#record, this.mustRevalidate),
+      )
     if (one === undefined || !(known || this.#predatesReviews)) return known
     return Promise.resolve(known).then(() => this.#refuseUnscreened(name, one))
   }
@@ -130,16 +140,26 @@ export class RemoteIndex {
     return this.held(name)
   }
 
-  /** The recorded listing, without asking the origin. */
+  /** The recorded listing or its draft, without asking the origin. */
   async held(name: string): Promise<{ listing: ReadableListing; at: string } | undefined> {
     if (this.sections) return this.sections.listing(name)
     const { scope } = this.#record
-    const row = await this.#metadata.listing(scope, name)
+    const recorded = await this.#metadata.listing(scope, name)
+    const draft = recorded ? undefined : this.draft(name)
+    const row = recorded ?? draft
     if (!row) return undefined
     this.#parts?.onListingRead?.(scope, name)
-    const open = () => this.#parts?.openListing?.(scope, name, row.blob) ?? this.#blobs.open(row.blob, scope)
+    const open = async () =>
+      draft
+        ? new BufferedBytes(draft.bytes, 'upstream')
+        : (this.#parts?.openListing?.(scope, name, row.blob) ?? this.#blobs.open(row.blob, scope))
     const listing = await this.#parts?.listings.read(name, row.blob, open)
     return listing && { listing, at: row.at }
+  }
+
+  /** The draft that stands in for a listing until that is recorded. */
+  draft(name: string): ListingDraft | undefined {
+    return this.#parts?.drafts?.listings.get(this.#record, name)
   }
 
   /** A withdrawn package has a listing without versions. Such a listing is recorded for no other reason. */
@@ -183,6 +203,7 @@ export class RemoteIndex {
         return said
       },
       mustRevalidate,
+      draft: reference === undefined ? origin.draft?.bind(origin, this.#record, name, mustRevalidate) : undefined,
       wasAbsent: async () => (await absences?.has(question)) === true,
     }
   }

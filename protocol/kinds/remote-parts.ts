@@ -6,6 +6,7 @@ import type { StoredBlob } from '../records/files.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Absences } from './absences.js'
 import type { UpstreamChecks } from './checks.js'
+import type { DraftViews } from './drafts.js'
 import type { FileLicences } from './file-facts.js'
 import type { ListingCache } from './listings.js'
 import type { RepositoryOrigin } from './origin.js'
@@ -18,6 +19,8 @@ export interface RemoteParts {
   openListing?: ((scope: string, name: string, blob: StoredBlob) => Promise<Bytes>) | undefined
   /** Default: the repository has its own. */
   checks?: UpstreamChecks | undefined
+  /** Default: only recorded listings and files are read. */
+  drafts?: DraftViews | undefined
   /** Default: the origin's "absent" is forgotten after `absentMs`. */
   absences?: Pick<Absences, 'has' | 'note'> | undefined
   /** Default: no file is read for its licence. */

@@ -4,6 +4,8 @@
  * remote-files.ts fetches files.
  */
 
+import { BufferedBytes } from '../blobs/disk-bytes.js'
+import type { Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { Outline } from '../format/sections.js'
@@ -20,6 +22,7 @@ import type { Arrival } from './arrival.js'
 import { AWAY, unlessLate } from './checks.js'
 import { DateQuestions } from './date-questions.js'
 import { type DatedFile, type FileDates, fileDatesOf, type ListedDates } from './dates.js'
+import type { FileDraft } from './drafts.js'
 import { frozenOrigin } from './frozen-origin.js'
 import { type GuessParts, partsForGuesses } from './guessing.js'
 import { ALL_PACKAGES } from './listing.js'
@@ -112,7 +115,13 @@ export class RemoteRepository extends RecordedRepository {
   override stamp(name: string, reference?: string): string | Promise<string> {
     const known = this.#index.refreshIfOld(name, reference)
     if (this.#index.sections) return Promise.resolve(known).then(() => this.#stampInSections(name))
-    return known ? known.then(() => super.stamp(name)) : super.stamp(name)
+    return known ? known.then(() => this.#stampWithDraft(name)) : super.stamp(name)
+  }
+
+  async #stampWithDraft(name: string): Promise<string> {
+    const own = await super.stamp(name)
+    const draft = this.#index.draft(name)
+    return draft && !(await this.metadata.listing(this.record.scope, name)) ? `${own}+${draft.blob.digest}` : own
   }
 
   async #stampInSections(name: string): Promise<string> {
@@ -232,7 +241,12 @@ export class RemoteRepository extends RecordedRepository {
   #askDates(name: string, path: string | undefined): Promise<void> | undefined {
     const { origin } = this.#requireParts()
     if (origin.isUnreachable || (path === undefined && !this.#index.lists)) return undefined
-    const ask = async () => origin.askDates?.(this.record, name, path)
+    const ask = async () => {
+      // The origin dates only what it has recorded.
+      if (path !== undefined) await this.#files?.fetching(path)
+      else if (this.#index.draft(name)) await this.#index.renew(name)
+      await origin.askDates?.(this.record, name, path)
+    }
     if (path !== undefined) return this.#dateQuestions.ask(`file ${path}`, ask)
     const stamp = this.metadata.stamp(this.record.scope, name)
     const askAt = (last: number) => this.#dateQuestions.ask(`listing ${last} ${name}`, ask)
@@ -248,7 +262,18 @@ export class RemoteRepository extends RecordedRepository {
     return this.#files ? this.#files.fileOrArrival(path) : super.file(path)
   }
 
+  override async open(file: RecordedFile): Promise<Bytes> {
+    const draft = this.#draftOf(file)
+    return draft ? new BufferedBytes(draft.bytes, 'upstream') : super.open(file)
+  }
+
+  #draftOf(file: RecordedFile): FileDraft | undefined {
+    const draft = this.#parts?.drafts?.files.get(this.record, file.path)
+    return draft?.file === file ? draft : undefined
+  }
+
   override fileStamp(file: FileRecord): string | undefined {
+    if (this.#draftOf(file)) return undefined
     const own = super.fileStamp(file)
     return this.#files ? this.#files.stamp(file, own) : own
   }
@@ -264,7 +289,8 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   override guessing(guess: GuessParts): SingleRepository {
-    const parts = this.#parts && partsForGuesses(this.#parts, this.#index.checks, guess)
+    const work = { checks: this.#index.checks, fetching: (path: string) => this.#files?.fetching(path) }
+    const parts = this.#parts && partsForGuesses(this.#parts, work, guess)
     return new RemoteRepository(this.record, this.metadata, guess.blobs, parts, this.#nameOf)
   }
 
@@ -278,7 +304,14 @@ export class RemoteRepository extends RecordedRepository {
       return parts.listings.read(name, blob, async () => bytes)
     }
     const unused = { onFault: undefined, onListingRead: undefined, openListing: undefined, checks: undefined }
-    const cut = { ...parts, ...unused, origin: NOWHERE, listings: { read }, remembered: REMEMBERED_OFFLINE }
+    const cut = {
+      ...parts,
+      ...unused,
+      drafts: undefined,
+      origin: NOWHERE,
+      listings: { read },
+      remembered: REMEMBERED_OFFLINE,
+    }
     return new RemoteRepository(this.record, this.metadata, blobs, cut)
   }
 

@@ -33,6 +33,8 @@ const askShape = z.object({
   least: natural.optional(),
   /** 1: another node of the site fetches this path for all. */
   near: natural.optional(),
+  /** 1: the node has a draft of the file (draft.ts), so it needs only the record. */
+  holds: natural.optional(),
 })
 const peerAskShape = z.object({
   scope: z.string().max(256),

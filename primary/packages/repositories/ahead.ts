@@ -16,7 +16,7 @@ import type { UpstreamOrigin } from '../upstream/origin.js'
 export interface PrimaryAheadParts {
   /** The content store itself, which neither notes uses nor fetches evicted files again. */
   blobs: Blobs
-  origin: Pick<UpstreamOrigin, 'guess'>
+  origin: Pick<UpstreamOrigin, 'guess' | 'drafts' | 'draftListing' | 'draftFile'>
   life: Lifetime
 }
 
@@ -29,6 +29,12 @@ export async function openAhead(data: string, { blobs, origin, life }: PrimaryAh
   return {
     memory: await keptBuilds(join(data, 'builds.json'), life),
     check: (repository, name) => origin.guess(repository, name),
+    drafts: {
+      listings: origin.drafts.listings,
+      files: origin.drafts.files,
+      draftListing: (...asked) => origin.draftListing(...asked),
+      draftFile: (...asked) => origin.draftFile(...asked),
+    },
     blobs: {
       has: here.has,
       open: async (file, scope) => unopened(file, 'cache', () => here.open(file, scope).catch(fail)),

@@ -9,8 +9,9 @@ import type { FileSource, LocatedFile } from '../../../protocol/format/upstream.
 import type { Format } from '../../../protocol/format.js'
 import { Arrival } from '../../../protocol/kinds/arrival.js'
 import { earliest, latest } from '../../../protocol/kinds/dates.js'
+import type { FileDraft } from '../../../protocol/kinds/drafts.js'
 import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
-import type { Ledger } from '../../../protocol/ledger.js'
+import type { Proposal } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
@@ -37,20 +38,20 @@ import {
   requireFound,
   validators,
 } from './reply.js'
-import type { RepositoryRequest, UpstreamRequests } from './requests.js'
+import type { RepositoryRequest, UpstreamRequester } from './requests.js'
 import type { UpstreamSections } from './sections.js'
 import type { SideDocuments } from './side-documents.js'
 import { TurnClaim } from './turns.js'
 import { isLabelledAsPage, isNamedAsPage, WebPageError, watchedForPage } from './web-page.js'
 
 export interface UpstreamFilesParts {
-  requests: UpstreamRequests
+  requests: UpstreamRequester
   sideDocuments: Pick<SideDocuments, 'read' | 'sourceOf'>
   sections: Pick<UpstreamSections, 'urlOf' | 'noteUse' | 'noteChange'>
   documents: Documents
-  metadata: Metadata
-  ledger: Ledger
-  blobs: Blobs
+  metadata: Pick<Metadata, 'file' | 'versions'>
+  ledger: { commit(proposal: Proposal): Promise<unknown> }
+  blobs: Pick<Blobs, 'write' | 'open'>
   /** ISO 8601. */
   now: () => string
   maxFileBytes: number
@@ -84,14 +85,19 @@ export class UpstreamFiles {
     this.#parts = parts
   }
 
-  /** undefined: the upstream has no such file, or the one that is stored is still current. */
-  async fetch(repository: RepositoryRecord, wanted: OriginFileRequest): Promise<Arrival | undefined> {
+  /** undefined: the upstream has no such file, or the one that is stored is still current. A draft takes the place of the download. */
+  async fetch(
+    repository: RepositoryRecord,
+    wanted: OriginFileRequest,
+    draft?: FileDraft,
+  ): Promise<Arrival | undefined> {
     const isConditional = wanted.held && !wanted.isReplaced
     const isLocated = this.#parts.requests.formatOf(repository).upstream?.locateFile !== undefined
     const claim = new TurnClaim('awaited')
     const asked = [repository, wanted, claim] as const
     const request = () => (isConditional ? this.#revalidate(...asked) : this.#request(...asked))
-    const found = await (isLocated ? this.#requestLocated(...asked) : request())
+    const drafted = draft && (await this.#replay(repository, wanted, draft))
+    const found = drafted ?? (await (isLocated ? this.#requestLocated(...asked) : request()))
     if (!found) return undefined
     const { reply, again, owner, source } = found
     const isOfForge = isAtForge(this.#parts.requests, repository, wanted.path, reply.url)
@@ -145,6 +151,19 @@ export class UpstreamFiles {
       (error: unknown) => isAboutContent(error) && this.#wrong.set(key, true),
     )
     return arrival
+  }
+
+  /** The digest keeps the checksum file from being requested again, which the draft has been compared with. */
+  async #replay(
+    repository: RepositoryRecord,
+    { path, owner }: OriginFileRequest,
+    { file, bytes }: FileDraft,
+  ): Promise<FileReply | undefined> {
+    const owned = await owner()
+    if (!owned) return undefined
+    const promised = { sha256: file.digest, ...owned.promised }
+    const reply = replyWith(bytes, fileUrl(this.#parts.requests.baseOf(repository), path))
+    return { reply, owner: { ...owned, promised, publishedAt: owned.publishedAt ?? (file.upstreamAt || undefined) } }
   }
 
   #again(repository: RepositoryRecord, request: RepositoryRequest): RequestAgain {

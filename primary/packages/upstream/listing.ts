@@ -10,7 +10,7 @@ import { encodeAbout, encodeListing, encodeOffer, type OfferedVersion } from '..
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
 import type { OriginCheck } from '../../../protocol/kinds/origin.js'
-import type { Ledger } from '../../../protocol/ledger.js'
+import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { StoredBlob, UpstreamFile } from '../../../protocol/records/files.js'
@@ -24,12 +24,13 @@ import { withMovedTagsDated } from './moved-tags.js'
 import type { ReplacedFiles } from './replaced-files.js'
 import { blamingUpstream, conditionalHeaders, GONE, lastModifiedOf, requireFound, validators } from './reply.js'
 
-export interface ListingParts {
+/** The part of `ListingParts` that the listing of a single package needs. */
+export interface PackageListingParts {
   documents: Documents
-  metadata: Metadata
-  ledger: Ledger
-  blobs: Blobs
-  listings: ListingCache
+  metadata: Pick<Metadata, 'listing' | 'file' | 'files'>
+  ledger: { commit(proposal: Proposal): Promise<unknown> }
+  blobs: Pick<Blobs, 'write' | 'open'>
+  listings: Pick<ListingCache, 'know' | 'read'>
   replaced: Pick<ReplacedFiles, 'compareListing'>
   /** ISO 8601. */
   now: () => string
@@ -38,11 +39,18 @@ export interface ListingParts {
   by: string
 }
 
+export interface ListingParts extends PackageListingParts {
+  metadata: Metadata
+  ledger: Ledger
+  blobs: Blobs
+  listings: ListingCache
+}
+
 export interface ListingCheck {
   repository: RepositoryRecord
   listing: NonNullable<UpstreamProtocol['listing']>
   name: string
-  /** No client has asked yet (kinds/guessing.ts). */
+  /** No client has asked yet (kinds/guessing.ts), but the result is recorded. */
   isGuess?: boolean
   /** The upstream's address. */
   base: URL
@@ -82,7 +90,7 @@ export interface NewDocument {
 export async function requestDocument(
   check: ListingCheck,
   name: string,
-  { metadata }: Pick<ListingParts, 'metadata'>,
+  { metadata }: Pick<PackageListingParts, 'metadata'>,
 ): Promise<NewDocument | OriginCheck> {
   const { repository, listing, base, source } = check
   const question = listing.ask(name, (await blamingUpstream(base, () => listing.locate?.(source, name))) ?? base)
@@ -99,7 +107,7 @@ export async function requestDocument(
   return { reply, headers: question.headers, before }
 }
 
-export async function checkListing(check: ListingCheck, parts: ListingParts): Promise<OriginCheck> {
+export async function checkListing(check: ListingCheck, parts: PackageListingParts): Promise<OriginCheck> {
   const { repository, name } = check
   const found = await requestDocument(check, name, parts)
   if ('known' in found) return found
@@ -116,7 +124,7 @@ export async function recordListing(
   check: ListingCheck,
   parsed: ParsedListing,
   { reply, before }: Pick<NewDocument, 'reply' | 'before'>,
-  parts: ListingParts,
+  parts: PackageListingParts,
 ): Promise<void> {
   const { repository, name } = check
   const { scope } = repository
@@ -156,7 +164,7 @@ export async function storeListing(
   name: string,
   { versions, created, modified, meta, tags }: ParsedListing,
   dateOffer: DateOffer,
-  { blobs, listings }: Pick<ListingParts, 'blobs' | 'listings'>,
+  { blobs, listings }: Pick<PackageListingParts, 'blobs' | 'listings'>,
 ): Promise<StoredBlob> {
   const about = { created, modified, meta, tags }
   if (
@@ -199,7 +207,7 @@ export function firstSightings(
   { repository: { scope }, name, isGuess }: Pick<ListingCheck, 'repository' | 'name' | 'isGuess'>,
   reply: UpstreamReply,
   before: StoredBlob | undefined,
-  { blobs, listings, now }: ListingParts,
+  { blobs, listings, now }: PackageListingParts,
 ): DateOffer {
   const seen = lastModifiedOf(reply, now()) ?? now()
   const known = async () => before && listings.read(name, before, () => blobs.open(before, scope))

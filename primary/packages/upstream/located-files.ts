@@ -7,11 +7,11 @@ import { copiedChunks, singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'
-import type { UpstreamRequests } from './requests.js'
+import type { UpstreamRequester } from './requests.js'
 import type { SideDocuments } from './side-documents.js'
 
 interface LocatingParts {
-  requests: UpstreamRequests
+  requests: UpstreamRequester
   sideDocuments: Pick<SideDocuments, 'sourceOf'>
 }
 
@@ -37,7 +37,7 @@ export function locateFile(
 
 /** The bytes to record for a file that the format converts. The download is stored without a record, so garbage collection removes it. */
 export async function* convertedBody(
-  { blobs, maxFileBytes }: { blobs: Blobs; maxFileBytes: number },
+  { blobs, maxFileBytes }: { blobs: Pick<Blobs, 'write' | 'open'>; maxFileBytes: number },
   scope: string,
   { held, promised }: Pick<OriginFileRequest, 'held'> & Pick<OwningVersion, 'promised'>,
   download: AsyncIterable<Uint8Array>,
@@ -51,9 +51,9 @@ export async function* convertedBody(
   yield* copiedChunks(converted ?? bytes.read())
 }
 
-/** Presents a file that the format has made as a reply of the upstream, so that it is stored like any other. */
-export function replyWith(content: string, url: URL): UpstreamReply {
-  const bytes = Buffer.from(content)
+/** Presents a draft, or a file that the format has made, as a reply of the upstream, so that it is stored like any other. */
+export function replyWith(content: string | Uint8Array, url: URL): UpstreamReply {
+  const bytes = typeof content === 'string' ? Buffer.from(content) : content
   const headers = new Map([['content-length', String(bytes.length)]])
   return { status: 200, url, headers, body: singleChunk(bytes), cancel: () => undefined }
 }

@@ -9,6 +9,7 @@ import type { DocumentRequest } from '../../../protocol/format/upstream.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Arrival } from '../../../protocol/kinds/arrival.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
+import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
 import type { OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -17,9 +18,10 @@ import { fileUrl, urlsElsewhere } from './addresses.js'
 import { DateLookups } from './date-lookups.js'
 import { readDocument } from './document.js'
 import { documentOf } from './documents.js'
+import { UpstreamDrafts } from './drafts.js'
 import { UpstreamFiles } from './files.js'
 import { UpstreamIndexSets } from './index-sets.js'
-import { checkListing, type ListingCheck } from './listing.js'
+import { checkListing, type ListingCheck, type PackageListingParts } from './listing.js'
 import { lookUp } from './lookup.js'
 import { type ProbeResult, probeUpstream } from './probe.js'
 import { ReplacedFiles } from './replaced-files.js'
@@ -51,6 +53,7 @@ const BY = 'upstream'
 
 export class UpstreamOrigin implements RepositoryOrigin {
   readonly unusable: UnusableAnswers
+  readonly drafts: UpstreamDrafts
   readonly #parts: UpstreamOriginParts & { maxDocumentBytes: number; by: string; replaced: ReplacedFiles }
   readonly #requests: UpstreamRequests
   readonly #sideDocuments: SideDocuments
@@ -60,7 +63,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
   readonly #sections: UpstreamSections
   readonly #dates: DateLookups
   readonly #late: LateFiles
-  readonly #guesses = new Map<string, { claim: TurnClaim; answer: Promise<OriginCheck> }>()
+  readonly #guesses = new Map<string, { claim: TurnClaim; answer: Promise<unknown> }>()
 
   constructor(given: UpstreamOriginParts) {
     const parts = {
@@ -75,38 +78,65 @@ export class UpstreamOrigin implements RepositoryOrigin {
     this.#requests = requests
     this.#sideDocuments = new SideDocuments({ ...parts, requests, nowMs: () => Date.parse(parts.now()) })
     this.#sections = new UpstreamSections({ ...parts, requests })
-    this.#files = new UpstreamFiles({
-      ...parts,
-      requests,
-      sections: this.#sections,
-      sideDocuments: this.#sideDocuments,
-    })
+    const forFiles = { ...parts, requests, sections: this.#sections, sideDocuments: this.#sideDocuments }
+    this.#files = new UpstreamFiles(forFiles)
+    this.drafts = new UpstreamDrafts(forFiles)
     this.#indexSets = new UpstreamIndexSets({ ...parts, requests })
     this.#wholeDocuments = new WholeDocuments(parts)
     this.#dates = new DateLookups({ ...parts, requests, sideDocuments: this.#sideDocuments })
     this.#late = new LateFiles(parts)
   }
 
-  check(repository: RepositoryRecord, name: string, reference?: string): Promise<OriginCheck> {
-    const guess = this.#guesses.get(`${repository.scope} ${name}`)
-    if (guess) {
-      // The guess must end first, or its older answer could be recorded last.
-      guess.claim.priority = 'awaited'
-      const again = () => this.check(repository, name, reference)
-      return guess.answer.then(again, again)
-    }
-    const checking =
-      reference === undefined ? this.#checkPackage(repository, name) : this.#lookUp(repository, name, reference)
+  check(repository: RepositoryRecord, name: string, reference?: string, mustRevalidate = false): Promise<OriginCheck> {
+    const checking = this.#check(repository, name, reference, mustRevalidate)
     this.unusable.watch(repository, checking, ({ known, stale }) => known && !stale)
     return checking
   }
 
+  async #check(
+    repository: RepositoryRecord,
+    name: string,
+    reference: string | undefined,
+    mustRevalidate: boolean,
+  ): Promise<OriginCheck> {
+    if (reference !== undefined) return this.#lookUp(repository, name, reference)
+    // A guess must end first, or its older answer could be recorded last.
+    await this.#overtake(`${repository.scope} package ${name}`)
+    return (await this.drafts.recordListing(repository, name, mustRevalidate)) ?? this.#checkPackage(repository, name)
+  }
+
   /** Like `check` for a package, with requests that yield to all others. Its outcome says nothing about the upstream. */
   guess(repository: RepositoryRecord, name: string): Promise<OriginCheck> {
-    const [key, claim] = [`${repository.scope} ${name}`, new TurnClaim('guessed')]
-    const answer = this.#checkPackage(repository, name, claim).finally(() => this.#guesses.delete(key))
+    return this.#guessing(`${repository.scope} package ${name}`, (claim) => this.#checkPackage(repository, name, claim))
+  }
+
+  draftListing(repository: RepositoryRecord, name: string, mustRevalidate: boolean): Promise<void> {
+    return this.#guessing(`${repository.scope} package ${name}`, (claim) =>
+      this.drafts.draftListing(repository, name, mustRevalidate, (parts) =>
+        this.#checkPackage(repository, name, claim, parts),
+      ),
+    )
+  }
+
+  async draftFile(repository: RepositoryRecord, wanted: OriginFileRequest): Promise<void> {
+    if (this.#parts.isJudged?.(repository, wanted.package)) throw notGuessed()
+    const key = `${repository.scope} file ${wanted.path}`
+    await this.#guessing(key, (claim) => this.drafts.draftFile(repository, wanted, claim))
+  }
+
+  #guessing<T>(key: string, work: (claim: TurnClaim) => Promise<T>): Promise<T> {
+    const claim = this.#guesses.get(key)?.claim ?? new TurnClaim('guessed')
+    const answer = work(claim).finally(() => this.#guesses.delete(key))
     this.#guesses.set(key, { claim, answer })
     return answer
+  }
+
+  /** Gives a running guess the priority of a client, and waits for its end. */
+  async #overtake(key: string): Promise<void> {
+    for (let guess = this.#guesses.get(key); guess; guess = this.#guesses.get(key)) {
+      guess.claim.priority = 'awaited'
+      await guess.answer.catch(() => undefined)
+    }
   }
 
   askDates(repository: RepositoryRecord, name: string, path?: string): Promise<void> {
@@ -134,7 +164,9 @@ export class UpstreamOrigin implements RepositoryOrigin {
     const { upstream = {} } = this.#requests.formatOf(repository)
     const request = repository.snapshot ? await this.#late.request(repository, upstream, wanted) : wanted
     if (!request) return undefined
-    const fetching = this.#files.fetch(repository, request)
+    await this.#overtake(`${repository.scope} file ${wanted.path}`)
+    const draft = this.drafts.takeFile(repository, wanted.path)
+    const fetching = this.#files.fetch(repository, request, wanted.held ? undefined : draft)
     this.unusable.watch(
       repository,
       fetching.then((arriving) => arriving?.done),
@@ -170,8 +202,14 @@ export class UpstreamOrigin implements RepositoryOrigin {
     return readDocument(reply, limit)
   }
 
-  async #checkPackage(repository: RepositoryRecord, name: string, claim?: TurnClaim): Promise<OriginCheck> {
-    const isGuess = claim !== undefined
+  /** `claim`: that of a guess. `drafting`: the parts with which it makes a draft. */
+  async #checkPackage(
+    repository: RepositoryRecord,
+    name: string,
+    claim?: TurnClaim,
+    drafting?: PackageListingParts,
+  ): Promise<OriginCheck> {
+    const parts = drafting ?? this.#parts
     const { listing } = this.#requests.formatOf(repository).upstream ?? {}
     if (!listing) return { known: false, stale: false }
     if (listing.sections) return this.#sections.check(repository, listing.sections, name)
@@ -180,9 +218,9 @@ export class UpstreamOrigin implements RepositoryOrigin {
       repository,
       listing,
       name,
-      isGuess,
+      isGuess: claim !== undefined && !drafting,
       base,
-      before: () => documentOf(this.#parts.documents, repository, name),
+      before: () => documentOf(parts.documents, repository, name),
       get: (path, headers) =>
         this.#requests.get(repository, { subject: name, url: new URL(path, base), headers, claim }),
       source: this.#sideDocuments.sourceOf(repository, name),
@@ -190,10 +228,9 @@ export class UpstreamOrigin implements RepositoryOrigin {
       elsewhere: (urls) => urlsElsewhere(urls, base),
     }
     const checkOwn = listing.askMore ? checkSplitListing : checkListing
-    const checking = listing.parts ? this.#wholeDocuments.check(check) : checkOwn(check, this.#parts)
+    const checking = listing.parts ? this.#wholeDocuments.check(check) : checkOwn(check, parts)
     return checking.catch((error: unknown) => {
-      if (!isGuess && error instanceof RegistryError && error.kind === 'upstream')
-        this.#sideDocuments.forget(repository)
+      if (!claim && error instanceof RegistryError && error.kind === 'upstream') this.#sideDocuments.forget(repository)
       throw error
     })
   }

@@ -53,6 +53,8 @@ export interface RepositoryRequest {
   claim?: TurnClaim | undefined
 }
 
+export type UpstreamRequester = Pick<UpstreamRequests, 'baseOf' | 'formatOf' | 'get'>
+
 export class UpstreamRequests {
   readonly #parts: UpstreamRequestsParts
   readonly #tokens: UpstreamTokens
@@ -100,6 +102,15 @@ export class UpstreamRequests {
     return [...this.#unanswered].some(
       (one) => one.scope === scope && one.subject === subject && one.sinceMs <= latestMs,
     )
+  }
+
+  /** The same requests with another priority, whatever their own is. */
+  claimedBy(claim: TurnClaim): UpstreamRequester {
+    return {
+      baseOf: (repository) => this.baseOf(repository),
+      formatOf: (repository) => this.formatOf(repository),
+      get: (repository, request) => this.get(repository, { ...request, claim }),
+    }
   }
 
   async get(repository: RepositoryRecord, request: RepositoryRequest): Promise<UpstreamReply> {

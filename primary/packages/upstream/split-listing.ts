@@ -8,7 +8,7 @@ import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { documentOf, type UpstreamDocument } from './documents.js'
-import { type ListingCheck, type ListingParts, recordListing } from './listing.js'
+import { type ListingCheck, type PackageListingParts, recordListing } from './listing.js'
 import { blamingUpstream, conditionalHeaders, GONE, lastModifiedOf, requireFound, validators } from './reply.js'
 
 interface ListingDocument {
@@ -23,7 +23,7 @@ interface ListingDocument {
 /** Stands for the ETag of a document that does not exist. */
 const ABSENT = '"absent"'
 
-export async function checkSplitListing(check: ListingCheck, parts: ListingParts): Promise<OriginCheck> {
+export async function checkSplitListing(check: ListingCheck, parts: PackageListingParts): Promise<OriginCheck> {
   const { repository, listing, name, base, source } = check
   const { documents, metadata, now } = parts
   const located = (await blamingUpstream(base, () => listing.locate?.(source, name))) ?? base
@@ -64,7 +64,7 @@ export async function checkSplitListing(check: ListingCheck, parts: ListingParts
 
 async function isOutdated(
   { listing, name, repository }: ListingCheck,
-  { listings, blobs }: ListingParts,
+  { listings, blobs }: PackageListingParts,
   blob: StoredBlob,
 ): Promise<boolean> {
   if (!listing.isOutdated) return false
@@ -74,7 +74,7 @@ async function isOutdated(
 
 async function fetchDocument(
   { get, listing, name, contextOf }: ListingCheck,
-  { maxDocumentBytes }: ListingParts,
+  { maxDocumentBytes }: PackageListingParts,
   { key, request }: Pick<ListingDocument, 'key' | 'request'>,
   known?: UpstreamDocument,
 ): Promise<ListingDocument> {

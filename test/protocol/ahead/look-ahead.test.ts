@@ -14,6 +14,7 @@ function watcher() {
   const ahead = new LookAhead({
     clock,
     answer: async () => empty(),
+    nextIn: () => undefined,
     memory: {
       recall: async (_, recent) => {
         recalled.push(recent.join(''))

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
 import { RunningBuild } from '../../../protocol/ahead/running-build.js'
+import { singleChunk } from '../../../protocol/runtime/chunks.js'
 
 const MIB = 1024 * 1024
 const paths = (prefix: string, count: number) => Array.from({ length: count }, (_, i) => `/${prefix}-${i}`)
@@ -20,8 +21,13 @@ async function client(past: readonly (readonly string[])[], size?: number) {
     },
     guess: async (path) => {
       seen.guessed.push(path)
-      return size === undefined ? undefined : { size, fetch: async () => void seen.fetched.push(path) }
+      const read = () => {
+        seen.fetched.push(path)
+        return singleChunk(new Uint8Array())
+      }
+      return size === undefined ? undefined : { size, source: 'primary', read }
     },
+    next: undefined,
     nowMs: () => seen.nowMs,
   })
   const ask = async (asked: readonly string[]) => {

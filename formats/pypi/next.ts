@@ -1,0 +1,56 @@
+/** After the page of a project, an installer reads the metadata of one wheel, and then asks for the pages of its requirements. */
+import type { NextRequest, NextRequestReader, NextRequestSource } from '../../protocol/format/next-requests.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
+import { chosenVersion } from '../text/chosen-version.js'
+import { readCoreMetadata } from './core-metadata.reader.js'
+import { type ListedDistribution, listDistributions } from './entry.js'
+import { parseRequirement } from './facts.js'
+import { parseFilename } from './filename.js'
+import { PythonInstaller } from './installer.js'
+import { metadataPath, normalName } from './name.js'
+import { isPrerelease, parseVersion } from './version.js'
+import { readZipMetadata } from './wheel.js'
+
+export const readNextRequests: NextRequestReader = async (source) => {
+  const [, project] = /^simple\/([^/]+)\/$/.exec(source.path) ?? []
+  const installer = new PythonInstaller(source.userAgent)
+  if (project !== undefined) return wheelOf(normalName(project), source, installer)
+  return /\.whl(?:\.metadata)?$/.test(source.path) ? pagesNeededBy(source, installer) : []
+}
+
+async function wheelOf(
+  name: string,
+  { repository, requirement = '', grammar }: NextRequestSource,
+  installer: PythonInstaller,
+): Promise<NextRequest[]> {
+  const usableIn = (version: VersionRecord): ListedDistribution[] =>
+    listDistributions(version).filter(
+      ({ yanked, requiresPython }) => yanked === undefined && installer.meets(requiresPython),
+    )
+  const isUsable = (one: VersionRecord) => {
+    const parsed = parseVersion(one.version)
+    return parsed !== undefined && !isPrerelease(parsed) && usableIn(one).length > 0
+  }
+  const chosen = await chosenVersion(repository.versions(name), requirement, grammar, isUsable)
+  const [wheel] = (chosen ? usableIn(chosen) : [])
+    .filter(({ isWheel, file }) => isWheel && installer.preference(file) > 0)
+    .sort((a, b) => installer.preference(b.file) - installer.preference(a.file))
+  if (!wheel) return []
+  return (wheel.metadata ? [metadataPath(wheel.path), wheel.path] : [wheel.path]).map((path) => ({ path }))
+}
+
+async function pagesNeededBy(
+  { path, read, reading }: NextRequestSource,
+  installer: PythonInstaller,
+): Promise<NextRequest[]> {
+  const bytes = await read(path)
+  const metadata = path.endsWith('.metadata')
+    ? bytes.read()
+    : await readZipMetadata(bytes, parseFilename(path.slice(path.lastIndexOf('/') + 1)), reading)
+  const { fields } = await readCoreMetadata(metadata, undefined, reading)
+  return (fields.get('requires-dist') ?? []).flatMap((text) => {
+    const needed = parseRequirement(text)
+    const isFetched = needed && !needed.range.startsWith('@') && installer.applies(needed.marker)
+    return isFetched ? { path: `simple/${needed.name}/`, requirement: needed.range } : []
+  })
+}

@@ -1,0 +1,46 @@
+/**
+ * The drafts that clients of a node may read: those that stand in for an answer which the primary is about to give. That answer has the
+ * draft recorded, or refuses it. A draft that no client has asked for is invisible here.
+ */
+import { type Drafts, type DraftView, idOf } from '../../protocol/kinds/drafts.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+
+/** Requests that began with a draft can still read it for this long after the answer. */
+const LINGER_MS = 1_000
+
+export class ClaimedDrafts<Draft extends { bytes: Uint8Array }> implements DraftView<Draft> {
+  readonly #drafts: Drafts<Draft>
+  readonly #canRecord: () => boolean
+  readonly #claimed = new Map<string, Draft>()
+
+  constructor(drafts: Drafts<Draft>, canRecord: () => boolean) {
+    this.#drafts = drafts
+    this.#canRecord = canRecord
+  }
+
+  get(repository: RepositoryRecord, key: string): Draft | undefined {
+    return this.#claimed.size === 0 ? undefined : this.#claimed.get(idOf(repository, key))
+  }
+
+  async unlessDrafted<T>(
+    repository: RepositoryRecord,
+    key: string,
+    answer: Promise<T>,
+    maxAgeMs: number,
+  ): Promise<T | undefined> {
+    const usable = () => (this.#canRecord() ? this.#drafts.aged(repository, key, maxAgeMs)?.draft : undefined)
+    const underWay = usable() ? undefined : this.#drafts.underWay(repository, key)
+    if (underWay) await Promise.race([underWay, answer])
+    const draft = usable()
+    if (!draft) return answer
+    const id = idOf(repository, key)
+    if (this.#claimed.get(id) === draft) return void answer.catch(() => undefined)
+    this.#claimed.set(id, draft)
+    const end = () => {
+      this.#drafts.forget(repository, key)
+      setTimeout(() => this.#claimed.get(id) === draft && this.#claimed.delete(id), LINGER_MS).unref()
+    }
+    answer.then(end, end)
+    return undefined
+  }
+}

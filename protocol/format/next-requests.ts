@@ -1,0 +1,30 @@
+/**
+ * How a format tells what a client will probably ask for after a path, from what the package declares. Nodes and the primary prepare these
+ * requests for builds that nobody has made before (ahead/declared-guesses.ts). A wrong answer wastes a little, and a missing one costs a
+ * round trip, so a format names only what clients nearly always fetch.
+ */
+import type { Bytes } from '../blobs/store.js'
+import type { ReadingClient } from '../reading/reader.js'
+import type { Repository } from '../repository.js'
+import type { Grammar } from './grammar.js'
+
+export interface NextRequest {
+  /** Below the repository, decoded, and without a leading slash. It must be built from names, never taken from a declared address. */
+  path: string
+  /** The versions that the client will accept there, in the ecosystem's notation. Default: it takes the newest. */
+  requirement?: string | undefined
+}
+
+export interface NextRequestSource extends NextRequest {
+  /** Only for the package that `path` names, which the client may read. */
+  repository: Repository
+  grammar: Grammar
+  /** Reads a file with the client's rights. Throws if it is absent, refused or beyond the budget for guesses. */
+  read(path: string): Promise<Bytes>
+  /** The client's User-Agent, which may tell its platform. */
+  userAgent: string
+  reading: ReadingClient & { signal: AbortSignal }
+}
+
+/** May throw, which has the same effect as an empty result. */
+export type NextRequestReader = (source: NextRequestSource) => Promise<readonly NextRequest[]>
