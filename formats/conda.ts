@@ -64,6 +64,7 @@ export const conda: Format = {
     repackaging,
   },
   facts,
+  nextRequests: async () => (await import('./conda/next.js')).readNextRequests,
   suits: suitsByPath(/\/([a-z]{1,16}-\w{1,16})\/[^/]{1,255}$/),
   places,
   merging: mergedByFile(),

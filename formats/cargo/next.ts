@@ -1,25 +1,28 @@
 /** After the index file of a crate, cargo asks for those of its dependencies: the required ones, and those of its default features. */
-import type { NextRequestReader } from '../../protocol/format/next-requests.js'
-import { chosenVersion } from '../text/chosen-version.js'
+import type { NextRequest, NextRequestReader } from '../../protocol/format/next-requests.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
+import { requestsAfterChoice } from '../text/chosen-version.js'
 import { fieldsIn, objectsIn, textOr, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { indexPath } from './name.js'
 
-export const readNextRequests: NextRequestReader = async ({ repository, path, requirement = '', grammar }) => {
+export const readNextRequests: NextRequestReader = async ({ repository, path, requirement, grammar }) => {
   const crate = path.slice(path.lastIndexOf('/') + 1)
   if (path !== indexPath(crate)) return []
-  const chosen = await chosenVersion(
-    repository.versions(crate),
-    requirement,
-    grammar,
-    ({ version, meta }) => (!version.includes('-') || requirement.includes('-')) && fieldsIn(meta).yanked !== true,
-  )
-  const line = fieldsIn(chosen?.meta ?? '')
+  const isUsable = ({ version, meta }: VersionRecord) =>
+    (requirement !== undefined || !/^[\d.]+-/.test(version)) && fieldsIn(meta).yanked !== true
+  return requestsAfterChoice({ versions: repository.versions(crate), requirement, grammar, isUsable }, indexesNeededBy)
+}
+
+function indexesNeededBy({ meta }: VersionRecord): NextRequest[] {
+  const line = fieldsIn(meta)
   const enabled = enabledByDefault(line)
   return objectsIn(line.deps).flatMap(({ name, package: renamed, req, kind, optional, registry }) => {
     const needed = textOr(renamed) ?? textOr(name) ?? ''
     const isUsed = kind !== 'dev' && (optional !== true || enabled.has(String(name)))
-    return isUsed && !registry && /^[\w-]+$/.test(needed) ? { path: indexPath(needed), requirement: textOr(req) } : []
+    return isUsed && !registry && /^[\w-]+$/.test(needed)
+      ? { path: indexPath(needed), requirement: textOr(req) ?? '' }
+      : []
   })
 }
 

@@ -42,8 +42,7 @@ export async function readShard(call: SubdirCall<{ shard: string }>): Promise<Re
   const outline = await outlineOf(call)
   // The client may have its index from another machine.
   const name =
-    listedNames.get(keyOf(digest)) ??
-    (await listShards(call, outline)).map((part) => nameOfDigest(part, digest)).find(Boolean)
+    listedName(digest) ?? (await listShards(call, outline)).map((part) => nameOfDigest(part, digest)).find(Boolean)
   const found = name !== undefined && call.may('read', name) ? outline.package(name) : undefined
   if (!found)
     throw new RegistryError('missing', `There is no such shard in ${call.repository.key}; read its index again`)
@@ -51,6 +50,11 @@ export async function readShard(call: SubdirCall<{ shard: string }>): Promise<Re
   const body = await call.piece(`shard ${subdir} ${name} ${found.stamp}`, render)
   const control = sha256(body) === digest ? 'public, max-age=31536000, immutable' : 'no-store'
   return { status: 200, headers: { 'content-type': 'application/zstd', 'cache-control': control }, body }
+}
+
+/** The package of a shard that this process has listed. */
+export function listedName(digest: string): string | undefined {
+  return listedNames.get(keyOf(digest))
 }
 
 /** The part of the index for each group. */

@@ -62,8 +62,7 @@ export const readDependencies: DependencyReader = async (source) => {
 interface ResolvedPom {
   dependencies: VersionDependency[]
   gaps: DependencyGap[]
-  /** The BOMs that the POM and its parents import. */
-  imports: PomDependency[]
+  effective: EffectivePom
 }
 
 /** Reads a parent or a BOM. undefined: it is not stored here. */
@@ -93,7 +92,7 @@ export class PomResolver {
       const kind = kindOf(one.scope || managed.get(key)?.scope, one.optional)
       return name.includes('${') ? [] : [{ name, range: isKnown ? version : UNKNOWN_VERSION, kind }]
     })
-    return { dependencies, gaps: this.#gaps, imports: importsOf(pom) }
+    return { dependencies, gaps: this.#gaps, effective: pom }
   }
 
   /** BOMs are read only until the versions in `wanted` are known. It removes those that it finds. */
@@ -140,7 +139,7 @@ async function modelOf({ file, open }: FoundFile, { reading }: DependencySource)
   return model
 }
 
-function importsOf({ managed }: EffectivePom): PomDependency[] {
+export function importsOf({ managed }: EffectivePom): PomDependency[] {
   return [...firstOfEach(managed.filter(({ scope }) => scope === 'import')).values()]
 }
 

@@ -1,15 +1,17 @@
 /**
  * After a POM, a build tool asks for its parents, the BOMs that it imports, and the POMs of its dependencies. Gradle also asks for the
- * module file. Jars are left out, because many of the versions that are looked at lose against others.
+ * module file. Only the jars of a project's own dependencies are named, since other versions may lose against those that are nearer or higher.
+ * The requirement of a POM holds the exclusions on the way to it.
  */
 import type { NextRequest, NextRequestReader } from '../../protocol/format/next-requests.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { artifactAt, folderOf, isSnapshot } from './layout.js'
-import { PomResolver } from './needs.js'
+import { importsOf, PomResolver } from './needs.js'
 import { readPomModel } from './pom.reader.js'
 import type { PomDependency } from './pom-model.js'
 
 const MOST_BYTES = 4 * 1024 * 1024
+const JARS = new Set(['jar', 'bundle', 'maven-plugin'])
 /** Gradle looks for a module file only if the POM has this comment. */
 const GRADLE_MARK = 'published-with-gradle-metadata'
 
@@ -24,12 +26,22 @@ export const readNextRequests: NextRequestReader = async ({ path, requirement, r
   const hasModule = userAgent.startsWith('Gradle/') && pom.includes(GRADLE_MARK)
   if (hasModule) read(path.replace(/pom$/, 'module')).catch(() => undefined)
   const model = await readPomModel(pom, undefined, reading)
-  const { dependencies, imports } = await new PomResolver(find).dependenciesOf(model)
+  const isOwn = requirement === undefined
+  if (isOwn && JARS.has(model.packaging)) read(path.replace(/pom$/, 'jar')).catch(() => undefined)
+  const { dependencies, effective } = await new PomResolver(find).dependenciesOf(model)
+  const exclusionsOf = (name: string) =>
+    [...effective.dependencies, ...effective.managed]
+      .filter(({ group, artifact }) => `${group}:${artifact}` === name)
+      .map(({ exclusions }) => exclusions)
+  const excluded = new Set(requirement?.split(' '))
+  const isExcluded = (name: string) => [name, name.replace(/:.*/, ':*'), '*:*'].some((one) => excluded.has(one))
   // The dependencies of a parent or a BOM matter only in the POMs that use it.
-  const needed = model.packaging === 'pom' && requirement === undefined ? [] : dependencies
+  const needed = model.packaging === 'pom' && isOwn ? [] : dependencies
   return [
-    ...imports.flatMap(({ group, artifact, version }) => pomOf(`${group}:${artifact}`, version)),
-    ...needed.flatMap(({ name, range, kind }) => (kind === 'runtime' ? pomOf(name, range, range) : [])),
+    ...importsOf(effective).flatMap(({ group, artifact, version }) => pomOf(`${group}:${artifact}`, version)),
+    ...needed
+      .filter(({ name, kind }) => kind === 'runtime' && !isExcluded(name))
+      .flatMap(({ name, range }) => pomOf(name, range, [requirement, ...exclusionsOf(name)].filter(Boolean).join(' '))),
   ]
 }
 

@@ -11,6 +11,8 @@ export interface PomDependency {
   classifier: string
   scope: string
   optional: string
+  /** The names of excluded artifacts, such as `org.example:*`, with spaces between them. */
+  exclusions: string
 }
 
 export interface PomModel {
@@ -23,7 +25,7 @@ export interface PomModel {
 }
 
 const LIMITS = { dependencies: 10_000, properties: 10_000 }
-const LONGEST_VALUE = 400
+const [LONGEST_VALUE, LONGEST_EXCLUSIONS] = [400, 2000]
 
 /**
  * Profiles that are active by default count. The dependencies of a profile that the client's system may activate count as optional. The
@@ -82,5 +84,9 @@ function dependencyIn(element: XmlNode): PomDependency {
     classifier: text('classifier'),
     scope: text('scope'),
     optional: text('optional'),
+    exclusions: childrenNamed(child(element, 'exclusions'), 'exclusion')
+      .map((one) => `${childText(one, 'groupId')}:${childText(one, 'artifactId')}`)
+      .join(' ')
+      .slice(0, LONGEST_EXCLUSIONS),
   }
 }

@@ -1,7 +1,9 @@
 /** After the list of a package, a resolver asks for those of the dependencies of the version that it has chosen. */
-import type { NextRequestReader } from '../../protocol/format/next-requests.js'
+import type { Grammar } from '../../protocol/format/grammar.js'
+import type { NextRequest, NextRequestReader } from '../../protocol/format/next-requests.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { admits } from '../../protocol/rules/requirement.js'
-import { chosenVersion } from '../text/chosen-version.js'
+import { requestsAfterChoice } from '../text/chosen-version.js'
 import { isObject } from '../text/json.js'
 import { readEntry } from './entry.js'
 import { facts } from './facts.js'
@@ -9,17 +11,21 @@ import { NAME } from './name.js'
 
 const PACKAGE = new RegExp(`^(?:${NAME.source})$`)
 
-export const readNextRequests: NextRequestReader = async ({ repository, path: name, requirement = '', grammar }) => {
+export const readNextRequests: NextRequestReader = async ({ repository, path: name, requirement, grammar }) => {
   if (!PACKAGE.test(name)) return []
   const latest = await repository.tag(name, 'latest')
-  const chosen =
-    latest !== undefined && admits(requirement, latest, grammar)
-      ? await repository.version(name, latest)
-      : await chosenVersion(repository.versions(name), requirement, grammar, () => true)
-  if (!chosen) return []
-  const { peerDependenciesMeta: peers, bundleDependencies: bundled } = readEntry(chosen.meta)
+  const isLatest = latest !== undefined && requirement !== undefined && admits(requirement, latest, grammar)
+  const tagged = isLatest && (await repository.version(name, latest))
+  if (tagged) return listsNeededBy(tagged, grammar)
+  const isUsable = ({ version }: VersionRecord) => requirement !== undefined || !version.includes('-')
+  const choice = { versions: repository.versions(name), requirement, grammar, isUsable }
+  return requestsAfterChoice(choice, (version) => listsNeededBy(version, grammar))
+}
+
+function listsNeededBy(version: VersionRecord, grammar: Grammar): NextRequest[] {
+  const { peerDependenciesMeta: peers, bundleDependencies: bundled } = readEntry(version.meta)
   const isOptional = (peer: unknown) => isObject(peer) && peer.optional === true
-  return (facts(chosen, undefined).dependencies ?? [])
+  return (facts(version, undefined).dependencies ?? [])
     .filter(
       ({ name, kind }) => kind !== 'development' && !(kind === 'peer' && isObject(peers) && isOptional(peers[name])),
     )

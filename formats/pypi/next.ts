@@ -1,7 +1,7 @@
 /** After the page of a project, an installer reads the metadata of one wheel, and then asks for the pages of its requirements. */
 import type { NextRequest, NextRequestReader, NextRequestSource } from '../../protocol/format/next-requests.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
-import { chosenVersion } from '../text/chosen-version.js'
+import { requestsAfterChoice } from '../text/chosen-version.js'
 import { readCoreMetadata } from './core-metadata.reader.js'
 import { type ListedDistribution, listDistributions } from './entry.js'
 import { parseRequirement } from './facts.js'
@@ -31,12 +31,13 @@ async function wheelOf(
     const parsed = parseVersion(one.version)
     return parsed !== undefined && !isPrerelease(parsed) && usableIn(one).length > 0
   }
-  const chosen = await chosenVersion(repository.versions(name), requirement, grammar, isUsable)
-  const [wheel] = (chosen ? usableIn(chosen) : [])
-    .filter(({ isWheel, file }) => isWheel && installer.preference(file) > 0)
-    .sort((a, b) => installer.preference(b.file) - installer.preference(a.file))
-  if (!wheel) return []
-  return (wheel.metadata ? [metadataPath(wheel.path), wheel.path] : [wheel.path]).map((path) => ({ path }))
+  return requestsAfterChoice({ versions: repository.versions(name), requirement, grammar, isUsable }, (chosen) => {
+    const [wheel] = usableIn(chosen)
+      .filter(({ isWheel, file }) => isWheel && installer.preference(file) > 0)
+      .sort((a, b) => installer.preference(b.file) - installer.preference(a.file))
+    if (!wheel) return []
+    return (wheel.metadata ? [metadataPath(wheel.path), wheel.path] : [wheel.path]).map((path) => ({ path }))
+  })
 }
 
 async function pagesNeededBy(

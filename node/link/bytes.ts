@@ -7,19 +7,22 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { type BundleAsk, type BundledBlob, decodeBundle, encodeBundleAsk } from '../../protocol/wire/swarm.js'
-import type { LinkReply, PrimaryLink } from './link.js'
+import { type GetRange, inParts } from './in-parts.js'
+import type { LinkReply, LinkRequest, PrimaryLink } from './link.js'
 
-/** A larger blob gets connections of its own, so that it delays no others. */
-const LARGEST_ON_LANE = 8 * 1024 * 1024
+/** A larger blob gets connections of its own, so that it delays no others. Several lanes can take more. */
+const [LARGEST_ON_LANE, LARGEST_ON_LANES] = [8 * 1024 * 1024, 64 * 1024 * 1024]
+
+type BytesLink = Pick<PrimaryLink, 'reachable' | 'quietMs' | 'byteLanes' | 'request'>
 
 export class LinkBytes {
-  readonly #link: Pick<PrimaryLink, 'reachable' | 'quietMs' | 'request'>
+  readonly #link: BytesLink
   readonly #isGuess: boolean
   #received = 0
   #receivedMs = Number.NEGATIVE_INFINITY
 
   /** `isGuess`: no client has asked for these bytes yet, so the primary counts no use, and sends only what it has. */
-  constructor(link: Pick<PrimaryLink, 'reachable' | 'quietMs' | 'request'>, isGuess = false) {
+  constructor(link: BytesLink, isGuess = false) {
     this.#link = link
     this.#isGuess = isGuess
   }
@@ -45,9 +48,15 @@ export class LinkBytes {
     signal?: AbortSignal,
   ): AsyncIterable<Uint8Array> {
     if (start >= end) return
-    const whole = start === 0 && end === stored.size
-    const reply = await this.#get('blobs', stored, scope, whole ? {} : { range: `bytes=${start}-${end - 1}` }, signal)
-    for await (const chunk of reply.body) {
+    const lanes = this.#link.byteLanes
+    const lane = stored.size <= (lanes > 1 ? LARGEST_ON_LANES : LARGEST_ON_LANE) ? 'bytes' : undefined
+    const get: GetRange = async (range, signal) => {
+      const isWhole = range.start === 0 && range.end === stored.size
+      const headers = isWhole ? {} : { range: `bytes=${range.start}-${range.end - 1}` }
+      return (await this.#get('blobs', stored, scope, { headers, lane, ...(signal && { signal }) })).body
+    }
+    const range = { start, end }
+    for await (const chunk of lane && lanes > 1 ? inParts(range, lanes, get, signal) : await get(range, signal)) {
       this.#count(chunk)
       yield chunk
     }
@@ -72,7 +81,7 @@ export class LinkBytes {
 
   async leaves(stored: StoredBlob, scope: string, signal?: AbortSignal): Promise<Uint8Array> {
     const expected = Math.max(1, Math.ceil(stored.size / 65536)) * 32
-    const reply = await this.#get('leaves', stored, scope, {}, signal)
+    const reply = await this.#get('leaves', stored, scope, signal ? { signal } : {})
     const wrong = () =>
       new RegistryError('upstream', `The primary sent the wrong number of leaf hashes for ${stored.digest}`)
     const leaves = await collect(reply.body, expected, wrong)
@@ -85,16 +94,9 @@ export class LinkBytes {
     this.#receivedMs = performance.now()
   }
 
-  async #get(
-    what: 'blobs' | 'leaves',
-    stored: StoredBlob,
-    scope: string,
-    headers: Record<string, string>,
-    signal?: AbortSignal,
-  ): Promise<LinkReply> {
+  async #get(what: 'blobs' | 'leaves', stored: StoredBlob, scope: string, request: LinkRequest): Promise<LinkReply> {
     const path = `/fleet/v1/${what}/${stored.digest}?scope=${encodeURIComponent(scope)}${this.#isGuess ? '&guess' : ''}`
-    const lane = what === 'blobs' && stored.size <= LARGEST_ON_LANE ? 'bytes' : undefined
-    const reply = await this.#link.request('GET', path, { headers, lane, ...(signal ? { signal } : {}) })
+    const reply = await this.#link.request('GET', path, request)
     if (reply.status === 200 || reply.status === 206) return reply
     await reply.body.dump()
     throw new RegistryError(

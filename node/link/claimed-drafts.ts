@@ -2,6 +2,7 @@
  * The drafts that clients of a node may read: those that stand in for an answer which the primary is about to give. That answer has the
  * draft recorded, or refuses it. A draft that no client has asked for is invisible here.
  */
+import { EventEmitter } from 'node:events'
 import { type Drafts, type DraftView, idOf } from '../../protocol/kinds/drafts.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 
@@ -12,10 +13,13 @@ export class ClaimedDrafts<Draft extends { bytes: Uint8Array }> implements Draft
   readonly #drafts: Drafts<Draft>
   readonly #canRecord: () => boolean
   readonly #claimed = new Map<string, Draft>()
+  /** Tells waiting clients that a draft has come. */
+  readonly #made = new EventEmitter().setMaxListeners(0)
 
   constructor(drafts: Drafts<Draft>, canRecord: () => boolean) {
     this.#drafts = drafts
     this.#canRecord = canRecord
+    drafts.onMade = (repository, key) => this.#made.emit(idOf(repository, key))
   }
 
   get(repository: RepositoryRecord, key: string): Draft | undefined {
@@ -29,11 +33,10 @@ export class ClaimedDrafts<Draft extends { bytes: Uint8Array }> implements Draft
     maxAgeMs: number,
   ): Promise<T | undefined> {
     const usable = () => (this.#canRecord() ? this.#drafts.aged(repository, key, maxAgeMs)?.draft : undefined)
-    const underWay = usable() ? undefined : this.#drafts.underWay(repository, key)
-    if (underWay) await Promise.race([underWay, answer])
+    const id = idOf(repository, key)
+    if (!usable()) await this.#madeOrAnswered(id, answer)
     const draft = usable()
     if (!draft) return answer
-    const id = idOf(repository, key)
     if (this.#claimed.get(id) === draft) return void answer.catch(() => undefined)
     this.#claimed.set(id, draft)
     const end = () => {
@@ -42,5 +45,12 @@ export class ClaimedDrafts<Draft extends { bytes: Uint8Array }> implements Draft
     }
     answer.then(end, end)
     return undefined
+  }
+
+  #madeOrAnswered(id: string, answer: Promise<unknown>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#made.once(id, resolve)
+      answer.then(() => resolve(), reject).finally(() => this.#made.off(id, resolve))
+    })
   }
 }

@@ -56,6 +56,8 @@ export class Lane {
   /** Identifies the handshake that is under way. */
   #opening: object | undefined
   #nextAttemptMs = Number.NEGATIVE_INFINITY
+  /** As measured when the lane last connected; 0 before that. */
+  roundTripMs = 0
 
   /** `connector` must offer HTTP/2 in its handshake. */
   constructor(url: string, connector: buildConnector.connector, clock: TimerClock = wallClock) {
@@ -67,6 +69,11 @@ export class Lane {
   get isOpen(): boolean {
     const session = this.#current?.session
     return session !== undefined && !session.closed && !session.destroyed
+  }
+
+  /** The number of requests that are under way. */
+  get load(): number {
+    return this.#current?.streams ?? 0
   }
 
   /** Connects in the background, unless the lane is open. */
@@ -151,7 +158,13 @@ export class Lane {
       this.#sessions.delete(session)
       socket.destroy()
     })
-    session.once('connect', () => session.destroyed || session.setLocalWindowSize(SESSION_WINDOW))
+    session.once('connect', () => {
+      if (session.destroyed) return
+      session.setLocalWindowSize(SESSION_WINDOW)
+      session.ping((error, ms) => {
+        if (!error) this.roundTripMs = ms
+      })
+    })
     this.#sessions.add(session)
     this.#current = connection
   }

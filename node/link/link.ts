@@ -2,7 +2,7 @@
  * A node's connection to its primary: HTTPS with the key that the join token pins, and every request signed by the node. It knows from past
  * requests whether the primary can be reached. The primary is not in the mesh: writes are HTTP anyway, and a node has to know one key only.
  *
- * What clients wait for travels on two warm lanes (lane.ts): one for small answers, and one for the bytes of files, which would delay
+ * What clients wait for travels on warm lanes (lane.ts): one for small answers, and others for the bytes of files, which would delay
  * those. The log, large files and clients' own requests have connections of their own.
  */
 
@@ -34,6 +34,11 @@ const REFRESH_BEFORE_MS = 60_000
 const KEPT_MS = 6_500
 /** The same for a primary that says how long it keeps them. */
 const LONGEST_KEPT_MS = 30_000
+/**
+ * From this round trip on, files get several lanes. TCP needs about seven round trips to fill a long line after each pause, and longer
+ * after a lost packet. Each connection has a window of its own, so together they get there sooner.
+ */
+const [FAR_MS, FAR_BYTE_LANES] = [40, 4]
 const OWN_CONNECTIONS = 64
 /** Further writes wait at the node. The primary takes 512 uploads of all nodes together at the same time. */
 const WRITE_CONNECTIONS = 128
@@ -104,7 +109,8 @@ export class PrimaryLink {
   #writes: Dispatcher
   /** Earlier pools, whose last exchanges are still running. */
   readonly #retired = new Set<Dispatcher>()
-  readonly #lanes: Record<LaneName, Lane>
+  readonly #answerLane: Lane
+  readonly #byteLanes: readonly Lane[]
   #identity: { text: string; expiresMs: number } | undefined
   /** The primary's clock minus this one, so that a wrong clock here does not break the connection. */
   #skewMs = 0
@@ -124,12 +130,18 @@ export class PrimaryLink {
     this.#own = this.#pool(OWN_CONNECTIONS)
     this.#writes = this.#pool(WRITE_CONNECTIONS)
     const lane = () => new Lane(options.url, this.#watched(pinned(options.pin, { allowH2: true })))
-    this.#lanes = { answers: lane(), bytes: lane() }
+    this.#answerLane = lane()
+    this.#byteLanes = Array.from({ length: FAR_BYTE_LANES }, lane)
   }
 
   /** True if the last exchange reached the primary. */
   get reachable(): boolean {
     return this.#reachable
+  }
+
+  /** The number of lanes that the bytes of a file can be divided among. */
+  get byteLanes(): number {
+    return this.#answerLane.roundTripMs >= FAR_MS ? FAR_BYTE_LANES : 1
   }
 
   /** True while a connection is open on which the primary has proved its key, whether or not it answers. */
@@ -167,7 +179,7 @@ export class PrimaryLink {
     this.#reachable = reachable
     this.#since = this.#options.now()
     // After an outage, TCP would leave the old connections waiting for its next retransmission.
-    if (!reachable) for (const lane of Object.values(this.#lanes)) lane.renew()
+    if (!reachable) for (const lane of this.#allLanes) lane.renew()
     for (const listener of this.#listeners) listener()
   }
 
@@ -232,19 +244,27 @@ export class PrimaryLink {
     }
     this.#own = this.#pool(OWN_CONNECTIONS)
     this.#writes = this.#pool(WRITE_CONNECTIONS)
-    for (const lane of Object.values(this.#lanes)) lane.renew()
+    for (const lane of this.#allLanes) lane.renew()
     for (const socket of this.#sockets) this.#forget(socket)
     this.#handshakes.clear()
   }
 
   /** Opens the lanes, because a build is about to need them. */
   warmUp(): void {
-    if (this.#reachable) for (const lane of Object.values(this.#lanes)) lane.open()
+    if (this.#reachable) for (const lane of [this.#answerLane, ...this.#lanesFor('bytes')]) lane.open()
   }
 
   async close(): Promise<void> {
-    for (const lane of Object.values(this.#lanes)) lane.close()
+    for (const lane of this.#allLanes) lane.close()
     await Promise.all([this.#own, this.#writes, ...this.#retired].map((pool) => pool.destroy()))
+  }
+
+  get #allLanes(): Lane[] {
+    return [this.#answerLane, ...this.#byteLanes]
+  }
+
+  #lanesFor(name: LaneName): Lane[] {
+    return name === 'answers' ? [this.#answerLane] : this.#byteLanes.slice(0, this.byteLanes)
   }
 
   #pool(connections: number): Dispatcher {
@@ -308,10 +328,12 @@ export class PrimaryLink {
     { lane: name = laneOf(path), body, signal, idleMs = IDLE_MS }: LinkRequest,
   ): Promise<LinkReply | undefined> | undefined {
     if (name === undefined || isStreamed(body)) return undefined
-    const { [name]: own, answers } = this.#lanes
-    if (this.#reachable) own.open()
+    const own = this.#lanesFor(name)
+    if (this.#reachable) for (const lane of own) lane.open()
+    // Among equals the first lane wins, so that requests which follow each other keep its window open.
+    const [lane = this.#answerLane] = own.filter(({ isOpen }) => isOpen).sort((a, b) => a.load - b.load)
     const { firstByteMs = FIRST_BYTE_MS } = this.#options
-    return (own.isOpen ? own : answers).request({ method, path, headers, body, signal, firstByteMs, idleMs })
+    return lane.request({ method, path, headers, body, signal, firstByteMs, idleMs })
   }
 
   async #inPool(

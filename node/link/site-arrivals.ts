@@ -36,15 +36,21 @@ export class SiteArrivals {
     parts.mesh.handle('arriving', (from, payload, signal) => this.#serve(from, decodeArrivingPeerAsk(payload), signal))
   }
 
-  /** undefined: this node is the home. */
-  homeOf(scope: string, path: string): string | undefined {
+  /** The peers of this site that may hold the scope. */
+  neighbours(scope: string): string[] {
     const { mesh, covers } = this.#parts
-    const near = mesh
+    return mesh
       .members()
       .filter(({ peer, certificate }) => mesh.near(peer) && !mesh.isRelayed(peer) && covers(certificate, scope))
+      .map(({ peer }) => peer)
+  }
+
+  /** undefined: this node is the home. */
+  homeOf(scope: string, path: string): string | undefined {
+    const [{ self }, near] = [this.#parts.mesh, this.neighbours(scope)]
     if (near.length === 0) return undefined
-    const [home] = homes(sha256(`${scope}\0${path}`) as Digest, [mesh.self, ...near.map(({ peer }) => peer)])
-    return home === mesh.self ? undefined : home
+    const [home] = homes(sha256(`${scope}\0${path}`) as Digest, [self, ...near])
+    return home === self ? undefined : home
   }
 
   /** The bytes are not verified. */

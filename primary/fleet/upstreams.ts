@@ -8,11 +8,13 @@ import { notGuessed } from '../../protocol/kinds/not-guessed.js'
 import { isInterruption } from '../../protocol/kinds/resumed.js'
 import { UNANSWERED } from '../../protocol/kinds/silence.js'
 import type { Metadata } from '../../protocol/ports.js'
+import type { Position } from '../../protocol/records/changes.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { Repository } from '../../protocol/repository.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { decodeArrivingAsk } from '../../protocol/wire/arriving.js'
+import type { Signer } from '../database/log/signer.js'
 import { arrivingAnswer } from './arriving.js'
 import type { ScopeFilter } from './blobs.js'
 import { answerDraft, type FleetDraftsParts } from './drafts.js'
@@ -25,6 +27,7 @@ export interface FleetUpstreamsParts {
   guessing: ({ open: (repository: RepositoryRecord) => Repository } & FleetDraftsParts) | undefined
   /** Called with the number of bytes of each draft that is sent. */
   onBlobBytes: (bytes: number) => void
+  signer: Pick<Signer, 'hurry'>
   /** Builds an index set of a virtual repository. False: no member has it. */
   buildIndexes: (repository: RepositoryRecord, set: string) => Promise<boolean>
 }
@@ -53,18 +56,18 @@ export class FleetUpstreams {
     const record = metadata.scope(scope)
     if (record?.type === 'virtual' && isIndexSet(name) && sees(scope)) {
       const known = await withinUpstreamTimeout(buildIndexes(record, name))
-      return { known, stale: false, ...metadata.head }
+      return { known, stale: false, ...this.#awaitedHead() }
     }
     const repository = this.#remote(query, sees)
     const check = await withinUpstreamTimeout(repository.renew?.(name, query.get('reference') ?? undefined))
     const { known = false, stale = false, ageSeconds: age } = check ?? {}
-    return { known, stale, age, ...this.#parts.metadata.head }
+    return { known, stale, age, ...this.#awaitedHead() }
   }
 
   /** Asks the upstream for dates that a node's rules depend on, and returns the position of the log at which they are recorded. */
   async dates(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
     await this.#remote(query, sees).askDates?.(query.get('package') ?? '', query.get('path') ?? undefined)
-    return json(this.#parts.metadata.head)
+    return json(this.#awaitedHead())
   }
 
   async draft(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
@@ -91,12 +94,22 @@ export class FleetUpstreams {
       if (!found) throw new RegistryError('missing', `There is no ${path}`)
       this.#failed.delete(key)
       if ('digest' in found) return found
-      found.done.catch((error: unknown) => isInterruption(error) || this.#failed.set(key, found.tag))
+      found.done.then(
+        () => ask.holds ?? this.#awaitedHead(),
+        (error: unknown) => isInterruption(error) || this.#failed.set(key, found.tag),
+      )
       return ask.holds === undefined ? arrivingAnswer(found, ask) : found.whole()
     }
     const answer = await withinUpstreamTimeout(find())
     if (!('digest' in answer)) return answer
     return empty(204, { etag: `"${answer.digest}"`, ...ageHeaders(repository.freshness?.(path)) })
+  }
+
+  /** The node's client waits until the log has reached this position there. */
+  #awaitedHead(): Position {
+    const { metadata, signer } = this.#parts
+    signer.hurry(metadata.head.number)
+    return metadata.head
   }
 
   #remote(query: URLSearchParams, sees: ScopeFilter): Repository {

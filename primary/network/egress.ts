@@ -4,7 +4,7 @@
  * that always mean the proxy's own machine; other names are the proxy's to allow.
  */
 import { isIP } from 'node:net'
-import { rootCertificates } from 'node:tls'
+import { createSecureContext, rootCertificates } from 'node:tls'
 import { Agent, type Dispatcher, ProxyAgent } from 'undici'
 import { refuseUnsendable } from '../../protocol/http/outgoing.js'
 import { forbidden, guardedConnect, type Resolve } from './connect.js'
@@ -35,7 +35,8 @@ export class Egress {
 
   constructor({ guard, connectMs, connections, ca, resolve, proxy, noProxy = [] }: EgressOptions) {
     // The option replaces the built-in certificates, so they are listed again.
-    const trusted = ca === undefined ? {} : { ca: [...rootCertificates, ca] }
+    // Reading the certificates anew would block the process for a tenth of a second for each connection.
+    const trusted = ca === undefined ? {} : { secureContext: createSecureContext({ ca: [...rootCertificates, ca] }) }
     const tls = { ...trusted, timeout: connectMs, allowH2: false }
     const pool = { connections, pipelining: 1, maxHeaderSize: MAX_HEADER_BYTES }
     this.#guard = guard

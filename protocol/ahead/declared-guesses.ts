@@ -25,11 +25,13 @@ interface UnclaimedGuess {
   bytes: number
 }
 
-/** Unclaimed guesses that are allowed at first, and further ones for each hit. The same holds for unexpected requests that are followed. */
-const [FIRST_WINDOW, GAIN] = [24, 0.4]
+/** Unclaimed guesses that are allowed at first, and further ones for each hit. */
+const [FIRST_WINDOW, GAIN] = [64, 0.25]
+/** Unexpected requests that are followed, besides one for each hit. */
+const FIRST_SURPRISES = 128
 /** No guess begins while more bytes are unclaimed. A share of the claimed bytes is allowed on top of that. */
 const [WINDOW_BYTES, CLAIMED_SHARE] = [4 * 1024 * 1024, 0.25]
-const [AT_ONCE, MOST_WAITING] = [16, 2000]
+const [AT_ONCE, MOST_SEEN] = [16, 8000]
 /** A confirmation may last only five seconds, so guesses are renewed this often, but not for ever. */
 const [RENEW_MS, RENEWED_MS] = [2_500, 20_000]
 
@@ -39,8 +41,10 @@ export class DeclaredGuesses {
   readonly #waiting: NextRequest[] = []
   /** Each path with each of its requirements that has been in that queue. */
   readonly #seen = new Set<string>()
-  /** Each path that has been in the queue, and whether its guess has begun. */
+  /** Each path that has been in the queue, and whether it has been guessed. */
   readonly #expected = new Map<string, boolean>()
+  /** The requests of each less likely choice, under each of their paths. */
+  readonly #alternatives = new Map<string, readonly NextRequest[]>()
   readonly #unclaimed = new Map<string, UnclaimedGuess>()
   #hits = 0
   #surprises = 0
@@ -62,18 +66,19 @@ export class DeclaredGuesses {
       this.#unclaimedBytes -= guess.bytes
       this.#claimedBytes += guess.bytes
     }
-    // The client has overtaken the walk, so what follows this path is the most urgent.
-    const at = this.#expected.get(path) === false ? this.#waiting.findIndex((one) => one.path === path) : -1
-    if (at >= 0) this.#waiting.unshift(...this.#waiting.splice(at, 1))
+    const chosen = this.#expected.has(path) ? [] : (this.#alternatives.get(path) ?? [])
+    this.#enqueue(chosen)
+    // The client will ask for these next.
+    for (const one of chosen) if (!this.#parts.isAsked(one.path)) this.#run(() => this.#read(one.path))
     this.#advance()
     this.#renew()
   }
 
   /** Call this when a request has succeeded that no past build explains. */
   follow(path: string): void {
-    if (this.#expected.has(path) || this.#surprises >= this.#window) return
+    if (this.#expected.has(path) || this.#surprises >= FIRST_SURPRISES + this.#hits) return
     this.#surprises++
-    this.#enqueue([{ path }], true)
+    this.#enqueue([{ path }])
     this.#advance()
   }
 
@@ -85,23 +90,21 @@ export class DeclaredGuesses {
     return FIRST_WINDOW + GAIN * this.#hits
   }
 
-  #enqueue(requests: readonly NextRequest[], isUrgent: boolean): void {
-    const fresh: NextRequest[] = []
+  #enqueue(requests: readonly NextRequest[]): void {
     for (const request of requests) {
-      const key = `${request.path} ${request.requirement ?? ''}`
-      if (this.#seen.has(key) || this.#waiting.length + fresh.length >= MOST_WAITING) continue
+      const key = `${request.path} ${request.requirement}`
+      if (this.#seen.has(key) || this.#seen.size >= MOST_SEEN) continue
       this.#seen.add(key)
       if (!this.#expected.has(request.path)) this.#expected.set(request.path, false)
-      fresh.push(request)
+      this.#waiting.push(request)
     }
-    this.#waiting.splice(isUrgent ? 0 : this.#waiting.length, 0, ...fresh)
   }
 
   #advance(): void {
     while (!this.#isOver && this.#running < AT_ONCE) {
-      const [request] = this.#waiting
-      if (!request || !this.#hasRoomFor(request.path, this.#window)) return
-      this.#waiting.shift()
+      const at = this.#waiting.findIndex(({ path }) => this.#hasRoomFor(path, this.#window))
+      const [request] = at < 0 ? [] : this.#waiting.splice(at, 1)
+      if (!request) return
       this.#run(() => this.#visit(request))
     }
   }
@@ -112,10 +115,19 @@ export class DeclaredGuesses {
   }
 
   async #visit(request: NextRequest): Promise<void> {
-    const isAsked = () => this.#parts.isAsked(request.path)
-    const bytes = isAsked() ? undefined : await this.#guess(request.path)
+    const bytes = this.#parts.isAsked(request.path) ? undefined : await this.#guess(request.path)
     if (bytes?.source === 'primary') for await (const _ of bytes.read());
-    this.#enqueue(await this.#parts.next(request, (path) => this.#read(path)), isAsked())
+    const next = await this.#parts.next(request, (path) => this.#read(path))
+    for (const choice of new Set(next.map(({ alternative }) => alternative))) {
+      const requests = next.filter(({ alternative }) => alternative === choice)
+      if (choice === undefined) this.#enqueue(requests)
+      else this.#keepAlternative(requests)
+    }
+  }
+
+  #keepAlternative(requests: readonly NextRequest[]): void {
+    for (const { path } of requests)
+      if (this.#alternatives.size < MOST_SEEN && !this.#alternatives.has(path)) this.#alternatives.set(path, requests)
   }
 
   /** A format needs these files to go on, so they may exceed the window. */
@@ -154,7 +166,7 @@ export class DeclaredGuesses {
   }
 
   /** A guess that fails has no consequences: the client's own request meets the same problem, and reports it. */
-  #run(work: () => Promise<void>): void {
+  #run(work: () => Promise<unknown>): void {
     this.#running++
     const next = () => {
       this.#running--

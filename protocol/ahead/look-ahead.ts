@@ -51,6 +51,8 @@ interface WatchedBuild {
   unanswered: number
   /** The looks since it last asked for something new, or waited for a reply. */
   quietLooks: number
+  /** The size of the latest reply. */
+  replyBytes: number
   cancel: () => void
 }
 
@@ -59,6 +61,8 @@ interface WatchedBuild {
  * pause, because clients pause to read a large list or to download a large file.
  */
 const [LOOK_MS, PAUSED_LOOKS, ENDED_LOOKS] = [1_500, 2, 8]
+/** After a large reply, the end waits for one more look for so many bytes, up to a limit. */
+const [BYTES_PER_LOOK, MOST_LOOKS] = [512 * 1024, 40]
 const MOST_BUILDS = 256
 const NOTHING: AsyncIterable<Uint8Array> = { async *[Symbol.asyncIterator]() {} }
 
@@ -86,14 +90,13 @@ export class LookAhead {
     if (path === undefined || !watched) return
     this.#note(watched, asked, path)
     watched.unanswered++
-    const end = (status?: number) => {
+    const end = (sent?: Reply) => {
       watched.unanswered--
-      if (status !== undefined && status < 400) watched.build.succeeded(path)
+      if (!sent || sent.status >= 400) return
+      watched.replyBytes = fileIn(sent)?.size ?? 0
+      watched.build.succeeded(path)
     }
-    reply.then(
-      ({ status }) => end(status),
-      () => end(),
-    )
+    reply.then(end, () => end())
   }
 
   /** Notes a request that got a repeated reply. It belongs to a build that is running, but does not begin one. */
@@ -146,7 +149,8 @@ export class LookAhead {
     })
     const look = () => {
       watched.quietLooks = watched.unanswered > 0 ? 0 : watched.quietLooks + 1
-      if (watched.quietLooks === ENDED_LOOKS) return this.#end(key)
+      const endedLooks = Math.min(MOST_LOOKS, ENDED_LOOKS + watched.replyBytes / BYTES_PER_LOOK)
+      if (watched.quietLooks >= Math.floor(endedLooks)) return this.#end(key)
       if (watched.quietLooks === PAUSED_LOOKS) this.#learn(watched)
       watched.cancel = this.#clock.after(LOOK_MS, look)
     }
@@ -157,6 +161,7 @@ export class LookAhead {
       cacheControl: undefined,
       unanswered: 0,
       quietLooks: 0,
+      replyBytes: 0,
       cancel,
     }
     this.#builds.set(key, watched)
@@ -183,7 +188,7 @@ export class LookAhead {
     path: string,
   ): Promise<Bytes | undefined> {
     const { signal } = this.#stop
-    const { body } = await this.#parts.answer(principal, {
+    const reply = await this.#parts.answer(principal, {
       id: 'guess',
       method: 'GET',
       path: `/repository/${encodeURIComponent(record.key)}${path}`,
@@ -197,8 +202,10 @@ export class LookAhead {
       prefix: '',
       isUncounted: true,
     })
-    if (body === undefined || isWhole(body) || isStream(body)) return undefined
-    return { size: body.size, source: body.source, read: (range) => this.#trackedChunks(body.read(range, signal)) }
+    const file = fileIn(reply)
+    return (
+      file && { size: file.size, source: file.source, read: (range) => this.#trackedChunks(file.read(range, signal)) }
+    )
   }
 
   /** Formats have paths as routes do, and builds have them as they are sent. */
@@ -234,6 +241,10 @@ export class LookAhead {
     work.then(forget, forget)
     return work
   }
+}
+
+function fileIn({ body }: Reply): Bytes | undefined {
+  return body === undefined || isWhole(body) || isStream(body) ? undefined : body
 }
 
 /** One program of one user on one machine makes one build in a repository. */

@@ -11,8 +11,16 @@ import type { Grammar } from './grammar.js'
 export interface NextRequest {
   /** Below the repository, decoded, and without a leading slash. It must be built from names, never taken from a declared address. */
   path: string
-  /** The versions that the client will accept there, in the ecosystem's notation. Default: it takes the newest. */
+  /**
+   * What the dependent package demands there, such as a range of versions. Only the format reads it, when it is asked about this path.
+   * Absent if the client has asked for the path without a known reason.
+   */
   requirement?: string | undefined
+  /**
+   * Names a less likely choice of the client, such as an earlier major version. The requests of such a choice are prepared only after the
+   * client has made one of them unexpectedly.
+   */
+  alternative?: string
 }
 
 export interface NextRequestSource extends NextRequest {

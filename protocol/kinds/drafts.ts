@@ -67,6 +67,8 @@ export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Dr
   readonly #kept: LRUCache<string, KeptDraft<Draft>>
   readonly #making = new Map<string, Promise<void>>()
   readonly #nowMs: () => number
+  /** Called whenever a draft has been made. */
+  onMade: ((repository: RepositoryRecord, key: string) => void) | undefined
 
   constructor(maxBytes: number, nowMs: () => number) {
     this.#kept = new LRUCache({
@@ -88,8 +90,10 @@ export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Dr
     const id = idOf(repository, key)
     const running = this.#making.get(id)
     if (running || this.aged(repository, key, maxAgeMs - GUESS_AHEAD_MS)) return running ?? Promise.resolve()
-    const keep = ({ draft, ageMs }: AgedDraft<Draft>) =>
-      void this.#kept.set(id, { repository, draft, confirmedMs: this.#nowMs() - ageMs })
+    const keep = ({ draft, ageMs }: AgedDraft<Draft>) => {
+      this.#kept.set(id, { repository, draft, confirmedMs: this.#nowMs() - ageMs })
+      this.onMade?.(repository, key)
+    }
     const making = fetch()
       .then(keep)
       .finally(() => this.#making.delete(id))

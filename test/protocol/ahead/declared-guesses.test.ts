@@ -1,0 +1,82 @@
+/** How far declared dependencies are followed, and when that stops. */
+import assert from 'node:assert/strict'
+import { describe, it } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
+import { RunningBuild } from '../../../protocol/ahead/running-build.js'
+import type { NextRequest } from '../../../protocol/format/next-requests.js'
+import { singleChunk } from '../../../protocol/runtime/chunks.js'
+
+const paths = (prefix: string, count: number) => Array.from({ length: count }, (_, i) => `/${prefix}-${i}`)
+const requests = (all: readonly string[], more = {}) => all.map((path) => ({ path, ...more }))
+
+/** `size`: each guess is a file of this size that is not here. */
+async function client(declared: (path: string) => NextRequest[], { past = [] as string[], size = 0 } = {}) {
+  const memory = new PastBuilds()
+  await memory.learn('scope', past)
+  const seen = { guessed: [] as string[], unguessed: [] as string[], nowMs: 0 }
+  const build = new RunningBuild({
+    recall: (recent) => memory.recall('scope', recent),
+    guess: async (path) => {
+      seen.guessed.push(path)
+      return size === 0 ? undefined : { size, source: 'primary', read: () => singleChunk(new Uint8Array()) }
+    },
+    next: async ({ path }) => declared(path),
+    nowMs: () => seen.nowMs,
+  })
+  const ask = async (asked: readonly string[]) => {
+    for (const path of asked) {
+      if (!seen.guessed.includes(path)) seen.unguessed.push(path)
+      build.begin(path)
+      build.succeeded(path)
+      await setImmediate()
+    }
+  }
+  return { seen, ask }
+}
+
+describe('declared guesses', () => {
+  it('a new build of 500 declared packages waits only for its first request', async () => {
+    const { seen, ask } = await client((path) => (path === '/app' ? requests(paths('a', 500)) : []))
+    await ask(['/app', ...paths('a', 500)])
+    assert.deepEqual([seen.unguessed, seen.guessed.length], [['/app'], 500])
+  })
+
+  it('an endless tree of dependencies that the client ignores gets one window of guesses', async () => {
+    const { seen, ask } = await client((path) => requests(paths(path.slice(1), 5)))
+    await ask(paths('root', 300))
+    assert.equal(seen.guessed.length, 64)
+  })
+
+  it('unclaimed files end the guesses once they fill the window of bytes', async () => {
+    const { seen, ask } = await client((path) => [{ path: `${path}-next` }], { size: 1024 * 1024 })
+    await ask(['/app'])
+    assert.equal(seen.guessed.length, 5)
+  })
+
+  it('dependencies are not followed where a past build tells what comes', async () => {
+    const past = paths('a', 10)
+    const { seen, ask } = await client((path) => [{ path: `${path}-declared` }], { past })
+    await ask([...past, '/added'])
+    assert.deepEqual(seen.guessed.slice(9, 10), ['/added-declared'])
+    assert.deepEqual(seen.guessed.slice(0, 9), past.slice(1))
+  })
+
+  it('the dependencies of an earlier major version are guessed only after the client has asked for one', async () => {
+    const declared = [...requests(['/new']), ...requests(paths('old', 3), { alternative: '1.0.0' })]
+    const { seen, ask } = await client((path) => (path === '/app' ? declared : []))
+    await ask(['/app'])
+    assert.deepEqual(seen.guessed, ['/new'])
+    await ask(paths('old', 3))
+    assert.deepEqual(seen.unguessed, ['/app', '/old-0'])
+  })
+
+  it('a guessed list is renewed while the build goes on, but not for ever', async () => {
+    const { seen, ask } = await client((path) => (path === '/app' ? requests(['/list']) : []))
+    for (const path of ['/app', ...paths('other', 20)]) {
+      await ask([path])
+      seen.nowMs += 3000
+    }
+    assert.equal(seen.guessed.length, 7)
+  })
+})
