@@ -370,7 +370,7 @@ async function compose(
     link,
     blobs,
     isShared: async (scope, path) =>
-      (siteArrivals.homeOf(scope, path) ?? (await patches.thinLine(scope, path))) !== undefined,
+      siteArrivals.neighbours(scope).length > 0 || (await patches.thinLine(scope, path)) !== undefined,
     onArrived: (bytes) => {
       relayed.fromUpstreams += bytes
     },
@@ -499,6 +499,7 @@ async function compose(
     cache,
     blobs,
     primary,
+    guessedPrimary,
     patches,
     pending,
     scrubber,

@@ -19,8 +19,9 @@ export interface Gauged {
   link: PrimaryLink
   cache: Cache
   blobs: NodeBlobs
-  /** Source of blobs that come from the primary. */
+  /** The sources of blobs that come from the primary, for clients and for guesses. */
   primary: LinkBytes
+  guessedPrimary: LinkBytes
   patches: NodePatches
   relayed: { fromUpstreams: number }
   siteArrivals: Pick<SiteArrivals, 'counts'>
@@ -74,7 +75,11 @@ export function gauges(metrics: Metrics, parts: Gauged): void {
     'Bytes of pieces that peers were sent.',
     () => blobs.served + parts.siteArrivals.counts.toPeers,
   )
-  metrics.gauge('cairn_primary_received_bytes_total', 'Bytes of blobs that the primary sent.', () => primary.received)
+  metrics.gauge(
+    'cairn_primary_received_bytes_total',
+    'Bytes of blobs that the primary sent.',
+    () => primary.received + parts.guessedPrimary.received,
+  )
   metrics.gauge(
     'cairn_arriving_received_bytes_total',
     'Bytes that the primary passed on while they came from an upstream.',

@@ -14,6 +14,7 @@ const CONNECT_MS = 3_000
 export class SimulatedLink implements Pick<PrimaryLink, 'reachable' | 'quietMs' | 'mark' | 'request' | 'json'> {
   reachable = false
   readonly quietMs = 0
+  readonly byteLanes = 1
   readonly #network: Network
   readonly #primary: SimulatedPrimary
   readonly #node: NodeRecord
