@@ -51,12 +51,10 @@ import { machineDisk } from './disk/machine-disk.js'
 import { Pending } from './lease/pending.js'
 import { publishing } from './lease/publishing.js'
 import { LinkBytes } from './link/bytes.js'
-import { LinkDrafts } from './link/drafts.js'
 import { forward } from './link/forward.js'
 import { LinkIndexProgress } from './link/index-progress.js'
-import { LinkListings } from './link/listings.js'
+import { openPrimaryOrigin } from './link/open.js'
 import { RoundTrip } from './link/round-trip.js'
-import { SiteArrivals } from './link/site-arrivals.js'
 import { ADDRESSES_DUE_MS, KeptAddresses } from './membership/kept-addresses.js'
 import { KeptDownloads } from './membership/kept-downloads.js'
 import { NeighbourCensus } from './membership/neighbour-census.js'
@@ -348,37 +346,17 @@ async function compose(
   const absences = openAbsences(join(settings.data, 'absences'), log, life)
   const caches = await openCaches(settings, life, settings.cacheBytes / 5)
   const listings = new ListingCache(caches.memory.listings)
-  const siteArrivals = new SiteArrivals({
-    mesh,
-    limits,
+  const origin = openPrimaryOrigin({
+    ...{ link, replica, blobs, patches, relayed, mesh, limits, life },
     covers: ({ repositories }, scope) => covers(repositories, scope) && !isStale(scope),
     open: (scope) => {
       const record = state.scope(scope)
       return record?.type === 'remote' && holds(record) ? registry.repository(record, gate.anonymous) : undefined
     },
   })
-  const linkListings = new LinkListings({
-    link,
-    metadata: state,
-    blobs,
-    reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
-    onArrived: (bytes) => {
-      relayed.fromPrimary += bytes
-    },
-  })
-  const drafts = new LinkDrafts({
-    link,
-    blobs,
-    isShared: async (scope, path) =>
-      siteArrivals.neighbours(scope).length > 0 || (await patches.thinLine(scope, path)) !== undefined,
-    onArrived: (bytes) => {
-      relayed.fromUpstreams += bytes
-    },
-  })
+  const { site: siteArrivals } = origin
   const isCurrent = () => !guard.hasGaps && !replica.isBorrowing
-  const ahead = settings.lookAhead
-    ? nodeAhead({ link, listings: linkListings, drafts, blobs, isCurrent, life })
-    : undefined
+  const ahead = settings.lookAhead ? nodeAhead({ ...origin, link, blobs, isCurrent, life }) : undefined
   const serving: RegistryOptions = {
     advisories,
     publicUrls: settings.publicUrls,
@@ -399,19 +377,11 @@ async function compose(
     formats,
     ...openRepositories({
       replica,
-      link,
+      primary: origin,
       blobs,
       hosted: publishes.hosted,
-      onArrived: (bytes) => {
-        relayed.fromUpstreams += bytes
-      },
-      patches,
-      site: siteArrivals,
-      ending: life.ending,
       absences,
       listings,
-      linkListings,
-      drafts,
       onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
     }),
     indexProgress: new LinkIndexProgress({
@@ -467,7 +437,7 @@ async function compose(
   const prefetch = new Prefetch({
     metadata: state,
     blobs: publishes.blobs,
-    openListing: (scope, name, blob) => linkListings.open(scope, name, blob),
+    openListing: (scope, name, blob) => origin.listings.open(scope, name, blob),
     passes,
     arrived: () => pushes.settled(),
     pins: cache,
@@ -596,7 +566,7 @@ async function compose(
     withFreshness(rateLimited(answer, { limits: settings.rates, userOf, nowMs: Date.now }), freshness),
   )
   life.onClose(() => listening.close({ graceMs: GRACE_MS }))
-  const origin = { ...settings, scheme: settings.tls ? 'https' : 'http', port: listening.port } as const
+  const address = { ...settings, scheme: settings.tls ? 'https' : 'http', port: listening.port } as const
 
   // Everything is in place: report to the primary, and follow the log
   const heartbeats = reporting(settings, {
@@ -620,8 +590,8 @@ async function compose(
     history,
     uses,
     log,
-    url: advertisedUrl(origin),
-    urls: clientUrls(origin),
+    url: advertisedUrl(address),
+    urls: clientUrls(address),
     version,
   })
   state.onChange((change) => change.kind === 'access' && change.subject === 'node' && mesh.review())

@@ -23,8 +23,10 @@ export async function missRows(setup: OfficeSetup, fleet: Office): Promise<Row[]
   const remote = { repo_type: 'remote', upstream_url: `${upstream.url}/`, metadata_ttl_seconds: 3600 }
   await fleet.rest.createRepository(KEY, 'npm', true, remote)
   const unused = Array.from({ length: KINDS.length * (IN_A_ROW + 1) }, (_, at) => smallPackage(upstream, `small-${at}`))
+  // Each package is fetched by a client of its own, or the primary would learn a build, and the nodes would guess the misses.
   for (const paths of unused)
-    for (const kind of KINDS) await get(`${fleet.primary.url}/repository/${KEY}/${paths[kind]}`)
+    for (const kind of KINDS)
+      await get(`${fleet.primary.url}/repository/${KEY}/${paths[kind]}`, { 'user-agent': paths.list })
   await fleet.settled()
   const miss = async (node: OfficeProcess | undefined, kind: MissKind): Promise<number> =>
     (await get(`${node?.url}/repository/${KEY}/${unused.pop()?.[kind]}`)).ms

@@ -18,7 +18,7 @@ export interface OfficeSetup extends Context {
   roundTripMs: number
   /** Names the line, and the program if it is another checkout's. */
   conditions: string
-  /** Is aborted when the bench has been interrupted. */
+  /** An interruption of the bench aborts this signal. */
   signal: AbortSignal
 }
 

@@ -12,7 +12,7 @@ import { matchesAny } from '../../protocol/runtime/glob.js'
 import { isSelective, isTagGlob, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
 import { wants } from './sync-policies.js'
 
-/** By `recordKey`: when the newest chosen version that needs the record was published, in milliseconds since 1970. */
+/** Maps the `recordKey` of a record to the time when the newest chosen version that needs it was published, in milliseconds since 1970. */
 export type NeededRecords = ReadonlyMap<string, number>
 
 export interface ComposedPackage {

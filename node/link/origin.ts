@@ -26,8 +26,8 @@ export interface LinkOriginParts
   extends Pick<ArrivingFileParts, 'site' | 'received' | 'crossedLine' | 'now' | 'ending'> {
   link: Pick<PrimaryLink, 'request' | 'reachable'>
   listings: Pick<LinkListings, 'check'>
-  /** Default: the node does not look ahead. */
-  drafts?: Pick<LinkDrafts, 'keepListing' | 'keepFile'> | undefined
+  /** Default: there are none. */
+  drafts?: Pick<LinkDrafts, 'keepListing' | 'keepFile'>
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
   /**
    * Resolves with the record of a path once this node has it, with the given digest if any. After the timeout, resolves with whatever

@@ -10,7 +10,7 @@ interface CopiedUpload {
 }
 
 const IDLE_MS = 3_600_000
-/** Of all uploads together. Each part has a few kilobytes in memory. */
+/** This limit is for all uploads together. Each part has a few kilobytes in memory. */
 const MOST_PARTS = 4096
 
 export class UnfinishedUploads {

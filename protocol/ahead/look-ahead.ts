@@ -43,6 +43,7 @@ export interface BuildRequest {
 }
 
 interface WatchedBuild {
+  key: string
   build: RunningBuild
   /** The latest request, which guesses are modelled on. */
   latest: BuildRequest
@@ -133,7 +134,7 @@ export class LookAhead {
     watched.latest = asked
     watched.cacheControl ??= asked.request.headers.get('cache-control')
     if (watched.build.begin(path)) watched.quietLooks = 0
-    if (watched.build.isFull) this.#end(keyOf(asked))
+    if (watched.build.isFull) this.#end(watched.key)
   }
 
   #begin(asked: BuildRequest): WatchedBuild | undefined {
@@ -156,6 +157,7 @@ export class LookAhead {
     }
     const cancel = this.#clock.after(LOOK_MS, look)
     const watched: WatchedBuild = {
+      key,
       build,
       latest: asked,
       cacheControl: undefined,

@@ -21,7 +21,7 @@ const [ALL_CHARACTERS, SCOPE_CHARACTERS] = [8_000_000, 2_000_000]
 const SAME_SHARE = 0.9
 
 export class PastBuilds implements BuildMemory {
-  /** By scope, the newest first. A build is one text with a line break before and after each path, which needs far less memory than a set. */
+  /** The builds of each scope, the newest first. A build is one text with a line break before and after each path, which needs far less memory than a set. */
   readonly #builds = new LRUCache<string, string[]>({ maxSize: ALL_CHARACTERS, sizeCalculation: charactersOf })
   /** Rises whenever a build is learned. */
   revision = 0

@@ -4,10 +4,10 @@ import { advice, type Diagnosis, ok, warning } from './examine.js'
 
 /** The neighbours of a node are the other nodes of its site, or all other nodes if it names no site. */
 export const neighboursSchema = z.object({
-  /** As many as the primary has heard from lately. */
+  /** The number of neighbours that the primary has heard from lately. */
   known: z.number(),
   connected: z.number(),
-  /** As many of the connected ones as are reached only through another node. */
+  /** The number of connected neighbours that are reached only through another node. */
   relayed: z.number(),
 })
 export type NeighbourCounts = z.infer<typeof neighboursSchema>

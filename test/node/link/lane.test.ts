@@ -55,7 +55,7 @@ describe('a lane', () => {
     return { lane, clock }
   }
 
-  it('carries a hundred questions at once on one connection, and leaves further ones to the link', async (t) => {
+  it('a lane carries a hundred questions at once on one connection, and leaves further ones to the link', async (t) => {
     const all = withResolvers<void>()
     let count = 0
     const { relay, url } = await primary(t, async ({ query }) => {
@@ -70,7 +70,7 @@ describe('a lane', () => {
     assert.equal(relay.connections, 1)
   })
 
-  it('does not take a reply whose connection broke for a complete one', async (t) => {
+  it('a lane does not take a reply whose connection broke for a complete one', async (t) => {
     async function* endless(signal: AbortSignal): AsyncGenerator<Uint8Array> {
       yield Buffer.from('half')
       await new Promise((resolve) => signal.addEventListener('abort', resolve))
@@ -82,7 +82,7 @@ describe('a lane', () => {
     await assert.rejects(async () => reply?.body.text())
   })
 
-  it('is given up when it has died unnoticed, and its request ends by its deadline', async (t) => {
+  it('a lane is given up when it has died unnoticed, and its request ends by its deadline', async (t) => {
     const { relay, url } = await primary(t, () => text('fine'))
     const { lane, clock } = await opened(t, url)
     assert.equal(await (await lane.request(GET))?.body.text(), 'fine')
@@ -97,7 +97,7 @@ describe('a lane', () => {
     assert.equal(await (await lane.request(GET))?.body.text(), 'fine')
   })
 
-  it('is not needed with a primary that speaks only HTTP/1.1', async (t) => {
+  it('a lane is not needed with a primary that speaks only HTTP/1.1', async (t) => {
     const { url } = await primary(t, () => text('fine'), { engine: await uwsEngine() })
     const link = new PrimaryLink({ url, pin: tls.pin, identity: undefined, now: Date.now })
     t.after(() => link.close())

@@ -33,7 +33,7 @@ function watcher() {
 }
 
 describe('the builds that a registry watches', () => {
-  it('are learned at their first pause, go on after it, and end after a long one', async () => {
+  it('builds are learned at their first pause, go on after it, and end after a long one', async () => {
     const { clock, learned, ahead, ask } = watcher()
     ask('abcd')
     await clock.advance(5_000)
@@ -43,7 +43,7 @@ describe('the builds that a registry watches', () => {
     assert.deepEqual([learned, ahead.isWatching], [['/a/b/c/d', '/a/b/c/d/e/f'], false])
   })
 
-  it('are told apart by their machines', async () => {
+  it('builds are told apart by their machines', async () => {
     const { clock, learned, ask } = watcher()
     for (const [one, other] of ['aw', 'bx', 'cy', 'dz']) {
       ask(one ?? '')
@@ -53,7 +53,7 @@ describe('the builds that a registry watches', () => {
     assert.deepEqual(learned, ['/a/b/c/d', '/w/x/y/z'])
   })
 
-  it('begin anew when the client repeats a request after a pause', async () => {
+  it('builds begin anew when the client repeats a request after a pause', async () => {
     const { clock, recalled, ask } = watcher()
     ask('abcda')
     await clock.advance(5_000)

@@ -42,7 +42,7 @@ async function client(past: readonly (readonly string[])[], size?: number) {
 }
 
 describe('a running build', () => {
-  it('that repeats a past one waits only for its first request, and teaches nothing new', async () => {
+  it('a build that repeats a past one waits only for its first request, and teaches nothing new', async () => {
     const past = paths('a', 500)
     const { seen, build, ask } = await client([past])
     await ask(past)
@@ -50,7 +50,7 @@ describe('a running build', () => {
     assert.equal(build.takeNews(), undefined)
   })
 
-  it('with an added dependency goes on following the past one, and is learned', async () => {
+  it('a build with an added dependency goes on following the past one, and is learned', async () => {
     const past = paths('a', 200)
     const changed = [...past.slice(0, 50), ...paths('new', 10), ...past.slice(50)]
     const { seen, build, ask } = await client([past, [...paths('new', 10), ...paths('other', 300)]])
@@ -59,7 +59,7 @@ describe('a running build', () => {
     assert.deepEqual(build.takeNews(), changed)
   })
 
-  it('that shares little with a past one wastes few guesses, and asks the memory ever less', async () => {
+  it('a build that shares little with a past one wastes few guesses, and asks the memory ever less', async () => {
     const past = paths('a', 1000)
     const own = paths('b', 400).map((path, i) => (i % 10 === 0 ? (past[i] ?? '') : path))
     const { seen, ask } = await client([past])
@@ -68,7 +68,7 @@ describe('a running build', () => {
     assert.ok(seen.recalls < 20, `${seen.recalls} questions`)
   })
 
-  it('fetches no large file on the strength of one hit, and then stays a few megabytes ahead', async () => {
+  it('a build fetches no large file on the strength of one hit, and then stays a few megabytes ahead', async () => {
     const past = paths('a', 200)
     const { seen, ask } = await client([past], MIB)
     await ask(past.slice(0, 1))
@@ -80,7 +80,7 @@ describe('a running build', () => {
     assert.ok(unclaimed >= 4 && unclaimed <= 10, `${unclaimed} MiB`)
   })
 
-  it('keeps its nearest guesses confirmed', async () => {
+  it('a build keeps its nearest guesses confirmed', async () => {
     const past = paths('a', 10)
     const { seen, ask } = await client([past])
     await ask(past.slice(0, 2))
@@ -89,7 +89,7 @@ describe('a running build', () => {
     assert.deepEqual(seen.guessed, [...past.slice(1), ...past.slice(3)])
   })
 
-  it('learns only the requests that succeeded', async () => {
+  it('the memory of builds learns only the requests that succeeded', async () => {
     const { build, ask } = await client([])
     build.begin('/refused')
     await ask(paths('a', 4))
@@ -98,7 +98,7 @@ describe('a running build', () => {
 })
 
 describe('the memory of builds', () => {
-  it('recalls the build that shares most with the recent requests, and only of that repository', async () => {
+  it('the memory recalls the build that shares most with the recent requests, and only of that repository', async () => {
     const memory = new PastBuilds()
     const [one, other] = [
       [...paths('one', 5), '/shared'],
@@ -110,7 +110,7 @@ describe('the memory of builds', () => {
     assert.deepEqual(await memory.recall('elsewhere', ['/shared']), [])
   })
 
-  it('replaces a build by its next version, and survives as JSON', async () => {
+  it('the memory replaces a build by its next version, and survives as JSON', async () => {
     const memory = new PastBuilds()
     for (const count of [20, 21]) await memory.learn('scope', paths('a', count))
     const again = new PastBuilds(JSON.parse(JSON.stringify(memory)))

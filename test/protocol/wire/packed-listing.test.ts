@@ -20,23 +20,23 @@ async function cross(text: string, base?: string): Promise<number> {
 }
 
 describe('a packed listing', () => {
-  it('is compressed without a base', async () => {
+  it('a listing is compressed without a base', async () => {
     assert.ok((await cross(`{}\n${lines(0, 3000)}`)) < 0.25)
   })
 
-  it('costs a thousandth of its size when it has gained a version and lost another', async () => {
+  it('a listing costs a thousandth of its size when it has gained a version and lost another', async () => {
     assert.ok(
       (await cross(`{"latest":2}\n${lines(0, 100)}${lines(101, 3001)}`, `{"latest":1}\n${lines(0, 3000)}`)) < 0.001,
     )
   })
 
-  it('is rebuilt from lines in any order, of any length, and without a last line break', async () => {
+  it('a listing is rebuilt from lines in any order, of any length, and without a last line break', async () => {
     const long = 'ü'.repeat(1_200_000)
     await cross(`${lines(5, 9)}${long}\n${lines(0, 5)}${lines(0, 5)}\n\nend`, `${long}\n${lines(0, 9)}`)
     await cross(lines(0, 3), '')
   })
 
-  it('is refused if it is longer or shorter than announced, or reaches beyond its base', async () => {
+  it('a packed listing is refused if it is longer or shorter than announced, or reaches beyond its base', async () => {
     const packed = await packListing(new BufferedBytes(Buffer.from('four'), 'cache'), undefined)
     const copy = brotliCompressSync(Buffer.from([1, 0, 0, 0, 4, 0, 0, 0, 1]))
     for (const [bytes, size, base] of [

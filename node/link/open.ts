@@ -1,0 +1,64 @@
+/** Composes the parts through which a node's remote repositories read from the primary: listings, drafts, and files that are arriving. */
+import type { Lifetime } from '../../protocol/runtime/lifetime.js'
+import { patientClock } from '../../protocol/runtime/patient-clock.js'
+import type { NodeBlobs } from '../cache/blobs.js'
+import type { NodePatches } from '../patches/open.js'
+import type { Replica } from '../replica/replica.js'
+import { LinkDrafts } from './drafts.js'
+import type { PrimaryLink } from './link.js'
+import { LinkListings } from './listings.js'
+import { LinkOrigin, type LinkOriginParts } from './origin.js'
+import { SiteArrivals, type SiteArrivalsParts } from './site-arrivals.js'
+
+export interface PrimaryOriginParts extends SiteArrivalsParts {
+  link: PrimaryLink
+  replica: Replica
+  blobs: NodeBlobs
+  patches: NodePatches
+  /** Counts the bytes that reach the node past the mesh. */
+  relayed: { fromPrimary: number; fromUpstreams: number }
+  life: Lifetime
+}
+
+export interface PrimaryOrigin {
+  origin: LinkOrigin
+  listings: LinkListings
+  drafts: LinkDrafts
+  site: SiteArrivals
+}
+
+export function openPrimaryOrigin(parts: PrimaryOriginParts): PrimaryOrigin {
+  const { link, replica, blobs, patches, relayed, life } = parts
+  const reached: LinkOriginParts['reached'] = (position, timeoutMs) => replica.reached(position, timeoutMs)
+  const fromPrimary = (bytes: number) => {
+    relayed.fromPrimary += bytes
+  }
+  const fromUpstream = (bytes: number) => {
+    relayed.fromUpstreams += bytes
+  }
+  const site = new SiteArrivals(parts)
+  const listings = new LinkListings({ link, metadata: replica.state, blobs, reached, onArrived: fromPrimary })
+  const isShared = async (scope: string, path: string) =>
+    site.neighbours(scope).length > 0 || (await patches.thinLine(scope, path)) !== undefined
+  const drafts = new LinkDrafts({ link, blobs, isShared, onArrived: fromUpstream })
+  const origin = new LinkOrigin({
+    link,
+    listings,
+    drafts,
+    reached,
+    recorded: (scope, path, timeoutMs, digest) => replica.recorded(scope, path, timeoutMs, digest),
+    open: (file, scope) => blobs.open(file, scope),
+    take: (body, size, onWriting) => blobs.take(body, size, onWriting),
+    received: (bytes) => {
+      fromUpstream(bytes)
+      return blobs.throttle(bytes)
+    },
+    onStoring: (scope, path, arrival) => blobs.arrivals.add(scope, path, arrival),
+    thinLine: patches.thinLine,
+    crossedLine: (bytes, sinceMs) => patches.patching.crossedLine(bytes, sinceMs),
+    now: patientClock.now,
+    site,
+    ending: life.ending,
+  })
+  return { origin, listings, drafts, site }
+}
