@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
-import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { type TestFleet, testFleet } from './support/fleet.js'
 import { publishDocument } from './support/npm-package.js'
 import { wheel } from './support/python-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status, tagged } from './support/upstream.js'
@@ -116,7 +116,8 @@ describe('guesses from declared dependencies', () => {
     await begin('lists', 'app')
     assert.equal(await logLength(), length + 1)
     assert.match((await get('lists', 'leaf')).text, /leaf-1\.0\.0\.tgz/)
-    await until(async () => (await logLength()) === length + 2)
+    await fleet.settled()
+    assert.equal(await logLength(), length + 2)
     assert.equal(upstream.count('/lists/leaf'), 1)
   })
 
@@ -164,9 +165,13 @@ describe('guesses from declared dependencies', () => {
     assert.equal(await logLength(), length + 1)
     const used = Number(await cacheBytes())
     assert.deepEqual(await get('files', pomPath('library')), { status: 200, text: pom })
-    await until(async () => (await logLength()) === length + 2)
+    await fleet.settled()
+    assert.equal(await logLength(), length + 2)
     assert.ok(Number(await cacheBytes()) > used)
-    assert.deepEqual([pomPath('library'), `${pomPath('library')}.sha1`].map((path) => upstream.count(`/files/${path}`)), [1, 1])
+    assert.deepEqual(
+      [pomPath('library'), `${pomPath('library')}.sha1`].map((path) => upstream.count(`/files/${path}`)),
+      [1, 1],
+    )
     const recorded = await fetch(`${fleet.primaryUrl}/repository/files/${pomPath('library')}`)
     assert.deepEqual(
       [await recorded.text(), recorded.headers.get('last-modified')],

@@ -13,6 +13,8 @@ export class ClaimedDrafts<Draft extends { bytes: Uint8Array }> implements Draft
   readonly #drafts: Drafts<Draft>
   readonly #canRecord: () => boolean
   readonly #claimed = new Map<string, Draft>()
+  /** The answers that no client waits for. */
+  readonly #recording = new Set<Promise<void>>()
   /** Tells waiting clients that a draft has come. */
   readonly #made = new EventEmitter().setMaxListeners(0)
 
@@ -40,11 +42,18 @@ export class ClaimedDrafts<Draft extends { bytes: Uint8Array }> implements Draft
     if (this.#claimed.get(id) === draft) return void answer.catch(() => undefined)
     this.#claimed.set(id, draft)
     const end = () => {
+      this.#recording.delete(recording)
       this.#drafts.forget(repository, key)
       setTimeout(() => this.#claimed.get(id) === draft && this.#claimed.delete(id), LINGER_MS).unref()
     }
-    answer.then(end, end)
+    const recording = answer.then(end, end)
+    this.#recording.add(recording)
     return undefined
+  }
+
+  /** Resolves when the primary has answered about all drafts that clients have got. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#recording)
   }
 
   #madeOrAnswered(id: string, answer: Promise<unknown>): Promise<void> {

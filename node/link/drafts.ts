@@ -9,7 +9,6 @@ import {
   type AgedDraft,
   DRAFT_MS,
   Drafts,
-  type DraftViews,
   type FileDraft,
   idOf,
   LARGEST_DRAFT,
@@ -46,7 +45,7 @@ export class LinkDrafts {
   readonly listings = new Drafts<ListingDraft>(DRAFTS_BYTES, Date.now)
   readonly files = new Drafts<FileDraft>(DRAFTS_BYTES, Date.now)
   /** The views for clients. */
-  readonly claimed: DraftViews
+  readonly claimed: { listings: ClaimedDrafts<ListingDraft>; files: ClaimedDrafts<FileDraft> }
   readonly #parts: LinkDraftsParts
   /** The heads of the replies that will bring files. */
   readonly #heads = new Map<string, Promise<unknown>>()
@@ -89,6 +88,11 @@ export class LinkDrafts {
         this.#heads.delete(id)
       }
     })
+  }
+
+  /** Resolves when the primary has recorded or refused all drafts that clients have got. */
+  async settled(): Promise<void> {
+    await Promise.all([this.claimed.listings.settled(), this.claimed.files.settled()])
   }
 
   /** Moves the draft of a listing into the cache, because a client has asked for it. Returns its digest; undefined: there is none. */

@@ -1,4 +1,5 @@
 /** Composes the parts through which a node's remote repositories read from the primary: listings, drafts, and files that are arriving. */
+import { unlessLate } from '../../protocol/kinds/checks.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { NodeBlobs } from '../cache/blobs.js'
@@ -41,6 +42,8 @@ export function openPrimaryOrigin(parts: PrimaryOriginParts): PrimaryOrigin {
   const isShared = async (scope: string, path: string) =>
     site.neighbours(scope).length > 0 || (await patches.thinLine(scope, path)) !== undefined
   const drafts = new LinkDrafts({ link, blobs, isShared, onArrived: fromUpstream })
+  life.following(() => drafts.settled())
+  life.onClose(async () => void (await unlessLate(drafts.settled())))
   const origin = new LinkOrigin({
     link,
     listings,

@@ -115,7 +115,8 @@ export class RemoteRepository extends RecordedRepository {
   override stamp(name: string, reference?: string): string | Promise<string> {
     const known = this.#index.refreshIfOld(name, reference)
     if (this.#index.sections) return Promise.resolve(known).then(() => this.#stampInSections(name))
-    return known ? known.then(() => this.#stampWithDraft(name)) : super.stamp(name)
+    if (known) return known.then(() => this.#stampWithDraft(name))
+    return this.#index.draft(name) ? this.#stampWithDraft(name) : super.stamp(name)
   }
 
   async #stampWithDraft(name: string): Promise<string> {
