@@ -346,7 +346,7 @@ async function compose(
   const absences = openAbsences(join(settings.data, 'absences'), log, life)
   const caches = await openCaches(settings, life, settings.cacheBytes / 5)
   const listings = new ListingCache(caches.memory.listings)
-  const origin = openPrimaryOrigin({
+  const origin = await openPrimaryOrigin(settings.data, {
     ...{ link, replica, blobs, patches, relayed, mesh, limits, life },
     covers: ({ repositories }, scope) => covers(repositories, scope) && !isStale(scope),
     open: (scope) => {

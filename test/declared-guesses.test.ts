@@ -2,10 +2,18 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
-import { type TestFleet, testFleet } from './support/fleet.js'
+import { type TestFleet, testFleet, until } from './support/fleet.js'
 import { publishDocument } from './support/npm-package.js'
 import { wheel } from './support/python-package.js'
-import { bytes, type ScriptedUpstream, scriptedUpstream, status, tagged } from './support/upstream.js'
+import {
+  type Answer,
+  bytes,
+  type ScriptedUpstream,
+  scriptedUpstream,
+  sequence,
+  status,
+  tagged,
+} from './support/upstream.js'
 
 const DATE = '2020-01-01T00:00:00.000Z'
 const PIP = `pip/24.0 ${JSON.stringify({ python: '3.11.2', cpu: 'x86_64', system: { name: 'Linux' }, distro: { libc: { lib: 'glibc' } } })}`
@@ -197,6 +205,51 @@ describe('guesses from declared dependencies', () => {
       await fleet.settled()
       assert.equal((await get(key, pomPath('library'))).status, 403)
     })
+
+  it('a repository with a quota refuses a declared file as it refuses any other', async () => {
+    await mavenMirror('quota', { quota_bytes: 700 })
+    assert.ok(!(await begin('quota', pomPath('app'))).includes(pomPath('library')))
+    assert.equal((await get('quota', pomPath('library'))).status, 507)
+  })
+
+  it('a client does not wait for a guess that the upstream never answers', { timeout: 15_000 }, async () => {
+    await npmMirror('hanging')
+    const document = {
+      name: 'right',
+      versions: { '1.0.0': { name: 'right', version: '1.0.0', dist: { tarball: 'a' } } },
+    }
+    let release = () => {}
+    const hold: Answer = (_, response) => {
+      release = () => response.destroy()
+    }
+    upstream.answer('/hanging/right', sequence(hold, tagged(Buffer.from(JSON.stringify(document)))))
+    await fleet.settled()
+    await get('hanging', 'app')
+    await until(async () => upstream.count('/hanging/right') === 1)
+    assert.equal((await get('hanging', 'right')).status, 200)
+    release()
+  })
+
+  it('a guess that is throttled stops further guesses, but no request of a client', async () => {
+    const limited = await scriptedUpstream()
+    try {
+      const list = (name: string, dependencies = {}) => {
+        const versions = { '1.0.0': { name, version: '1.0.0', dependencies, dist: { tarball: `${limited.url}a.tgz` } } }
+        limited.answer(`/${name}`, tagged(Buffer.from(JSON.stringify({ name, versions }))))
+      }
+      list('app', { left: '*' })
+      list('second', { right: '*' })
+      limited.answer('/left', status(429, { 'retry-after': '60' }))
+      await mirror('limited', 'npm', { upstream_url: limited.url })
+      for (const name of ['app', 'second']) await begin('limited', name)
+      assert.deepEqual(
+        limited.asked.map(({ path }) => path).filter((path) => path !== '/'),
+        ['/app', '/left', '/second'],
+      )
+    } finally {
+      await limited.close()
+    }
+  })
 
   it("the wheel for pip's platform is guessed, and the requirements whose markers hold there", async () => {
     const requires = ['library<2', 'windows; sys_platform == "win32"', 'old; python_version < "3.9"', 'x; extra == "x"']

@@ -41,6 +41,8 @@ export class FetchQueue {
   #ofRun: QueuedFetch[] = []
   #waitingBytes = 0
   readonly #failed = new Map<string, QueuedFetch>()
+  /** The blobs that a policy wants, and whose last fetch has failed. They stay here during their retry. */
+  readonly #lacking = new Set<QueuedFetch>()
   #isShort = false
   #waitMs = FIRST_WAIT_MS
   #running: Promise<void> | undefined
@@ -54,6 +56,11 @@ export class FetchQueue {
   /** Number of blobs that are still to be fetched. */
   get waiting(): number {
     return this.#queue.length + this.#ofRun.length + this.#failed.size
+  }
+
+  /** Number of blobs that a sync policy wants, and that could not be fetched. */
+  get failures(): number {
+    return this.#lacking.size
   }
 
   /** Size of the blobs that wait for their turn. */
@@ -72,6 +79,7 @@ export class FetchQueue {
     ;[this.#queue, this.#ofRun, this.#waitingBytes] = [[], [], 0]
     for (const wanted of staying) this.#push(wanted)
     for (const [name, wanted] of this.#failed) if (wanted.origin === origin) this.#failed.delete(name)
+    for (const wanted of this.#lacking) if (wanted.origin === origin) this.#lacking.delete(wanted)
   }
 
   /** Resolves when no blob waits for its turn. */
@@ -116,9 +124,13 @@ export class FetchQueue {
       try {
         await this.#options.fetch(next)
         this.#waitMs = FIRST_WAIT_MS
+        this.#lacking.delete(next)
       } catch (error) {
         if (this.#failed.size === 0 && !this.#closed) this.#options.onError(error)
+        const earlier = this.#failed.get(nameOf(next))
+        if (earlier) this.#lacking.delete(earlier)
         this.#failed.set(nameOf(next), next)
+        if (next.origin) this.#lacking.add(next)
       } finally {
         if (next.origin === 'run' && !this.hasRun) this.#options.onRunFetched?.()
       }
@@ -130,7 +142,9 @@ export class FetchQueue {
     if (this.#closed || this.#cancelRetry) return
     this.#cancelRetry = this.#options.clock.after(this.#waitMs, () => {
       this.#cancelRetry = undefined
-      for (const wanted of this.#failed.values()) if (this.#options.isStillWanted(wanted)) this.#push(wanted)
+      for (const wanted of this.#failed.values())
+        if (this.#options.isStillWanted(wanted)) this.#push(wanted)
+        else this.#lacking.delete(wanted)
       this.#failed.clear()
       this.#start()
       if (this.#isShort) this.#options.onRoom()

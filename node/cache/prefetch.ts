@@ -121,6 +121,11 @@ export class Prefetch {
     return this.#queue.waiting
   }
 
+  /** Number of files that the policies want, and that could not be fetched. */
+  get failures(): number {
+    return this.#queue.failures
+  }
+
   /** Set while the policies want more than the cache holds. */
   get shortage(): SyncShortage | undefined {
     return this.#plan?.shortage

@@ -10,6 +10,7 @@ import type { PrimaryLink } from './link.js'
 import { LinkListings } from './listings.js'
 import { LinkOrigin, type LinkOriginParts } from './origin.js'
 import { SiteArrivals, type SiteArrivalsParts } from './site-arrivals.js'
+import { UnrecordedFiles } from './unrecorded-files.js'
 
 export interface PrimaryOriginParts extends SiteArrivalsParts {
   link: PrimaryLink
@@ -28,7 +29,9 @@ export interface PrimaryOrigin {
   site: SiteArrivals
 }
 
-export function openPrimaryOrigin(parts: PrimaryOriginParts): PrimaryOrigin {
+const RECORD_AGAIN_MS = 60_000
+
+export async function openPrimaryOrigin(data: string, parts: PrimaryOriginParts): Promise<PrimaryOrigin> {
   const { link, replica, blobs, patches, relayed, life } = parts
   const reached: LinkOriginParts['reached'] = (position, timeoutMs) => replica.reached(position, timeoutMs)
   const fromPrimary = (bytes: number) => {
@@ -42,12 +45,18 @@ export function openPrimaryOrigin(parts: PrimaryOriginParts): PrimaryOrigin {
   const isShared = async (scope: string, path: string) =>
     site.neighbours(scope).length > 0 || (await patches.thinLine(scope, path)) !== undefined
   const drafts = new LinkDrafts({ link, blobs, isShared, onArrived: fromUpstream })
+  const unrecorded = new UnrecordedFiles(data, link)
+  await unrecorded.load()
+  // The regular attempt reports what fails here.
+  link.onChange(() => void unrecorded.record().catch(() => undefined))
+  life.regularly(() => unrecorded.record(), RECORD_AGAIN_MS, 'files that clients got from drafts were not recorded')
   life.following(() => drafts.settled())
   life.onClose(async () => void (await unlessLate(drafts.settled())))
   const origin = new LinkOrigin({
     link,
     listings,
     drafts,
+    unrecorded,
     reached,
     recorded: (scope, path, timeoutMs, digest) => replica.recorded(scope, path, timeoutMs, digest),
     open: (file, scope) => blobs.open(file, scope),

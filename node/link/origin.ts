@@ -6,6 +6,7 @@
 import type { Bytes, WriteOptions } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { Arrival } from '../../protocol/kinds/arrival.js'
+import { isOutage } from '../../protocol/kinds/checks.js'
 import type {
   OriginCheck,
   OriginFileRequest,
@@ -21,6 +22,7 @@ import { ArrivingFile, type ArrivingFileParts } from './arriving-file.js'
 import type { LinkDrafts } from './drafts.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'
 import type { LinkListings } from './listings.js'
+import type { UnrecordedFiles } from './unrecorded-files.js'
 
 export interface LinkOriginParts
   extends Pick<ArrivingFileParts, 'site' | 'received' | 'crossedLine' | 'now' | 'ending'> {
@@ -28,6 +30,7 @@ export interface LinkOriginParts
   listings: Pick<LinkListings, 'check'>
   /** Default: there are none. */
   drafts?: Pick<LinkDrafts, 'keepListing' | 'keepFile'>
+  unrecorded?: Pick<UnrecordedFiles, 'add'>
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
   /**
    * Resolves with the record of a path once this node has it, with the given digest if any. After the timeout, resolves with whatever
@@ -120,7 +123,10 @@ export class LinkOrigin implements RepositoryOrigin {
       // With its path, the file would be read from this very arrival.
       open: ({ digest, size, root, hashes }) => this.#parts.open({ digest, size, root, hashes }, scope),
     })
-    const reply = await file.begin()
+    const reply = await file.begin().catch(async (error: unknown) => {
+      if (drafted && isOutage(error)) await this.#parts.unrecorded?.add({ scope, path })
+      throw error
+    })
     if (reply.status === 404) {
       await reply.body.dump()
       return undefined

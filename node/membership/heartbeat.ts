@@ -72,6 +72,8 @@ export interface NodeStatus {
   cosignature?: string | undefined
   refusesWrites?: boolean | undefined
   syncShortage?: SyncShortage | undefined
+  /** Files that sync policies want, and that could not be fetched. */
+  syncFailures?: number | undefined
 }
 
 export interface HeartbeatOptions {

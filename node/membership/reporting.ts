@@ -99,6 +99,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       urls: parts.urls,
       cache: { used: cache.used, limit: cache.limit },
       syncShortage: prefetch.shortage,
+      syncFailures: prefetch.failures || undefined,
       peers: mesh.members().length,
       neighbours: parts.census.count(),
       version,

@@ -14,12 +14,15 @@ export function nodeDoctor(
   roundTrip: RoundTrip,
 ): Doctor {
   return async ({ request }) => {
-    if (health().primary === 'reachable') await roundTrip.measure()
+    const isMeasured = health().primary === 'reachable'
+    if (isMeasured) await roundTrip.measure()
+    // The link may take longer to notice a line that has just gone silent.
+    const silence = isMeasured && roundTrip.ms === undefined && { primary: 'unreachable' }
     return examine({
       disk: () => checkDisk(settings.data, NODE_DISK),
       certificates: () => checkCertificate(settings, Date.now()),
       proxies: () => checkReverseProxy(settings, request),
-      ...nodeHealthChecks(health(), await ready()),
+      ...nodeHealthChecks({ ...health(), ...silence }, await ready()),
     })
   }
 }

@@ -29,7 +29,7 @@ export interface NodeHealthParts {
   mesh: Mesh
   pending: Pending
   publishes: Publishing
-  prefetch: Pick<Prefetch, 'shortage'>
+  prefetch: Pick<Prefetch, 'shortage' | 'failures'>
   census: NeighbourCensus
   roundTrip: Pick<RoundTrip, 'ms'>
   engine: ChosenEngine
@@ -70,6 +70,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       disk: replica.refusal ?? null,
       stopped: Object.keys(replica.stopped).map((scope) => state.scope(scope)?.key ?? scope),
       sync_warning: parts.prefetch.shortage ? shortageSentence(parts.prefetch.shortage) : null,
+      sync_failures: parts.prefetch.failures,
       pending: pending.waiting,
       copies: pending.copied,
       refused: publishes.refused,

@@ -17,7 +17,12 @@ import { deadline } from '../../protocol/runtime/deadline.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { pinned } from '../../protocol/trust/pinned.js'
 import { CAPABILITY, capabilityOf } from '../../protocol/wire/capability.js'
-import { SHORTAGE_REMEDY, shortageSentence } from '../../protocol/wire/sync-policy.js'
+import {
+  FAILURES_REMEDY,
+  failuresSentence,
+  SHORTAGE_REMEDY,
+  shortageSentence,
+} from '../../protocol/wire/sync-policy.js'
 import { fleetAddress } from './address.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
@@ -40,7 +45,7 @@ export async function checkNodes({ nodes: members, version }: MemberParts): Prom
   const nodes = await members.list()
   const online = nodes.filter(({ state }) => state === 'online')
   const problems = nodes.flatMap((node) =>
-    [problemOf(node, online) ?? [], shortageOf(node) ?? [], upgradeOf(node, version) ?? []].flat(),
+    [problemOf(node, online) ?? [], syncProblemsOf(node), upgradeOf(node, version) ?? []].flat(),
   )
   return orOk(
     problems,
@@ -105,13 +110,14 @@ function problemOf(node: NodeView, online: readonly NodeView[]): Diagnosis | und
   return neighbourProblem(name, site, neighbours ?? { known: others(), connected: peers, relayed: 0 }, page)
 }
 
-function shortageOf({ id, name, state, heartbeat }: NodeView): Diagnosis | undefined {
-  if (state !== 'online' || !heartbeat?.syncShortage) return undefined
-  return warning(
-    `Node ${name || id}: ${shortageSentence(heartbeat.syncShortage)}`,
-    SHORTAGE_REMEDY,
-    `/admin/nodes/${id}`,
-  )
+function syncProblemsOf({ id, name, state, heartbeat }: NodeView): Diagnosis[] {
+  const { syncShortage, syncFailures } = (state === 'online' && heartbeat) || {}
+  const warn = (sentence: string, remedy: string) =>
+    warning(`Node ${name || id}: ${sentence}`, remedy, `/admin/nodes/${id}`)
+  return [
+    ...(syncShortage ? [warn(shortageSentence(syncShortage), SHORTAGE_REMEDY)] : []),
+    ...(syncFailures ? [warn(failuresSentence(syncFailures), FAILURES_REMEDY)] : []),
+  ]
 }
 
 /** A node that is offline here may still serve its office, so the rules that it ignores are named for it too. */

@@ -6,6 +6,7 @@
 import type { Bytes } from '../blobs/store.js'
 import type { NextRequest } from '../format/next-requests.js'
 import { notGuessed } from '../kinds/not-guessed.js'
+import type { GuessCredit } from './credit.js'
 
 /** Paths are as `RunningBuild` has them. */
 export interface DeclaredGuessesParts {
@@ -14,6 +15,7 @@ export interface DeclaredGuessesParts {
   next(request: NextRequest, read: (path: string) => Promise<Bytes>): Promise<readonly NextRequest[]>
   /** Whether the client has asked for the path. */
   isAsked(path: string): boolean
+  credit: GuessCredit
   nowMs(): number
 }
 
@@ -63,6 +65,7 @@ export class DeclaredGuesses {
     if (guess) {
       this.#unclaimed.delete(path)
       this.#hits++
+      this.#parts.credit.earn()
       this.#unclaimedBytes -= guess.bytes
       this.#claimedBytes += guess.bytes
     }
@@ -102,16 +105,18 @@ export class DeclaredGuesses {
 
   #advance(): void {
     while (!this.#isOver && this.#running < AT_ONCE) {
-      const at = this.#waiting.findIndex(({ path }) => this.#hasRoomFor(path, this.#window))
+      const { isLeft } = this.#parts.credit
+      const at = this.#waiting.findIndex(({ path }) => this.#hasRoomFor(path, this.#window, isLeft))
       const [request] = at < 0 ? [] : this.#waiting.splice(at, 1)
       if (!request) return
       this.#run(() => this.#visit(request))
     }
   }
 
-  #hasRoomFor(path: string, window: number): boolean {
+  #hasRoomFor(path: string, window: number, isCreditLeft = this.#parts.credit.isLeft): boolean {
     if (this.#parts.isAsked(path) || this.#expected.get(path)) return true
-    return this.#unclaimed.size < window && this.#unclaimedBytes <= WINDOW_BYTES + CLAIMED_SHARE * this.#claimedBytes
+    const hasBytesLeft = this.#unclaimedBytes <= WINDOW_BYTES + CLAIMED_SHARE * this.#claimedBytes
+    return this.#unclaimed.size < window && hasBytesLeft && isCreditLeft
   }
 
   async #visit(request: NextRequest): Promise<void> {
@@ -141,7 +146,10 @@ export class DeclaredGuesses {
     const nowMs = this.#parts.nowMs()
     const isNew = !this.#parts.isAsked(path) && !this.#expected.get(path)
     const guess = { firstMs: nowMs, lastMs: nowMs, bytes: 0 }
-    if (isNew) this.#unclaimed.set(path, guess)
+    if (isNew) {
+      this.#unclaimed.set(path, guess)
+      this.#parts.credit.spend()
+    }
     this.#expected.set(path, true)
     const bytes = await this.#parts.guess(path)
     if (bytes) guess.lastMs = Number.POSITIVE_INFINITY

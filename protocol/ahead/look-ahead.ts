@@ -14,6 +14,7 @@ import type { HttpRequest } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type TimerClock, wallClock } from '../runtime/clock.js'
+import { GuessCredits } from './credit.js'
 import { type BuildMemory, isLearnable } from './past-builds.js'
 import { RunningBuild } from './running-build.js'
 
@@ -70,6 +71,7 @@ const NOTHING: AsyncIterable<Uint8Array> = { async *[Symbol.asyncIterator]() {} 
 export class LookAhead {
   readonly #parts: LookAheadParts
   readonly #clock: TimerClock
+  readonly #credits: GuessCredits
   readonly #builds = new Map<string, WatchedBuild>()
   readonly #running = new Set<Promise<unknown>>()
   readonly #stop = new AbortController()
@@ -77,6 +79,7 @@ export class LookAhead {
   constructor(parts: LookAheadParts) {
     this.#parts = parts
     this.#clock = parts.clock ?? wallClock
+    this.#credits = new GuessCredits(() => this.#clock.now())
   }
 
   /** While this is false, `repeated` need not be called. */
@@ -146,6 +149,7 @@ export class LookAhead {
       recall: (recent) => this.#tracked(memory.recall(asked.record.scope, recent)),
       guess: async (path) => (isPossible() ? this.#tracked(this.#guess(watched, path)) : undefined),
       next: next && (async (...step) => (isPossible() ? this.#tracked(this.#next(watched, next, ...step)) : [])),
+      credit: this.#credits.of(callerOf(asked)),
       nowMs: () => this.#clock.now(),
     })
     const look = () => {
@@ -224,7 +228,10 @@ export class LookAhead {
       userAgent: request.headers.get('user-agent') ?? '',
       reading: { client: 'guesses', signal: this.#stop.signal },
     })
-    return requests.map((one) => ({ ...one, path: encodePath(`/${one.path}`) })).filter((one) => isLearnable(one.path))
+    return requests
+      .filter((one) => !/\p{Surrogate}/u.test(one.path))
+      .map((one) => ({ ...one, path: encodePath(`/${one.path}`) }))
+      .filter((one) => isLearnable(one.path))
   }
 
   async *#trackedChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
@@ -250,8 +257,12 @@ function fileIn({ body }: Reply): Bytes | undefined {
 }
 
 /** One program of one user on one machine makes one build in a repository. */
-function keyOf({ request, principal, record }: BuildRequest): string {
-  return `${record.scope} ${request.remote} ${principal.user?.name ?? ''} ${request.headers.get('user-agent') ?? ''}`
+function keyOf(asked: BuildRequest): string {
+  return `${asked.record.scope} ${callerOf(asked)} ${asked.request.headers.get('user-agent') ?? ''}`
+}
+
+function callerOf({ request, principal }: BuildRequest): string {
+  return `${request.remote} ${principal.user?.name ?? ''}`
 }
 
 /** undefined: the request is not of the kind that is guessed. A query is left out of a guess, since it may hold a secret. */

@@ -7,7 +7,7 @@ import type { Bytes } from '../blobs/store.js'
 import { DeclaredGuesses, type DeclaredGuessesParts } from './declared-guesses.js'
 import { FEWEST_PATHS, MOST_PATHS, MOST_RECENT } from './past-builds.js'
 
-export interface RunningBuildParts extends Pick<DeclaredGuessesParts, 'guess' | 'nowMs'> {
+export interface RunningBuildParts extends Pick<DeclaredGuessesParts, 'guess' | 'credit' | 'nowMs'> {
   recall(recent: readonly string[]): Promise<readonly string[]>
   /** undefined: the format does not tell what follows a path. */
   next: DeclaredGuessesParts['next'] | undefined

@@ -1,7 +1,7 @@
 /** The doctor's checks of what a node tells everybody at /health. They need no credentials, and work with nodes of earlier versions. */
 
 import { z } from 'zod'
-import { SHORTAGE_REMEDY } from '../wire/sync-policy.js'
+import { FAILURES_REMEDY, failuresSentence, SHORTAGE_REMEDY } from '../wire/sync-policy.js'
 import { checkRoundTrip, neighbourProblem, neighboursSchema } from './connections.js'
 import { type DoctorChecks, failure, ok, orOk, warning } from './examine.js'
 import { checkClock } from './machine.js'
@@ -17,6 +17,7 @@ const healthShape = z.object({
   disk: z.string().nullish(),
   outdated: z.string().nullish(),
   sync_warning: z.string().nullish(),
+  sync_failures: z.number().default(0),
   stopped: z.array(z.string()).default([]),
   refused: z.array(z.string()).default([]),
   pending: z.number().default(0),
@@ -50,7 +51,10 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
       const alone = neighbours?.known === 0 ? `. This is the only node${site ? ' of its site' : ''}` : ''
       return [problem ?? ok(`Connected peers: ${peers}${alone}`)]
     },
-    cache: () => (rest.sync_warning ? [warning(rest.sync_warning, SHORTAGE_REMEDY)] : []),
+    cache: () => [
+      ...(rest.sync_warning ? [warning(rest.sync_warning, SHORTAGE_REMEDY)] : []),
+      ...(rest.sync_failures > 0 ? [warning(failuresSentence(rest.sync_failures), FAILURES_REMEDY)] : []),
+    ],
     consistency: () => {
       const problems = [
         ...(alarm ? [failure(alarm, CONTRADICTION)] : []),

@@ -77,6 +77,7 @@ export const RETRY_MS = 10_000
 const TROUBLE_MS = 30_000
 /** Minimum time between two requests about the same object, even if clients demand revalidation. */
 export const AGAIN_MS = 5_000
+const USE_MS = 1_000
 
 /** A guess asks about data that is due within this time, so that it is still fresh when the client comes. */
 export const GUESS_AHEAD_MS = 2_500
@@ -216,11 +217,12 @@ export class OriginChecks {
     return 'answered'
   }
 
-  /** An old answer from the origin's cache must not meet a later demand for revalidation. */
+  /** The age of an answer counts towards a demand for revalidation. The request that has made that demand still gets time to use the answer. */
   #answered(key: string, said: OriginCheck, mustRevalidate: boolean | undefined): void {
     this.heard(key, said)
     const check = this.#checks.peek(key)
-    if (check && !mustRevalidate && !said.stale) check.askedMs -= Math.min(AGAIN_MS, (said.ageSeconds ?? 0) * 1000)
+    const mostMs = mustRevalidate ? AGAIN_MS - USE_MS : AGAIN_MS
+    if (check && !said.stale) check.askedMs -= Math.min(mostMs, (said.ageSeconds ?? 0) * 1000)
   }
 
   get #now(): number {

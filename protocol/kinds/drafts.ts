@@ -8,6 +8,7 @@ import type { StoredBlob } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { AGAIN_MS, GUESS_AHEAD_MS } from './checks.js'
+import { notGuessed } from './not-guessed.js'
 
 export interface ListingDraft {
   blob: StoredBlob
@@ -80,7 +81,7 @@ export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Dr
     this.#nowMs = nowMs
   }
 
-  /** Calls `fetch` unless a draft will still be younger than `maxAgeMs` when a client comes. */
+  /** Calls `fetch` unless a draft will still be younger than `maxAgeMs` when a client comes. Half of the memory is for those under way. */
   make(
     repository: RepositoryRecord,
     key: string,
@@ -90,6 +91,9 @@ export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Dr
     const id = idOf(repository, key)
     const running = this.#making.get(id)
     if (running || this.aged(repository, key, maxAgeMs - GUESS_AHEAD_MS)) return running ?? Promise.resolve()
+    // Drafts that nobody claims must not be replaced by ever more of them.
+    const isFull = this.#kept.calculatedSize > this.#kept.maxSize / 2
+    if (isFull && !this.#kept.has(id)) return Promise.reject(notGuessed())
     const keep = ({ draft, ageMs }: AgedDraft<Draft>) => {
       this.#kept.set(id, { repository, draft, confirmedMs: this.#nowMs() - ageMs })
       this.onMade?.(repository, key)

@@ -74,8 +74,9 @@ function originForGuesses({ upstream }: RemoteParts, work: ClientWork, guess: Gu
       if (!held && guess.drafts.files.get(record, path)) return undefined
       const fetching = work.fetching(path)
       const isFixed = !record.redeploy && !upstream.mutable?.(path) && indexSets?.setOf(path) === undefined
-      // Only the primary's verdict can tell whether a node may have a file that validators judge.
-      const isDrafted = hasPlainFiles && isFixed && !held && !record.snapshot && !hasReviews(record)
+      // Under validators or a quota, only the attempt to record a file tells whether a client may have it.
+      const mayBeRefused = hasReviews(record) || record.quota !== undefined
+      const isDrafted = hasPlainFiles && isFixed && !held && !record.snapshot && !mayBeRefused
       await (fetching ?? (isDrafted ? guess.drafts.draftFile(record, wanted) : decline()))
       return undefined
     },

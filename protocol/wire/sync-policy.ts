@@ -56,3 +56,9 @@ export const SHORTAGE_REMEDY =
 export function shortageSentence({ wanted, room }: SyncShortage): string {
   return `The sync policies ask for about ${amount(wanted)}, but the cache has room for ${amount(room)}, so only the newest files that fit are fetched`
 }
+
+export const FAILURES_REMEDY = "The node's log tells why. It tries again at least every five minutes"
+
+export function failuresSentence(files: number): string {
+  return `Files that the sync policies ask for could not be fetched (${files}), so the node cannot serve them while it is cut off`
+}

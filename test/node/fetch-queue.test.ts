@@ -52,6 +52,18 @@ describe('blobs that are fetched ahead', () => {
     })
   })
 
+  it('a blob of a sync policy counts as a failure until a retry has fetched it', async () => {
+    away = new Set(['of a policy', 'followed'])
+    queue.add({ ...wanted('of a policy'), origin: 'run' })
+    add('followed')
+    await idle()
+    await endWait()
+    assert.equal(queue.failures, 1)
+    away.clear()
+    await endWait()
+    assert.equal(queue.failures, 0)
+  })
+
   it('failed fetches are retried until they succeed', async () => {
     away = new Set(['b', 'c'])
     add('a', 'b', 'c')

@@ -69,6 +69,7 @@ export class HostBudget {
   readonly #watching = new Set<() => void>()
   #failed = 0
   #pausedUntilMs = 0
+  #noGuessesUntilMs = 0
   /** Until when each quota is used up. */
   readonly #usedUp = new Map<string, number>()
   /** Earliest time of the next request, by the rate. */
@@ -106,7 +107,8 @@ export class HostBudget {
     const { concurrency, waiting } = this.#options
     const { signal } = request
     // A guess is no probe of a failing host, since its failure would not count.
-    if (request.claim?.priority === 'guessed' && this.#isOpen) throw this.#later(host)
+    if (request.claim?.priority === 'guessed' && (this.#isOpen || this.#options.nowMs() < this.#noGuessesUntilMs))
+      throw this.#later(host)
     await this.#pace(host, request)
     await this.#patience(host, quota, signal)
     // While the circuit is open, a single request probes whether the host is back. The others wait a moment for its result.
@@ -151,6 +153,12 @@ export class HostBudget {
     this.#usedUp.set(quota, latest)
     const [oldest] = this.#usedUp.keys()
     if (this.#usedUp.size > QUOTAS && oldest !== undefined) this.#usedUp.delete(oldest)
+  }
+
+  /** Leaves what the host still allows to the requests of clients. */
+  pauseGuesses(ms: number): void {
+    const untilMs = this.#options.nowMs() + Math.min(ms, LONGEST_RETRY_AFTER_MS)
+    this.#noGuessesUntilMs = Math.max(this.#noGuessesUntilMs, untilMs)
   }
 
   #pause(untilMs: number): void {

@@ -72,6 +72,8 @@ interface KnownHost {
 const MAX_REDIRECTS = 5
 const ATTEMPTS = 3
 const RETRY_MS = 200
+/** A host gets no guesses for this long after it has throttled, refused a guess's credentials, or announced fewer remaining requests. */
+const [GUESS_PAUSE_MS, FEW_REMAINING] = [300_000, 1000]
 const REDIRECTS = new Set([301, 302, 303, 307, 308])
 /** The other redirects turn a POST into a GET (RFC 9110 section 15.4), which would lose the query. */
 const REDIRECTS_OF_POST = new Set([307, 308])
@@ -201,6 +203,7 @@ export class UpstreamClient {
         cancel()
         throw trouble
       }
+      if (claim) claim.isAnswered = true
       host.notes.counts.waitedMs += this.#nowMs() - sentMs
       return { status: reply.statusCode, headers, url, cancel, body: this.#reading(reply.body, url, leave, cancel) }
     } catch (error) {
@@ -218,7 +221,11 @@ export class UpstreamClient {
     const wait = retryAfterMs(headers.get('retry-after'), this.#nowMs())
     // GitHub answers 403 when a quota is used up.
     const isUsedUp = status === 429 || (status === 403 && headers.get('x-ratelimit-remaining') === '0')
-    if (isUsedUp || (status === 503 && wait !== undefined)) {
+    const isThrottled = isUsedUp || (status === 503 && wait !== undefined)
+    const isRefused = isGuess(options) && status === 401 && (options.authorization ?? options.own) !== undefined
+    if (isThrottled || isRefused || hasLittleLeft(headers)) budget.pauseGuesses(Math.max(wait ?? 0, GUESS_PAUSE_MS))
+    if ((isThrottled || status >= 500) && isGuess(options)) return notGuessed()
+    if (isThrottled) {
       budget.throttled(wait, isUsedUp ? options.quota : undefined)
       notes.failed(`It answered ${status}: too many requests`)
       return new RegistryError('unavailable', `The upstream ${url.host} asks to be left alone for a while`, {
@@ -226,7 +233,6 @@ export class UpstreamClient {
         code: 'upstream_throttled',
       })
     }
-    if (status >= 500 && isGuess(options)) return notGuessed()
     // 501 says that the server never does this, not that it is in trouble.
     host.hasLastFailed = status >= 500 && status !== 501
     if (!host.hasLastFailed) {
@@ -351,6 +357,11 @@ function ownError(error: unknown): RegistryError | undefined {
 /** The failure of a guess is not held against the upstream. */
 function isGuess({ claim }: UpstreamGetOptions): boolean {
   return claim?.priority === 'guessed'
+}
+
+function hasLittleLeft(headers: UpstreamReply['headers']): boolean {
+  const remaining = headers.get('ratelimit-remaining') ?? headers.get('x-ratelimit-remaining') ?? ''
+  return Number.parseInt(remaining, 10) < FEW_REMAINING
 }
 
 function isPassing(error: unknown): boolean {

@@ -23,7 +23,7 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { Documents, UpstreamDocument } from './documents.js'
 import { UpstreamFiles, type UpstreamFilesParts } from './files.js'
-import type { PackageListingParts } from './listing.js'
+import type { ListingCheck, PackageListingParts } from './listing.js'
 import type { UpstreamRequests } from './requests.js'
 import { SideDocuments } from './side-documents.js'
 import type { TurnClaim } from './turns.js'
@@ -37,6 +37,8 @@ export type UpstreamDraftsParts = PackageListingParts & UpstreamFilesParts & { r
 
 /** Memory for each of the two kinds. */
 const DRAFTS_BYTES = 64 * 1024 * 1024
+/** Reading a larger document takes so long that its round trip hardly counts, and would delay clients. */
+const LARGEST_DOCUMENT = 4 * 1024 * 1024
 
 export class UpstreamDrafts {
   readonly listings: Drafts<UpstreamListingDraft>
@@ -65,6 +67,7 @@ export class UpstreamDrafts {
         ...scratch.parts,
         metadata: { ...scratch.parts.metadata, listing: async () => earlier },
         listings: { know: () => undefined, read: (...asked) => new ListingCache(2 * LARGEST_DRAFT).read(...asked) },
+        maxDocumentBytes: Math.min(LARGEST_DOCUMENT, this.#parts.maxDocumentBytes),
         replaced: { compareListing: async () => undefined },
       })
       const { step, bytes, documents } = scratch
@@ -112,6 +115,10 @@ export class UpstreamDrafts {
     this.files.forget(repository, path)
     return draft
   }
+}
+
+export function withoutLargeDocuments({ parseLarge: _, ...listing }: ListingCheck['listing']): ListingCheck['listing'] {
+  return listing
 }
 
 /** Takes the place of everything that one fetch writes to. */

@@ -8,6 +8,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { DocumentRequest } from '../../../protocol/format/upstream.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Arrival } from '../../../protocol/kinds/arrival.js'
+import { AWAY, unlessLate } from '../../../protocol/kinds/checks.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
 import type { OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../../protocol/kinds/origin.js'
@@ -18,7 +19,7 @@ import { fileUrl, urlsElsewhere } from './addresses.js'
 import { DateLookups } from './date-lookups.js'
 import { readDocument } from './document.js'
 import { documentOf } from './documents.js'
-import { UpstreamDrafts } from './drafts.js'
+import { UpstreamDrafts, withoutLargeDocuments } from './drafts.js'
 import { UpstreamFiles } from './files.js'
 import { UpstreamIndexSets } from './index-sets.js'
 import { checkListing, type ListingCheck, type PackageListingParts } from './listing.js'
@@ -48,6 +49,7 @@ export interface UpstreamOriginParts extends UpstreamRequestsParts {
 }
 
 const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
+const OVERTAKE_MS = 500
 /** Author of the changes in the log. */
 const BY = 'upstream'
 
@@ -100,8 +102,8 @@ export class UpstreamOrigin implements RepositoryOrigin {
     mustRevalidate: boolean,
   ): Promise<OriginCheck> {
     if (reference !== undefined) return this.#lookUp(repository, name, reference)
-    // A guess must end first, or its older answer could be recorded last.
-    await this.#overtake(`${repository.scope} package ${name}`)
+    const isRecorded = () => this.#parts.metadata.listing(repository.scope, name).then(Boolean)
+    await this.#overtake(`${repository.scope} package ${name}`, isRecorded)
     return (await this.drafts.recordListing(repository, name, mustRevalidate)) ?? this.#checkPackage(repository, name)
   }
 
@@ -131,11 +133,17 @@ export class UpstreamOrigin implements RepositoryOrigin {
     return answer
   }
 
-  /** Gives a running guess the priority of a client, and waits for its end. */
-  async #overtake(key: string): Promise<void> {
+  /**
+   * Gives a running guess the priority of a client, and waits for its end. A draft that gets no reply is left behind. A guess about something
+   * recorded must end first, or its older answer could be recorded last.
+   */
+  async #overtake(key: string, isRecorded: () => Promise<boolean>): Promise<void> {
     for (let guess = this.#guesses.get(key); guess; guess = this.#guesses.get(key)) {
       guess.claim.priority = 'awaited'
-      await guess.answer.catch(() => undefined)
+      const ended = guess.answer.catch(() => undefined)
+      const isSilent = (await unlessLate(ended, OVERTAKE_MS)) === AWAY && !guess.claim.isAnswered
+      if (isSilent && !(await isRecorded())) return
+      await ended
     }
   }
 
@@ -164,7 +172,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
     const { upstream = {} } = this.#requests.formatOf(repository)
     const request = repository.snapshot ? await this.#late.request(repository, upstream, wanted) : wanted
     if (!request) return undefined
-    await this.#overtake(`${repository.scope} file ${wanted.path}`)
+    await this.#overtake(`${repository.scope} file ${wanted.path}`, async () => false)
     const draft = this.drafts.takeFile(repository, wanted.path)
     const fetching = this.#files.fetch(repository, request, wanted.held ? undefined : draft)
     this.unusable.watch(
@@ -216,7 +224,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
     const base = this.#requests.baseOf(repository)
     const check: ListingCheck = {
       repository,
-      listing,
+      listing: drafting ? withoutLargeDocuments(listing) : listing,
       name,
       isGuess: claim !== undefined && !drafting,
       base,

@@ -21,6 +21,8 @@ export type TurnPriority = keyof typeof PRIORITIES
 export class TurnClaim {
   /** An interruption loses nothing, so the request also pauses when its priority holds more than its share. */
   canPause = false
+  /** The upstream has begun to reply to one of the requests. */
+  isAnswered = false
   readonly watchers = new Set<() => void>()
   #priority: TurnPriority
 

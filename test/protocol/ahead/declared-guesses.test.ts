@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { GuessCredits } from '../../../protocol/ahead/credit.js'
 import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
 import { RunningBuild } from '../../../protocol/ahead/running-build.js'
 import type { NextRequest } from '../../../protocol/format/next-requests.js'
@@ -22,6 +23,7 @@ async function client(declared: (path: string) => NextRequest[], { past = [] as 
       return size === 0 ? undefined : { size, source: 'primary', read: () => singleChunk(new Uint8Array()) }
     },
     next: async ({ path }) => declared(path),
+    credit: new GuessCredits(() => seen.nowMs).of('caller'),
     nowMs: () => seen.nowMs,
   })
   const ask = async (asked: readonly string[]) => {
@@ -46,6 +48,21 @@ describe('declared guesses', () => {
     const { seen, ask } = await client((path) => requests(paths(path.slice(1), 5)))
     await ask(paths('root', 300))
     assert.equal(seen.guessed.length, 64)
+  })
+
+  it('a caller whose guesses nobody claims runs out of credit across builds, and other callers do not', () => {
+    let nowMs = 0
+    const credits = new GuessCredits(() => nowMs)
+    const spendAll = (caller: string) => {
+      let spent = 0
+      for (; credits.of(caller).isLeft; spent++) credits.of(caller).spend()
+      return spent
+    }
+    assert.equal(spendAll('bot'), 128)
+    nowMs += 12_000
+    assert.deepEqual([spendAll('bot'), spendAll('other')], [1, 128])
+    const byMany = paths('caller', 100).reduce((sum, caller) => sum + spendAll(caller), 0)
+    assert.ok(byMany < 2048)
   })
 
   it('unclaimed files end the guesses once they fill the window of bytes', async () => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { GuessCredits } from '../../../protocol/ahead/credit.js'
 import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
 import { RunningBuild } from '../../../protocol/ahead/running-build.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
@@ -28,6 +29,7 @@ async function client(past: readonly (readonly string[])[], size?: number) {
       return size === undefined ? undefined : { size, source: 'primary', read }
     },
     next: undefined,
+    credit: new GuessCredits(() => seen.nowMs).of('caller'),
     nowMs: () => seen.nowMs,
   })
   const ask = async (asked: readonly string[]) => {
