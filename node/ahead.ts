@@ -1,8 +1,10 @@
 /** What a node needs to look ahead (protocol/ahead/): the primary's memory of builds, and its ways of guessing lists and bytes. */
 
+import { archiveReader } from '../formats/contents.js'
 import type { AheadOptions } from '../protocol/ahead/open.js'
 import type { BuildMemory } from '../protocol/ahead/past-builds.js'
 import { LARGEST_GUESS } from '../protocol/ahead/running-build.js'
+import { FileLicences } from '../protocol/kinds/file-facts.js'
 import { unopened } from '../protocol/kinds/guessing.js'
 import { notGuessed } from '../protocol/kinds/not-guessed.js'
 import type { ReadableBlobs } from '../protocol/kinds/recorded.js'
@@ -48,6 +50,7 @@ export function nodeAhead({ link, listings, drafts, blobs, isCurrent, life }: No
     drafts,
     openListing: (scope, _, blob) => listings.peek(scope, blob),
     blobs: { has: (digest) => blobs.has(digest), open },
+    licences: new FileLicences(archiveReader()),
     life,
   }
 }

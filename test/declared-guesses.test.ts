@@ -131,11 +131,12 @@ describe('guesses from declared dependencies', () => {
 
   it('a guess that finds nothing records no absence, and one that fails no trouble', async () => {
     await npmMirror('absent')
-    upstream.answer('/absent/left', status(404))
-    upstream.answer('/absent/right', status(500))
-    assert.deepEqual(await begin('absent', 'app'), ['app', 'left', 'right'])
+    offer('absent', 'app', { '1.0.0': { dependencies: { missing: '*', failing: '*' } } })
+    upstream.answer('/absent/failing', status(500))
+    assert.deepEqual(await begin('absent', 'app'), ['app', 'failing', 'missing'])
+    assert.doesNotMatch(await (await fetch(`${fleet.primaryUrl}/metrics`)).text(), /draft.*"5\d\d"/)
     assert.doesNotMatch(JSON.stringify(await fleet.api('GET', '/api/v1/upstreams')), /answered 500/)
-    for (const name of ['left', 'right']) {
+    for (const name of ['missing', 'failing']) {
       offer('absent', name, { '1.0.0': {} })
       assert.equal((await get('absent', name)).status, 200)
     }
@@ -153,6 +154,16 @@ describe('guesses from declared dependencies', () => {
     })
     assert.ok(published.ok)
     assert.deepEqual(await begin('all', 'app', { folder: 'member' }), ['app', 'other'])
+  })
+
+  it('a remote member that a guess has passed is not asked again when the client comes', async () => {
+    await mirror('vendor', 'npm')
+    await npmMirror('public')
+    const virtual = { format: 'npm', repo_type: 'virtual', is_public: true, members: ['vendor', 'public'] }
+    await fleet.api('POST', '/api/v1/repositories', { key: 'both', ...virtual })
+    const asked = await begin('both', 'app', { folder: 'vendor' })
+    assert.ok(asked.includes('leaf'))
+    assert.deepEqual(await begin('both', 'leaf', { folder: 'vendor' }), asked)
   })
 
   it('only declared names that the caller may read are guessed', async () => {
@@ -252,7 +263,12 @@ describe('guesses from declared dependencies', () => {
   })
 
   it("the wheel for pip's platform is guessed, and the requirements whose markers hold there", async () => {
-    const requires = ['library<2', 'windows; sys_platform == "win32"', 'old; python_version < "3.9"', 'x; extra == "x"']
+    const requires = [
+      'library<2',
+      'windows; sys_platform == "win32"',
+      'old; python_version < "3.9"',
+      'x; (os_name == "posix" or os_name == "nt") and extra == "x"',
+    ]
     const projects = {
       app: [wheel({ name: 'app', version: '1.0', requires })],
       library: [
@@ -267,9 +283,10 @@ describe('guesses from declared dependencies', () => {
       upstream.answer(`/python/${name}/`, tagged(Buffer.from(links.join('')), { 'content-type': 'text/html' }))
       for (const { file, bytes: content } of wheels) upstream.answer(`/python/${file}`, bytes(content))
     }
-    await mirror('python', 'pypi')
+    await mirror('python', 'pypi', { blocked: [{ licence: 'AGPL*', reason: 'not allowed here' }] })
     const headers = { 'user-agent': PIP, 'cache-control': 'max-age=0' }
-    assert.deepEqual(await begin('python', 'simple/app/', { headers }), [
+    assert.deepEqual(await begin('python', 'simple/app/', { headers }), ['app/'])
+    assert.deepEqual(await begin('python', 'app/1.0/app-1.0-py3-none-any.whl', { headers }), [
       'app-1.0-py3-none-any.whl',
       'app/',
       'library-1.0-cp311-cp311-manylinux_2_17_x86_64.whl',

@@ -27,7 +27,6 @@ export const readNextRequests: NextRequestReader = async ({ path, requirement, r
   if (hasModule) read(path.replace(/pom$/, 'module')).catch(() => undefined)
   const model = await readPomModel(pom, undefined, reading)
   const isOwn = requirement === undefined
-  if (isOwn && JARS.has(model.packaging)) read(path.replace(/pom$/, 'jar')).catch(() => undefined)
   const { dependencies, effective } = await new PomResolver(find).dependenciesOf(model)
   const exclusionsOf = (name: string) =>
     [...effective.dependencies, ...effective.managed]
@@ -38,6 +37,7 @@ export const readNextRequests: NextRequestReader = async ({ path, requirement, r
   // The dependencies of a parent or a BOM matter only in the POMs that use it.
   const needed = model.packaging === 'pom' && isOwn ? [] : dependencies
   return [
+    ...(isOwn && JARS.has(model.packaging) ? [{ path: path.replace(/pom$/, 'jar'), isPackage: true }] : []),
     ...importsOf(effective).flatMap(({ group, artifact, version }) => pomOf(`${group}:${artifact}`, version)),
     ...needed
       .filter(({ name, kind }) => kind === 'runtime' && !isExcluded(name))

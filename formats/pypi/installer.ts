@@ -40,8 +40,9 @@ export class PythonInstaller {
     return version === undefined || admits(requiresPython, version, { compare: compareTexts }) !== false
   }
 
-  /** Parentheses are ignored, and a comparison that is not understood counts as false. */
+  /** No extra applies. Parentheses are ignored, and a comparison that is not understood counts as false. */
   applies(marker: string): boolean {
+    if (/\bextra\b/.test(marker)) return false
     const alternatives = marker.replace(/[()]/g, ' ').split(/\sor\s/)
     return marker.trim() === '' || alternatives.some((one) => one.split(/\sand\s/).every((term) => this.#holds(term)))
   }

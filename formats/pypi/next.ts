@@ -7,14 +7,15 @@ import { type ListedDistribution, listDistributions } from './entry.js'
 import { parseRequirement } from './facts.js'
 import { parseFilename } from './filename.js'
 import { PythonInstaller } from './installer.js'
-import { metadataPath, normalName } from './name.js'
+import { metadataPath } from './name.js'
 import { isPrerelease, parseVersion } from './version.js'
 import { readZipMetadata } from './wheel.js'
 
 export const readNextRequests: NextRequestReader = async (source) => {
   const [, project] = /^simple\/([^/]+)\/$/.exec(source.path) ?? []
   const installer = new PythonInstaller(source.userAgent)
-  if (project !== undefined) return wheelOf(normalName(project), source, installer)
+  // A project's own requirements are often pinned, and the client asks for their wheels at once anyway.
+  if (project !== undefined) return source.requirement === undefined ? [] : wheelOf(project, source, installer)
   return /\.whl(?:\.metadata)?$/.test(source.path) ? pagesNeededBy(source, installer) : []
 }
 
@@ -36,7 +37,7 @@ async function wheelOf(
       .filter(({ isWheel, file }) => isWheel && installer.preference(file) > 0)
       .sort((a, b) => installer.preference(b.file) - installer.preference(a.file))
     if (!wheel) return []
-    return (wheel.metadata ? [metadataPath(wheel.path), wheel.path] : [wheel.path]).map((path) => ({ path }))
+    return [...(wheel.metadata ? [{ path: metadataPath(wheel.path) }] : []), { path: wheel.path, isPackage: true }]
   })
 }
 

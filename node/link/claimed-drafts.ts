@@ -34,12 +34,13 @@ export class ClaimedDrafts<Draft extends { bytes: Uint8Array }> implements Draft
     answer: Promise<T>,
     maxAgeMs: number,
   ): Promise<T | undefined> {
-    const usable = () => (this.#canRecord() ? this.#drafts.aged(repository, key, maxAgeMs)?.draft : undefined)
+    const usable = () => (this.#canRecord() ? this.#drafts.forClient(repository, key, maxAgeMs) : undefined)
     const id = idOf(repository, key)
     if (!usable()) await this.#madeOrAnswered(id, answer)
-    const draft = usable()
-    if (!draft) return answer
-    if (this.#claimed.get(id) === draft) return void answer.catch(() => undefined)
+    const aged = usable()
+    if (!aged) return answer
+    const { draft } = aged
+    if (!draft || this.#claimed.get(id) === draft) return void answer.catch(() => undefined)
     this.#claimed.set(id, draft)
     const end = () => {
       this.#recording.delete(recording)

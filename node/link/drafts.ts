@@ -11,7 +11,7 @@ import {
   Drafts,
   type FileDraft,
   idOf,
-  LARGEST_DRAFT,
+  LARGEST_FILE_DRAFT,
   type ListingDraft,
   listingDraftMs,
 } from '../../protocol/kinds/drafts.js'
@@ -76,7 +76,7 @@ export class LinkDrafts {
       const head = this.#parts
         .isShared(repository.scope, path)
         .then((isShared) =>
-          this.#request(repository, { path, most: String(isShared ? LARGEST_SHARED : LARGEST_DRAFT) }),
+          this.#request(repository, { path, most: String(isShared ? LARGEST_SHARED : LARGEST_FILE_DRAFT) }),
         )
       const id = idOf(repository, path)
       this.#heads.set(id, head)

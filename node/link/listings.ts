@@ -25,7 +25,7 @@ import { type LinkReply, type PrimaryLink, refusal } from './link.js'
 
 export interface LinkListingsParts {
   link: Pick<PrimaryLink, 'request' | 'reachable'>
-  metadata: Pick<Metadata, 'listing'>
+  metadata: Pick<Metadata, 'listing' | 'package'>
   blobs: Pick<NodeBlobs, 'has' | 'open' | 'take' | 'throttle'>
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
   /** Called with the number of bytes of each packed listing. */
@@ -116,8 +116,8 @@ export class LinkListings {
       ...(isGuess ? { guess: '' } : {}),
       ...(holds && { holds }),
     }).answer
-    const isRecorded = listing !== undefined && listing === (await this.#recorded(scope, name))?.digest
-    if (!isRecorded && epoch !== undefined && number !== undefined) await this.#reached({ epoch, number })
+    if (epoch !== undefined && number !== undefined)
+      await this.#reached({ epoch, number: Math.min(number, (await this.#recordedAt(scope, name, listing)) ?? number) })
     return { known, stale, ...(age === undefined ? {} : { ageSeconds: age }) }
   }
 
@@ -208,6 +208,15 @@ export class LinkListings {
 
   async #recorded(scope: string, name: string): Promise<StoredBlob | undefined> {
     return (await this.#parts.metadata.listing(scope, name))?.blob
+  }
+
+  /**
+   * The log number up to which this node must have come if its rows have the listing already. Rows can be read a moment before the change
+   * that wrote them is applied, and until then clients get the index that was rendered earlier.
+   */
+  async #recordedAt(scope: string, name: string, digest: string | undefined): Promise<number | undefined> {
+    if (digest === undefined || digest !== (await this.#recorded(scope, name))?.digest) return undefined
+    return (await this.#parts.metadata.package(scope, name))?.last
   }
 
   async #reached(position: Position): Promise<void> {

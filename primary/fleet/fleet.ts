@@ -30,7 +30,7 @@
  *     PUT  locks/{id}, a report                            -> {}
  *     POST authenticate  {authorization}                   -> {user}
  *
- * `listing`, `blobs`, `leaves` and `bundle` take `guess`, which says that no client has asked yet (kinds/guessing.ts).
+ * `listing`, `blobs`, `leaves` and `bundle` take `guess`, which says that no client has asked yet (kinds/guessing.ts). A guess that fails gets 409.
  */
 
 import { z } from 'zod'
@@ -39,6 +39,7 @@ import { readJson } from '../../protocol/api/body.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { isOutage } from '../../protocol/kinds/checks.js'
 import { encodeParts } from '../../protocol/log/baseline.js'
 import type { LogKeys } from '../../protocol/log/keys.js'
 import { LEAF_BYTES } from '../../protocol/log/merkle.js'
@@ -149,7 +150,11 @@ export class Fleet {
 
   async handle(request: HttpRequest): Promise<Reply> {
     const time = { 'x-cairn-time': String(this.#options.nowMs()), 'cache-control': 'no-store' }
-    const reply = await this.#route(request)
+    const reply = await this.#route(request).catch((error: unknown) => {
+      // A guess that fails is no error of this server.
+      if (isOutage(error) && new URLSearchParams(request.query).has('guess')) return empty(409)
+      throw error
+    })
     return { ...reply, headers: { ...reply.headers, ...time } }
   }
 

@@ -5,6 +5,7 @@
  */
 import type { Bytes } from '../blobs/store.js'
 import type { NextRequest } from '../format/next-requests.js'
+import { LARGEST_FILE_DRAFT } from '../kinds/drafts.js'
 import { notGuessed } from '../kinds/not-guessed.js'
 import type { GuessCredit } from './credit.js'
 
@@ -31,8 +32,10 @@ interface UnclaimedGuess {
 const [FIRST_WINDOW, GAIN] = [64, 0.25]
 /** Unexpected requests that are followed, besides one for each hit. */
 const FIRST_SURPRISES = 128
-/** No guess begins while more bytes are unclaimed. A share of the claimed bytes is allowed on top of that. */
-const [WINDOW_BYTES, CLAIMED_SHARE] = [4 * 1024 * 1024, 0.25]
+/** No package is guessed while more bytes are unclaimed. A share of the bytes that the client has got is allowed on top of that. */
+const [WINDOW_BYTES, RECEIVED_SHARE] = [1024 * 1024, 0.25]
+/** A package counts as this large until it has arrived. */
+const ASSUMED_BYTES = 256 * 1024
 const [AT_ONCE, MOST_SEEN] = [16, 8000]
 /** A confirmation may last only five seconds, so guesses are renewed this often, but not for ever. */
 const [RENEW_MS, RENEWED_MS] = [2_500, 20_000]
@@ -47,12 +50,14 @@ export class DeclaredGuesses {
   readonly #expected = new Map<string, boolean>()
   /** The requests of each less likely choice, under each of their paths. */
   readonly #alternatives = new Map<string, readonly NextRequest[]>()
+  /** The requests whose visit has failed. They are visited again once the client has got their paths. */
+  readonly #unvisited = new Map<string, NextRequest>()
   readonly #unclaimed = new Map<string, UnclaimedGuess>()
   #hits = 0
   #surprises = 0
   #running = 0
   #unclaimedBytes = 0
-  #claimedBytes = 0
+  #receivedBytes = 0
   #isOver = false
 
   constructor(parts: DeclaredGuessesParts) {
@@ -67,22 +72,29 @@ export class DeclaredGuesses {
       this.#hits++
       this.#parts.credit.earn()
       this.#unclaimedBytes -= guess.bytes
-      this.#claimedBytes += guess.bytes
     }
     const chosen = this.#expected.has(path) ? [] : (this.#alternatives.get(path) ?? [])
     this.#enqueue(chosen)
     // The client will ask for these next.
-    for (const one of chosen) if (!this.#parts.isAsked(one.path)) this.#run(() => this.#read(one.path))
+    for (const one of chosen) if (!this.#parts.isAsked(one.path)) this.#run(() => this.#read(one))
     this.#advance()
     this.#renew()
   }
 
   /** Call this when a request has succeeded that no past build explains. */
   follow(path: string): void {
-    if (this.#expected.has(path) || this.#surprises >= FIRST_SURPRISES + this.#hits) return
-    this.#surprises++
-    this.#enqueue([{ path }])
+    const unvisited = this.#unvisited.get(path)
+    if (unvisited) this.#waiting.push(unvisited)
+    else if (!this.#expected.has(path) && this.#surprises < FIRST_SURPRISES + this.#hits) {
+      this.#surprises++
+      this.#enqueue([{ path }])
+    }
     this.#advance()
+  }
+
+  /** Call this with the size of each file that the client gets. */
+  received(bytes: number): void {
+    this.#receivedBytes += bytes
   }
 
   end(): void {
@@ -106,23 +118,25 @@ export class DeclaredGuesses {
   #advance(): void {
     while (!this.#isOver && this.#running < AT_ONCE) {
       const { isLeft } = this.#parts.credit
-      const at = this.#waiting.findIndex(({ path }) => this.#hasRoomFor(path, this.#window, isLeft))
+      const at = this.#waiting.findIndex((one) => this.#hasRoomFor(one, this.#window, isLeft))
       const [request] = at < 0 ? [] : this.#waiting.splice(at, 1)
       if (!request) return
-      this.#run(() => this.#visit(request))
+      this.#run(() => this.#visit(request).catch(() => this.#unvisited.set(request.path, request)))
     }
   }
 
-  #hasRoomFor(path: string, window: number, isCreditLeft = this.#parts.credit.isLeft): boolean {
+  #hasRoomFor({ path, isPackage }: NextRequest, window: number, isCreditLeft = this.#parts.credit.isLeft): boolean {
     if (this.#parts.isAsked(path) || this.#expected.get(path)) return true
-    const hasBytesLeft = this.#unclaimedBytes <= WINDOW_BYTES + CLAIMED_SHARE * this.#claimedBytes
+    const hasBytesLeft = !isPackage || this.#unclaimedBytes < WINDOW_BYTES + RECEIVED_SHARE * this.#receivedBytes
     return this.#unclaimed.size < window && hasBytesLeft && isCreditLeft
   }
 
   async #visit(request: NextRequest): Promise<void> {
-    const bytes = this.#parts.isAsked(request.path) ? undefined : await this.#guess(request.path)
+    const bytes = this.#parts.isAsked(request.path) ? undefined : await this.#guess(request)
+    // A large file is read only by the client itself.
+    if (bytes?.source === 'primary' && bytes.size > LARGEST_FILE_DRAFT) throw notGuessed()
     if (bytes?.source === 'primary') for await (const _ of bytes.read());
-    const next = await this.#parts.next(request, (path) => this.#read(path))
+    const next = await this.#parts.next(request, (path) => this.#read({ path }))
     for (const choice of new Set(next.map(({ alternative }) => alternative))) {
       const requests = next.filter(({ alternative }) => alternative === choice)
       if (choice === undefined) this.#enqueue(requests)
@@ -136,28 +150,34 @@ export class DeclaredGuesses {
   }
 
   /** A format needs these files to go on, so they may exceed the window. */
-  async #read(path: string): Promise<Bytes> {
-    const bytes = !this.#isOver && this.#hasRoomFor(path, 2 * this.#window) && (await this.#guess(path))
+  async #read(request: NextRequest): Promise<Bytes> {
+    const bytes = !this.#isOver && this.#hasRoomFor(request, 2 * this.#window) && (await this.#guess(request))
     if (bytes) return bytes
     throw notGuessed()
   }
 
-  async #guess(path: string): Promise<Bytes | undefined> {
-    const nowMs = this.#parts.nowMs()
+  async #guess({ path, isPackage }: NextRequest): Promise<Bytes | undefined> {
     const isNew = !this.#parts.isAsked(path) && !this.#expected.get(path)
-    const guess = { firstMs: nowMs, lastMs: nowMs, bytes: 0 }
-    if (isNew) {
-      this.#unclaimed.set(path, guess)
-      this.#parts.credit.spend()
-    }
     this.#expected.set(path, true)
-    const bytes = await this.#parts.guess(path)
-    if (bytes) guess.lastMs = Number.POSITIVE_INFINITY
-    if (!isNew || !bytes || bytes.source === 'cache') return bytes
-    guess.bytes = bytes.size
-    if (this.#unclaimed.has(path)) this.#unclaimedBytes += bytes.size
-    else this.#claimedBytes += bytes.size
-    return bytes
+    if (!isNew) return this.#parts.guess(path)
+    const nowMs = this.#parts.nowMs()
+    const guess = { firstMs: nowMs, lastMs: nowMs, bytes: 0 }
+    const count = (bytes: number) => {
+      if (this.#unclaimed.has(path)) this.#unclaimedBytes += bytes - guess.bytes
+      guess.bytes = bytes
+    }
+    this.#unclaimed.set(path, guess)
+    this.#parts.credit.spend()
+    count(isPackage ? ASSUMED_BYTES : 0)
+    let file: Bytes | undefined
+    try {
+      file = await this.#parts.guess(path)
+      return file
+    } finally {
+      count(file && file.source !== 'cache' && file.size <= LARGEST_FILE_DRAFT ? file.size : 0)
+      // Only lists are renewed.
+      if (file || isPackage) guess.lastMs = Number.POSITIVE_INFINITY
+    }
   }
 
   #renew(): void {

@@ -98,7 +98,7 @@ export class LookAhead {
       watched.unanswered--
       if (!sent || sent.status >= 400) return
       watched.replyBytes = fileIn(sent)?.size ?? 0
-      watched.build.succeeded(path)
+      watched.build.succeeded(path, watched.replyBytes)
     }
     reply.then(end, () => end())
   }

@@ -98,9 +98,11 @@ export class RunningBuild {
     return true
   }
 
-  succeeded(path: string): void {
+  /** `bytes`: the size of the reply, if it is a file. */
+  succeeded(path: string, bytes = 0): void {
     if (this.#asked.get(path)) return
     this.#asked.set(path, true)
+    this.#declared?.received(bytes)
     const follow = () => this.#plans.some(({ places }) => places.has(path)) || this.#declared?.follow(path)
     if (this.#recalling) void this.#recalling.then(follow)
     else follow()

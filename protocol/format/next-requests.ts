@@ -21,6 +21,8 @@ export interface NextRequest {
    * client has made one of them unexpectedly.
    */
   alternative?: string
+  /** The path is that of a package's own file, which may be large. It is guessed only while few guessed bytes are unused. */
+  isPackage?: boolean
 }
 
 export interface NextRequestSource extends NextRequest {

@@ -41,7 +41,7 @@ export interface DraftViews {
 }
 
 export interface AgedDraft<Draft> {
-  /** undefined: the upstream has no such thing. Only guesses rely on that. */
+  /** undefined: the upstream has no such thing. */
   draft: Draft | undefined
   /** Time since the upstream confirmed it. */
   ageMs: number
@@ -54,6 +54,8 @@ interface KeptDraft<Draft> {
 }
 
 export const LARGEST_DRAFT = 8 * 1024 * 1024
+/** A file's size is known only once it is on its way, so this is what one wrong guess may waste. */
+export const LARGEST_FILE_DRAFT = 2 * 1024 * 1024
 export const DRAFT_MS = 60_000
 const ENTRY_BYTES = 1000
 
@@ -66,6 +68,12 @@ export function listingDraftMs({ metadataTtlSeconds }: RepositoryRecord, mustRev
 /** A change of a repository's settings ends its drafts. As a view, this is the one for guesses. */
 export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Draft> {
   readonly #kept: LRUCache<string, KeptDraft<Draft>>
+  /** The keys that any repository has had a draft for lately. */
+  readonly #found = new LRUCache<string, true>({
+    maxSize: 1024 * 1024,
+    sizeCalculation: (_, key) => 100 + key.length,
+    ttl: DRAFT_MS,
+  })
   readonly #making = new Map<string, Promise<void>>()
   readonly #nowMs: () => number
   /** Called whenever a draft has been made. */
@@ -96,6 +104,7 @@ export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Dr
     if (isFull && !this.#kept.has(id)) return Promise.reject(notGuessed())
     const keep = ({ draft, ageMs }: AgedDraft<Draft>) => {
       this.#kept.set(id, { repository, draft, confirmedMs: this.#nowMs() - ageMs })
+      if (draft) this.#found.set(key, true)
       this.onMade?.(repository, key)
     }
     const making = fetch()
@@ -115,6 +124,15 @@ export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Dr
     if (kept?.repository !== repository) return undefined
     const ageMs = this.#nowMs() - kept.confirmedMs
     return ageMs >= 0 && ageMs < maxAgeMs ? { draft: kept.draft, ageMs } : undefined
+  }
+
+  /**
+   * Like `aged`, for a client. An absence counts only if another repository has the name, as when a guess has passed this member of a
+   * virtual repository on its way to a later one.
+   */
+  forClient(repository: RepositoryRecord, key: string, maxAgeMs = DRAFT_MS): AgedDraft<Draft> | undefined {
+    const aged = this.aged(repository, key, maxAgeMs)
+    return aged && (aged.draft || this.#found.has(key)) ? aged : undefined
   }
 
   get(repository: RepositoryRecord, key: string): Draft | undefined {

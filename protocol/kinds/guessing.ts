@@ -28,6 +28,8 @@ export interface GuessParts {
   /** A cache of its own, so that guesses evict nothing that clients have read. */
   listings: Pick<ListingCache, 'read'>
   openListing?: RemoteParts['openListing']
+  /** Guesses remember licences by themselves, since they rely on absences that no client may. */
+  licences: RemoteParts['licences']
 }
 
 /** What guesses share with the requests of clients. */
@@ -52,7 +54,7 @@ export function partsForGuesses(real: RemoteParts, work: ClientWork, guess: Gues
     listings: guess.listings,
     openListing: guess.openListing,
     absences: absences && { has: (question) => absences.has(question), note: async () => undefined },
-    licences: { of: decline },
+    licences: guess.licences,
     nowMs,
   }
 }

@@ -120,9 +120,9 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   async #stampWithDraft(name: string): Promise<string> {
-    const own = await super.stamp(name)
     const draft = this.#index.draft(name)
-    return draft && !(await this.metadata.listing(this.record.scope, name)) ? `${own}+${draft.blob.digest}` : own
+    const own = await super.stamp(name)
+    return draft ? `${own}+${draft.blob.digest}` : own
   }
 
   async #stampInSections(name: string): Promise<string> {

@@ -3,9 +3,11 @@
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { archiveReader } from '../../../formats/contents.js'
 import type { AheadOptions } from '../../../protocol/ahead/open.js'
 import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
 import type { Blobs } from '../../../protocol/blobs/store.js'
+import { FileLicences } from '../../../protocol/kinds/file-facts.js'
 import { unopened } from '../../../protocol/kinds/guessing.js'
 import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
 import { onlyHere } from '../../../protocol/kinds/recorded.js'
@@ -39,6 +41,7 @@ export async function openAhead(data: string, { blobs, origin, life }: PrimaryAh
       has: here.has,
       open: async (file, scope) => unopened(file, 'cache', () => here.open(file, scope).catch(fail)),
     },
+    licences: new FileLicences(archiveReader()),
     life,
   }
 }

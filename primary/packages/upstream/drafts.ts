@@ -11,6 +11,7 @@ import {
   Drafts,
   type FileDraft,
   LARGEST_DRAFT,
+  LARGEST_FILE_DRAFT,
   type ListingDraft,
   listingDraftMs,
 } from '../../../protocol/kinds/drafts.js'
@@ -83,7 +84,7 @@ export class UpstreamDrafts {
       const scratch = new Scratch(this.#parts, this.listings.get(repository, wanted.package))
       const requests = this.#parts.requests.claimedBy(claim)
       const sideDocuments = new SideDocuments({ ...this.#parts, requests, nowMs: Date.now })
-      const maxFileBytes = Math.min(LARGEST_DRAFT, this.#parts.maxFileBytes)
+      const maxFileBytes = Math.min(LARGEST_FILE_DRAFT, this.#parts.maxFileBytes)
       const files = new UpstreamFiles({ ...this.#parts, ...scratch.parts, requests, sideDocuments, maxFileBytes })
       const file = owner && (await (await files.fetch(repository, wanted))?.whole())
       return { draft: file && { file, bytes: scratch.bytes }, ageMs: 0 }
@@ -98,22 +99,25 @@ export class UpstreamDrafts {
   ): Promise<OriginCheck | undefined> {
     const { metadata, documents, blobs, ledger, by } = this.#parts
     const { scope } = repository
-    const { draft, ageMs = 0 } = this.listings.aged(repository, name, listingDraftMs(repository, mustRevalidate)) ?? {}
+    const aged = this.listings.forClient(repository, name, listingDraftMs(repository, mustRevalidate))
     try {
-      if (!draft || (await metadata.listing(scope, name))) return undefined
+      if (!aged || (await metadata.listing(scope, name))) return undefined
+      const { draft, ageMs } = aged
+      const said = { known: draft !== undefined, stale: false, ageSeconds: Math.ceil(ageMs / 1000) }
+      if (!draft) return said
       const blob = await blobs.write(singleChunk(draft.bytes), { limit: LARGEST_DRAFT })
       for (const [key, document] of draft.documents) await documents.put(scope, key, document)
       await ledger.commit({ scope, steps: [{ kind: 'listing', package: name, blob }], by })
-      return { known: true, stale: false, ageSeconds: Math.ceil(ageMs / 1000) }
+      return said
     } finally {
       this.listings.forget(repository, name)
     }
   }
 
-  takeFile(repository: RepositoryRecord, path: string): FileDraft | undefined {
-    const draft = this.files.get(repository, path)
+  takeFile(repository: RepositoryRecord, path: string): AgedDraft<FileDraft> | undefined {
+    const aged = this.files.forClient(repository, path)
     this.files.forget(repository, path)
-    return draft
+    return aged
   }
 }
 

@@ -173,8 +173,9 @@ export class UpstreamOrigin implements RepositoryOrigin {
     const request = repository.snapshot ? await this.#late.request(repository, upstream, wanted) : wanted
     if (!request) return undefined
     await this.#overtake(`${repository.scope} file ${wanted.path}`, async () => false)
-    const draft = this.drafts.takeFile(repository, wanted.path)
-    const fetching = this.#files.fetch(repository, request, wanted.held ? undefined : draft)
+    const drafted = wanted.held ? undefined : this.drafts.takeFile(repository, wanted.path)
+    if (drafted && !drafted.draft) return undefined
+    const fetching = this.#files.fetch(repository, request, drafted?.draft)
     this.unusable.watch(
       repository,
       fetching.then((arriving) => arriving?.done),

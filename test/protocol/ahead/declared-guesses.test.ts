@@ -65,10 +65,19 @@ describe('declared guesses', () => {
     assert.ok(byMany < 2048)
   })
 
-  it('unclaimed files end the guesses once they fill the window of bytes', async () => {
-    const { seen, ask } = await client((path) => [{ path: `${path}-next` }], { size: 1024 * 1024 })
+  it('unclaimed packages end the guesses of further ones once they fill the window of bytes, but not those of lists', async () => {
+    const declared = [...requests(paths('wheel', 20), { isPackage: true }), ...requests(['/list'])]
+    const { seen, ask } = await client((path) => (path === '/app' ? declared : []), { size: 1024 * 1024 })
     await ask(['/app'])
-    assert.equal(seen.guessed.length, 5)
+    assert.deepEqual(seen.guessed, [...paths('wheel', 4), '/list'])
+  })
+
+  it('a file that is too large to be guessed is followed once the client has got it', async () => {
+    const { seen, ask } = await client((path) => requests([`${path}-next`]), { size: 5 * 1024 * 1024 })
+    await ask(['/app'])
+    assert.deepEqual(seen.guessed, ['/app-next'])
+    await ask(['/app-next'])
+    assert.deepEqual(seen.guessed, ['/app-next', '/app-next-next'])
   })
 
   it('dependencies are not followed where a past build tells what comes', async () => {
