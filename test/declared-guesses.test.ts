@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { condaOf, repodataOf, shardPaths } from './support/conda-package.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 import { publishDocument } from './support/npm-package.js'
 import { wheel } from './support/python-package.js'
@@ -21,6 +22,7 @@ const PIP = `pip/24.0 ${JSON.stringify({ python: '3.11.2', cpu: 'x86_64', system
 describe('guesses from declared dependencies', () => {
   let upstream: ScriptedUpstream
   let fleet: TestFleet
+  let libraryShard = ''
   const node = () => fleet.nodeUrls[0] ?? ''
 
   async function get(key: string, path: string, headers: Record<string, string> = {}, base = node()) {
@@ -44,8 +46,8 @@ describe('guesses from declared dependencies', () => {
 
   const logLength = async () =>
     ((await (await fetch(`${fleet.primaryUrl}/health`)).json()) as { number: number }).number
-  const cacheBytes = async () =>
-    /^cairn_cache_used_bytes.* (\d+)$/m.exec(await (await fetch(`${node()}/metrics`)).text())?.[1]
+  const metric = async (name: string) =>
+    Number(new RegExp(`^${name}.* (\\d+)$`, 'm').exec(await (await fetch(`${node()}/metrics`)).text())?.[1] ?? -1)
 
   function offer(key: string, name: string, versions: Record<string, object>): void {
     const entry = (version: string) => ({
@@ -182,11 +184,11 @@ describe('guesses from declared dependencies', () => {
     const withSums = ['app', 'library', 'parent'].flatMap((name) => [pomPath(name), `${pomPath(name)}.sha1`])
     assert.deepEqual(await begin('files', pomPath('app')), withSums)
     assert.equal(await logLength(), length + 1)
-    const used = Number(await cacheBytes())
+    const used = await metric('cairn_cache_used_bytes')
     assert.deepEqual(await get('files', pomPath('library')), { status: 200, text: pom })
     await fleet.settled()
     assert.equal(await logLength(), length + 2)
-    assert.ok(Number(await cacheBytes()) > used)
+    assert.ok((await metric('cairn_cache_used_bytes')) > used)
     assert.deepEqual(
       [pomPath('library'), `${pomPath('library')}.sha1`].map((path) => upstream.count(`/files/${path}`)),
       [1, 1],
@@ -294,6 +296,19 @@ describe('guesses from declared dependencies', () => {
     ])
   })
 
+  it("the shard of a conda package's dependency needs the line no more when the client comes", async () => {
+    const builds = [condaOf({ name: 'app', index: { depends: ['library >=1'] } }), condaOf({ name: 'library' })]
+    upstream.answer('/channel/noarch/repodata.json', tagged(repodataOf(builds)))
+    await mirror('channel', 'conda')
+    await fleet.settled()
+    const shards = await shardPaths((path) => fetch(`${node()}/repository/channel${path}`), 'noarch')
+    libraryShard = shards.library?.slice(1) ?? ''
+    await begin('channel', shards.app?.slice(1) ?? '')
+    const received = await metric('cairn_primary_received_bytes_total')
+    await begin('channel', libraryShard)
+    assert.equal(await metric('cairn_primary_received_bytes_total'), received)
+  })
+
   it('what clients have claimed is served without the primary', async () => {
     await fleet.stopPrimary()
     await fleet.stopNode(0)
@@ -301,5 +316,6 @@ describe('guesses from declared dependencies', () => {
     assert.match((await get('lists', 'leaf')).text, /leaf-1\.0\.0\.tgz/)
     assert.equal((await get('files', pomPath('library'))).status, 200)
     assert.equal((await get('files', pomPath('parent'))).status, 503)
+    assert.equal((await get('channel', libraryShard)).status, 200)
   })
 })

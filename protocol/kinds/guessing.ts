@@ -49,6 +49,7 @@ export function partsForGuesses(real: RemoteParts, work: ClientWork, guess: Gues
   return {
     origin: originForGuesses(real, work, guess),
     upstream,
+    isForGuesses: true,
     checks: work.checks.forGuesses(),
     drafts: guess.drafts,
     listings: guess.listings,

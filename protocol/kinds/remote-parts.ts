@@ -19,6 +19,8 @@ export interface RemoteParts {
   openListing?: ((scope: string, name: string, blob: StoredBlob) => Promise<Bytes>) | undefined
   /** Default: the repository has its own. */
   checks?: UpstreamChecks | undefined
+  /** The repository answers guesses (guessing.ts), so it must fill no cache that clients read. */
+  isForGuesses?: true
   /** Default: only recorded listings and files are read. */
   drafts?: DraftViews | undefined
   /** Default: the origin's "absent" is forgotten after `absentMs`. */

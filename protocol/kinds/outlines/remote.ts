@@ -44,7 +44,11 @@ class SectionCaches {
 /** In bytes: the memory for the record of a file. */
 const FILE_BYTES = 600
 
-const cachesOf = new WeakMap<Metadata, SectionCaches>()
+/**
+ * Guesses read the caches of clients, but fill only their own. A client that found a guessed shelf in memory would never open its blob, which
+ * would then be missing when the node is cut off.
+ */
+const cachesOf = new WeakMap<Metadata, { clients: SectionCaches; guesses: SectionCaches }>()
 
 export class RemoteSections {
   readonly #scope: string
@@ -61,10 +65,11 @@ export class RemoteSections {
   #dropped: { stamp: string; digest: string } | undefined
 
   constructor(scope: string, metadata: Metadata, blobs: ReadableBlobs, parts: RemoteParts) {
-    const caches = cachesOf.get(metadata) ?? new SectionCaches()
+    const caches = cachesOf.get(metadata) ?? { clients: new SectionCaches(), guesses: new SectionCaches() }
     cachesOf.set(metadata, caches)
-    this.#directories = new SharedReads(caches.directories)
-    this.#shelves = new SharedReads(caches.shelves)
+    const own = parts.isForGuesses ? caches.guesses : caches.clients
+    this.#directories = new SharedReads(own.directories, caches.clients.directories)
+    this.#shelves = new SharedReads(own.shelves, caches.clients.shelves)
     this.#scope = scope
     this.#metadata = metadata
     this.#blobs = blobs
@@ -195,10 +200,12 @@ export class RemoteSections {
 /** Fills a cache of the machine. Running reads are shared only within one repository, since another may be limited to this machine. */
 class SharedReads<T extends object> {
   readonly #cache: LRUCache<string, T>
+  readonly #readOnly: Pick<LRUCache<string, T>, 'peek'>
   readonly #running = new Map<string, Promise<T>>()
 
-  constructor(cache: LRUCache<string, T>) {
+  constructor(cache: LRUCache<string, T>, readOnly: LRUCache<string, T>) {
     this.#cache = cache
+    this.#readOnly = readOnly
   }
 
   forget(digest: string): void {
@@ -206,7 +213,7 @@ class SharedReads<T extends object> {
   }
 
   async get(digest: string, read: () => Promise<T>): Promise<T> {
-    const known = this.#cache.get(digest) ?? this.#running.get(digest)
+    const known = this.#cache.get(digest) ?? this.#readOnly.peek(digest) ?? this.#running.get(digest)
     if (known) return known
     const reading = read().finally(() => this.#running.delete(digest))
     this.#running.set(digest, reading)
