@@ -31,6 +31,6 @@ function enabledByDefault({ features, features2 }: JsonObject): Set<string> {
   const all = new Map([features, features2].flatMap((some) => (isObject(some) ? Object.entries(some) : [])))
   const enabled = new Set(['default'])
   for (const feature of enabled)
-    for (const one of textsIn(all.get(feature))) enabled.add(one.replace(/^dep:|\??\/.*$/g, ''))
+    for (const one of textsIn(all.get(feature))) enabled.add(one.replace(/^dep:/, '').split(/[?/]/, 1)[0] ?? '')
   return enabled
 }
