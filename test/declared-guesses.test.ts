@@ -309,7 +309,7 @@ describe('guesses from declared dependencies', () => {
     assert.equal(await metric('cairn_primary_received_bytes_total'), received)
   })
 
-  it('what clients have claimed is served without the primary', async () => {
+  it('a restarted node without its primary serves the guessed lists and files that clients asked for, and no others', async () => {
     await fleet.stopPrimary()
     await fleet.stopNode(0)
     await fleet.startNode(0)

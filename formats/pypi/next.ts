@@ -21,7 +21,7 @@ export const readNextRequests: NextRequestReader = async (source) => {
 
 async function wheelOf(
   name: string,
-  { repository, requirement = '', grammar }: NextRequestSource,
+  { repository, requirement, grammar }: NextRequestSource,
   installer: PythonInstaller,
 ): Promise<NextRequest[]> {
   const usableIn = (version: VersionRecord): ListedDistribution[] =>

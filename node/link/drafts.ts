@@ -3,7 +3,6 @@
  * which has the draft recorded. But the client does not wait for that answer (claimed-drafts.ts), and the bytes do not cross again.
  */
 
-import { createHash } from 'node:crypto'
 import { AWAY, unlessLate } from '../../protocol/kinds/checks.js'
 import {
   type AgedDraft,
@@ -20,6 +19,7 @@ import type { OriginFileRequest } from '../../protocol/kinds/origin.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import { decodeDraft } from '../../protocol/wire/draft.js'
 import { unpackListing } from '../../protocol/wire/packed-listing.js'
 import type { NodeBlobs } from '../cache/blobs.js'
@@ -133,6 +133,6 @@ export class LinkDrafts {
 }
 
 function verified(bytes: Uint8Array, { digest, size }: StoredBlob): Uint8Array {
-  if (bytes.length === size && createHash('sha256').update(bytes).digest('hex') === digest) return bytes
+  if (bytes.length === size && sha256(bytes) === digest) return bytes
   throw notGuessed()
 }

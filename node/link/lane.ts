@@ -56,7 +56,7 @@ export class Lane {
   /** Identifies the handshake that is under way. */
   #opening: object | undefined
   #nextAttemptMs = Number.NEGATIVE_INFINITY
-  /** As measured when the lane last connected; 0 before that. */
+  /** The round trip that was measured when the lane last connected; 0 before that. */
   roundTripMs = 0
 
   /** `connector` must offer HTTP/2 in its handshake. */
