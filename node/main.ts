@@ -10,31 +10,21 @@ import { isWithinLimits } from '../protocol/access/rule.js'
 import { TokenUses } from '../protocol/access/uses.js'
 import { observeAdvisories } from '../protocol/advisories/gauges.js'
 import { openRegistry } from '../protocol/ahead/open.js'
-import { clientPort, createApp } from '../protocol/app/app.js'
 import { drainPorts } from '../protocol/app/drain.js'
-import { damageSentence } from '../protocol/blobs/packs/damage.js'
-import { Scrubber } from '../protocol/blobs/scrub.js'
-import { Cache } from '../protocol/cache/cache.js'
 import { openCatalogue } from '../protocol/catalogue/open.js'
-import type { AccessLogEntry, HotHandler } from '../protocol/http/dispatcher.js'
-import { chooseEngine, type Preference } from '../protocol/http/engine/choice.js'
 import { advertisedUrl, clientUrls } from '../protocol/http/origin.js'
-import { rateLimited } from '../protocol/http/rate-limit.js'
 import type { HttpRequest } from '../protocol/http/request.js'
-import { serve } from '../protocol/http/server.js'
 import { openAbsences } from '../protocol/kinds/absences.js'
 import { ListingCache } from '../protocol/kinds/listings.js'
 import { publicKeyObject } from '../protocol/log/checkpoint.js'
 import { Prover } from '../protocol/log/prover.js'
-import { keepingWarnings, keptWarnings } from '../protocol/observe/kept-warnings.js'
+import { keepingWarnings } from '../protocol/observe/kept-warnings.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
 import { Metrics } from '../protocol/observe/metrics.js'
 import { openTracing } from '../protocol/observe/open-tracing.js'
-import { observeDownloads, observePart } from '../protocol/observe/part-metrics.js'
+import { observePart } from '../protocol/observe/part-metrics.js'
 import { RefusalTally } from '../protocol/observe/refusal-tally.js'
 import { DownloadTally } from '../protocol/observe/tally.js'
-import { TrafficTally } from '../protocol/observe/traffic.js'
-import { waitingRoom } from '../protocol/reading/waiting-room.js'
 import { FLEET } from '../protocol/records/changes.js'
 import type { RepositoryRecord } from '../protocol/records/repositories.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
@@ -45,53 +35,37 @@ import type { Keyring } from '../protocol/trust/certificate.js'
 import { shortageSentence } from '../protocol/wire/sync-policy.js'
 import { openAdvisories } from './advisories.js'
 import { nodeAhead } from './ahead.js'
-import { NodeBlobs } from './cache/blobs.js'
 import { Prefetch } from './cache/prefetch.js'
 import { machineDisk } from './disk/machine-disk.js'
-import { Pending } from './lease/pending.js'
 import { publishing } from './lease/publishing.js'
-import { LinkBytes } from './link/bytes.js'
 import { forward } from './link/forward.js'
 import { LinkIndexProgress } from './link/index-progress.js'
 import { openPrimaryOrigin } from './link/open.js'
 import { RoundTrip } from './link/round-trip.js'
-import { ADDRESSES_DUE_MS, KeptAddresses } from './membership/kept-addresses.js'
 import { KeptDownloads } from './membership/kept-downloads.js'
 import { NeighbourCensus } from './membership/neighbour-census.js'
 import { OwnIdentity } from './membership/own-identity.js'
 import { NodeRemoval } from './membership/removal.js'
 import { reporting } from './membership/reporting.js'
-import { rescueHandler } from './membership/rescuing.js'
-import { TrafficHistory } from './membership/traffic-history.js'
-import { BandwidthLimits } from './mesh/bandwidth-limits.js'
-import { Mesh } from './mesh/mesh.js'
 import type { EntitlementCheck } from './mesh/serving/blob-server.js'
 import { cachedEntitlement } from './mesh/serving/entitlements.js'
 import { news } from './news.js'
 import { openOutdated } from './outdated/open.js'
-import { openPatches } from './patches/open.js'
 import { openPushes } from './pushes/open.js'
-import { BorrowedRows } from './replica/borrowed-rows.js'
 import type { SystemClock } from './replica/knowledge.js'
-import { Replica } from './replica/replica.js'
 import { passwordAtPrimary, readOnly } from './serving/accounts.js'
-import { restApi } from './serving/api.js'
 import type { BuildStepWatch } from './serving/build-step.js'
-import { nodeDoctor } from './serving/doctor.js'
-import { nodeFileSearch } from './serving/file-search.js'
-import { FreshnessHeaders, withFreshness } from './serving/freshness.js'
 import { gauges } from './serving/gauges.js'
-import { nodeHealth } from './serving/health.js'
 import { incompleteRecordsError } from './serving/incomplete-records.js'
 import { LockReporter } from './serving/lock-reporter.js'
-import { nodePages } from './serving/pages.js'
+import { openClientPort } from './serving/open.js'
 import { openRepositories } from './serving/repositories.js'
+import { openStores } from './stores.js'
+import { openTraffic } from './traffic.js'
+import { openTransfers } from './transfers.js'
 
-/** Time for running requests when the node stops. */
-const GRACE_MS = 5_000
 const KEEP_DOWNLOADS_MS = 5_000
 const MAX_COUNTED_PATHS = 100_000
-const KEEP_TRAFFIC_MS = 15_000
 
 export interface NodeProgram {
   version: string
@@ -129,34 +103,7 @@ async function compose(
   const link = own.link()
   life.onClose(() => link.close())
 
-  // Data on disk. The cache is opened first: if the disk is full, it makes room for the others.
-  const cache = await Cache.open(join(settings.data, 'cache'), {
-    limit: settings.cacheBytes,
-    awaitsPins: true,
-    onPinsBeyondLimit: (bytes) =>
-      log.warn({ bytes }, 'pinned files exceed the limit of the cache; enlarge it, or let sync policies pin less'),
-    reverifyMs: settings.reverifySeconds * 1000,
-    onDamage: (damage) => log.warn({ damage }, 'a cached blob is damaged'),
-    onPackDamage: (damage) => alarm(`${damageSentence(damage)}; files that the cache has lost are fetched again`),
-  })
-  life.onClose(() => cache.close())
-
-  life.onClose(await waitingRoom.useFolder(join(settings.data, 'reading')))
-
-  const pending = await Pending.open(join(settings.data, 'pending'))
-  life.onClose(() => pending.close())
-
-  const borrowed = new BorrowedRows({ fleet: self.fleet, link, replica: () => replica })
-  const replica: Replica = await Replica.open({
-    dir: join(settings.data, 'replica'),
-    fleet: self.fleet,
-    publicKey: Buffer.from(self.logKey, 'base64url'),
-    onAlarm: alarm,
-    ...(clock ? { clock } : {}),
-    wrapRows: (rows) => pending.over(rows),
-    borrowed,
-  })
-  life.onClose(() => replica.close())
+  const { cache, pending, borrowed, replica } = await openStores(settings, { self, link, clock, alarm, log, life })
   const { state } = replica
   const removal = await NodeRemoval.open(settings.data, self.node, state)
   const prover = new Prover({ log: replica.heldLog, metadata: state, keys: replica.keys })
@@ -169,25 +116,6 @@ async function compose(
   }
 
   // Mesh, and the blobs that it transfers
-  const { uploadRate: upload, downloadRate: download, linkRate } = settings
-  const limits = new BandwidthLimits({ upload, download, link: linkRate }, Date.now)
-  const mesh = new Mesh({
-    seed: Buffer.from(self.seed, 'base64url'),
-    keyring,
-    certificate: () => own.current.certificate,
-    logTime,
-    revoked: (certificate) => state.access('node', certificate.sub)?.revoked === true,
-    listen: [`/ip4/${settings.meshHost}/tcp/${settings.meshPort}`],
-    bulk: { host: settings.meshHost, port: settings.bulkPort },
-    mdns: settings.mdns,
-    site: settings.site,
-    region: settings.region,
-    hub: settings.hub,
-    limits,
-    onFault: (sentence, error) => log.warn(errorFields(error), sentence),
-    onOffence: (peer, certificate, offence, refused) =>
-      log.warn({ peer, name: certificate?.name, offence, refused }, 'a peer violated the protocol'),
-  })
   const holds = (record: RepositoryRecord) => isWithinLimits(own.current.repositories, record)
   const covers = (repositories: readonly string[], scope: string) => {
     const repository = state.scope(scope)
@@ -197,8 +125,6 @@ async function compose(
     const repository = state.scope(scope)
     return repository !== undefined && gate.stale(repository) !== undefined
   }
-  const primary = new LinkBytes(link)
-  const guessedPrimary = new LinkBytes(link, true)
   const recordedFor = cachedEntitlement(
     async ({ repositories }, scope, digest) => {
       if (!covers(repositories, scope)) return undefined
@@ -208,39 +134,10 @@ async function compose(
     () => state.head.epoch * 2 ** 40 + state.head.number,
   )
   const entitled: EntitlementCheck = (...asked) => (isStale(asked[1]) ? undefined : guard.forPeer(recordedFor, asked))
-  const patches = openPatches(settings, {
-    link,
-    mesh,
-    limits,
-    entitled,
-    replica,
-    isCached: (digest) => cache.has(digest),
-    open: (blob, scope) => blobs.open(blob, scope),
-    log,
-    life,
+  const transfers = openTransfers(settings, {
+    ...{ own, link, keyring, replica, cache, entitled, holds, covers, tracing, log, life },
   })
-  const blobs: NodeBlobs = new NodeBlobs({
-    cache,
-    mesh: tracing?.mesh(mesh) ?? mesh,
-    primary,
-    guessedPrimary,
-    limits,
-    entitled,
-    rebuilder: settings.patches ? patches.patching : undefined,
-    covers: (certificate, scope) => covers(certificate.repositories, scope),
-  })
-  life.onClose(() => blobs.close())
-  state.snapshots.readFrom(blobs, holds)
-  const scrubber = new Scrubber({
-    store: cache.disk,
-    metadata: state,
-    holders: (digest) => replica.holders(digest),
-    bytesPerSecond: settings.scrubRate,
-    onDone: (done) => log.info({ ...done }, 'the cache was verified'),
-    onError: (error) => log.warn(errorFields(error), 'the cache could not be verified to its end'),
-  })
-  if (settings.scrubRate > 0) scrubber.start()
-  life.onClose(() => scrubber.close())
+  const { limits, mesh, primary, patches, blobs } = transfers
 
   // Sources of the log
   const logSources = news(settings, {
@@ -354,7 +251,6 @@ async function compose(
       return record?.type === 'remote' && holds(record) ? registry.repository(record, gate.anonymous) : undefined
     },
   })
-  const { site: siteArrivals } = origin
   const isCurrent = () => !guard.hasGaps && !replica.isBorrowing
   const ahead = settings.lookAhead ? nodeAhead({ ...origin, link, blobs, isCurrent, life }) : undefined
   const serving: RegistryOptions = {
@@ -462,110 +358,18 @@ async function compose(
     life,
   })
 
-  gauges(metrics, {
-    replica,
-    mesh,
-    link,
-    cache,
-    blobs,
-    primary,
-    guessedPrimary,
-    patches,
-    pending,
-    scrubber,
-    relayed,
-    siteArrivals,
-    ...logSources,
-  })
+  const counted = { ...transfers, relayed, siteArrivals: origin.site }
+  gauges(metrics, { ...counted, ...logSources, replica, link, cache, pending })
+  const { served, history } = await openTraffic(settings.data, { ...counted, metrics, life })
   observePart(metrics, settings.data, { version, fleet: self.fleet, name: self.name })
 
   // Port for clients
-  const rescue = rescueHandler({ node: self.node, name: self.name, fleet: self.fleet, replica, nowMs: Date.now })
-  const engine = await chooseEngine(settings.httpEngine, preferredEngine(settings))
   const connections = { census: new NeighbourCensus(mesh, settings.site), roundTrip: new RoundTrip(link) }
-  const health = nodeHealth({
-    ...connections,
-    self,
-    removal,
-    version,
-    replica,
-    link,
-    mesh,
-    pending,
-    publishes,
-    prefetch,
-    engine,
-    gaps,
-    guard,
+  const { listening, engine } = await openClientPort(settings, {
+    ...{ self, version, removal, link, mesh, ...connections, replica, borrowed, pending, publishes, prefetch },
+    ...{ gate, gaps, guard, holds, registry, catalogue, prover, advisories, forwarding },
+    ...{ served, metrics, tracing, log, life },
   })
-  const addresses = new KeptAddresses(settings.data, link)
-  await addresses.load()
-  state.onChange((change) => change.kind === 'access' && change.subject === 'node' && addresses.membersChanged())
-  if (!self.ephemeral)
-    life.regularly(
-      () => addresses.renewIfDue(performance.now()),
-      ADDRESSES_DUE_MS,
-      "the fleet's addresses were not kept",
-    )
-  const rest = restApi({
-    addressBook: () => addresses.current(),
-    holds,
-    warnings: () => keptWarnings(settings.data),
-    doctor: nodeDoctor(settings, health, connections.roundTrip),
-    findFiles: nodeFileSearch({ borrowed, replica, link, pending }),
-    state,
-    gate,
-    registry,
-    blobs: publishes.blobs,
-    replica,
-    catalogue,
-    prover,
-    advisories,
-    version,
-    anonymous: settings.anonymous,
-    outdated: guard,
-    forwarding,
-  })
-  const pages = await nodePages({ name: self.name, state, gate, api: rest.api, replica, outdated: guard })
-  const answer = createApp({
-    handlers: [rescue, () => removal.refuse(), rest.handler, (request) => pages(request)],
-    unknown: (request) => pages(request, true),
-    registry,
-    metrics,
-    log,
-    ...health,
-  })
-  const userOf = (authorization: string) => gate.known(authorization)?.name
-  const freshness = new FreshnessHeaders(replica, link)
-  const hot: HotHandler = (request, scratch) => {
-    const reply = registry.hot(request, scratch)
-    return reply && freshness.addTo(reply)
-  }
-  const served = new TrafficTally()
-  observeDownloads(metrics, served)
-  const counters = () => ({
-    toClients: served.bytes,
-    toPeers: blobs.served + patches.supply.counts.toPeers + siteArrivals.counts.toPeers,
-    fromPrimary: primary.received + guessedPrimary.received + relayed.fromPrimary + patches.supply.counts.fromPrimary,
-    fromUpstreams: relayed.fromUpstreams,
-    fromPeers: blobs.received + patches.supply.counts.fromPeers + siteArrivals.counts.fromPeers,
-    rebuilt: patches.patching.counts.rebuiltBytes,
-    patches: patches.patching.counts.patchBytes,
-  })
-  const history = new TrafficHistory({ dir: settings.data, disk: machineDisk, counters, nowMs: Date.now })
-  await history.load()
-  life.onClose(() => history.keep())
-  life.regularly(() => history.keep(), KEEP_TRAFFIC_MS, 'the record of traffic was not kept')
-  const port = clientPort(settings, { engine: engine.engine, metrics, log, hot })
-  const observe = (line: AccessLogEntry) => {
-    port.log(line)
-    served.observe(line)
-  }
-  const listening = await (tracing?.serve(serve, 'clients') ?? serve)(
-    { ...port, log: observe },
-    withFreshness(rateLimited(answer, { limits: settings.rates, userOf, nowMs: Date.now }), freshness),
-  )
-  life.onClose(() => listening.close({ graceMs: GRACE_MS }))
   const address = { ...settings, scheme: settings.tls ? 'https' : 'http', port: listening.port } as const
 
   // Everything is in place: report to the primary, and follow the log
@@ -613,11 +417,4 @@ async function compose(
     'node is ready',
   )
   return { url: listening.url, drain: () => drainPorts(listening), idle: () => life.idle(), close: () => life.close() }
-}
-
-/** Proxies may use HTTP/1.0, and the requests that they pass on must be parsed strictly. */
-function preferredEngine({ trustedProxies }: NodeSettings): Preference {
-  return trustedProxies.length > 0
-    ? { name: 'node', reason: 'a trusted proxy is in front' }
-    : { name: 'uws', reason: 'the fastest for reads' }
 }

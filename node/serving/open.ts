@@ -1,0 +1,106 @@
+import { clientPort, createApp } from '../../protocol/app/app.js'
+import type { AccessLogEntry, HotHandler } from '../../protocol/http/dispatcher.js'
+import { type ChosenEngine, chooseEngine, type Preference } from '../../protocol/http/engine/choice.js'
+import { rateLimited } from '../../protocol/http/rate-limit.js'
+import { type Listening, serve } from '../../protocol/http/server.js'
+import { keptWarnings } from '../../protocol/observe/kept-warnings.js'
+import type { Logger } from '../../protocol/observe/log.js'
+import type { Metrics } from '../../protocol/observe/metrics.js'
+import type { Tracing } from '../../protocol/observe/tracing.js'
+import type { TrafficTally } from '../../protocol/observe/traffic.js'
+import type { Lifetime } from '../../protocol/runtime/lifetime.js'
+import type { NodeSettings } from '../../protocol/settings.js'
+import type { RoundTrip } from '../link/round-trip.js'
+import { ADDRESSES_DUE_MS, KeptAddresses } from '../membership/kept-addresses.js'
+import type { NodeRemoval } from '../membership/removal.js'
+import { rescueHandler } from '../membership/rescuing.js'
+import type { BorrowedRows } from '../replica/borrowed-rows.js'
+import { type RestParts, restApi } from './api.js'
+import { nodeDoctor } from './doctor.js'
+import { nodeFileSearch } from './file-search.js'
+import { FreshnessHeaders, withFreshness } from './freshness.js'
+import { type NodeHealthParts, nodeHealth } from './health.js'
+import { nodePages } from './pages.js'
+
+export interface ClientPortParts
+  extends Omit<NodeHealthParts, 'engine'>,
+    Pick<RestParts, 'gate' | 'registry' | 'catalogue' | 'holds' | 'prover' | 'advisories' | 'forwarding'> {
+  removal: NodeRemoval
+  roundTrip: RoundTrip
+  guard: RestParts['outdated']
+  borrowed: BorrowedRows
+  served: TrafficTally
+  metrics: Metrics
+  tracing: Tracing | undefined
+  log: Logger
+  life: Lifetime
+}
+
+export interface NodeClientPort {
+  listening: Listening
+  engine: ChosenEngine
+}
+
+/** Time for running requests when the node stops. */
+const GRACE_MS = 5_000
+
+export async function openClientPort(settings: NodeSettings, parts: ClientPortParts): Promise<NodeClientPort> {
+  const { self, removal, link, replica, gate, guard, registry, served, metrics, tracing, log, life } = parts
+  const { state } = replica
+  const rescue = rescueHandler({ node: self.node, name: self.name, fleet: self.fleet, replica, nowMs: Date.now })
+  const engine = await chooseEngine(settings.httpEngine, preferredEngine(settings))
+  const health = nodeHealth({ ...parts, engine })
+  const addresses = new KeptAddresses(settings.data, link)
+  await addresses.load()
+  state.onChange((change) => change.kind === 'access' && change.subject === 'node' && addresses.membersChanged())
+  if (!self.ephemeral)
+    life.regularly(
+      () => addresses.renewIfDue(performance.now()),
+      ADDRESSES_DUE_MS,
+      "the fleet's addresses were not kept",
+    )
+  const rest = restApi({
+    ...parts,
+    addressBook: () => addresses.current(),
+    warnings: () => keptWarnings(settings.data),
+    doctor: nodeDoctor(settings, health, parts.roundTrip),
+    findFiles: nodeFileSearch(parts),
+    state,
+    blobs: parts.publishes.blobs,
+    anonymous: settings.anonymous,
+    outdated: guard,
+  })
+  const pages = await nodePages({ name: self.name, state, gate, api: rest.api, replica, outdated: guard })
+  const answer = createApp({
+    handlers: [rescue, () => removal.refuse(), rest.handler, (request) => pages(request)],
+    unknown: (request) => pages(request, true),
+    registry,
+    metrics,
+    log,
+    ...health,
+  })
+  const userOf = (authorization: string) => gate.known(authorization)?.name
+  const freshness = new FreshnessHeaders(replica, link)
+  const hot: HotHandler = (request, scratch) => {
+    const reply = registry.hot(request, scratch)
+    return reply && freshness.addTo(reply)
+  }
+  const port = clientPort(settings, { engine: engine.engine, metrics, log, hot })
+  const observe = (line: AccessLogEntry) => {
+    port.log(line)
+    served.observe(line)
+  }
+  const listening = await (tracing?.serve(serve, 'clients') ?? serve)(
+    { ...port, log: observe },
+    withFreshness(rateLimited(answer, { limits: settings.rates, userOf, nowMs: Date.now }), freshness),
+  )
+  life.onClose(() => listening.close({ graceMs: GRACE_MS }))
+  return { listening, engine }
+}
+
+/** Proxies may use HTTP/1.0, and the requests that they pass on must be parsed strictly. */
+function preferredEngine({ trustedProxies }: NodeSettings): Preference {
+  return trustedProxies.length > 0
+    ? { name: 'node', reason: 'a trusted proxy is in front' }
+    : { name: 'uws', reason: 'the fastest for reads' }
+}
