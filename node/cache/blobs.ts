@@ -20,7 +20,7 @@ import { blobUnavailable } from '../mesh/fetching/blob-unavailable.js'
 import { LimitedPrimary } from '../mesh/fetching/limited-primary.js'
 import { MemoryBudget } from '../mesh/fetching/memory-budget.js'
 import { type FetchedPiece, PieceFetcher, uncachedBytes } from '../mesh/fetching/piece-fetcher.js'
-import { geometryOf, isSmall } from '../mesh/fetching/pieces.js'
+import { isSmall } from '../mesh/fetching/pieces.js'
 import type { PrimaryBytes } from '../mesh/fetching/primary-bytes.js'
 import type { PieceRebuilder } from '../mesh/fetching/rebuilder.js'
 import { PRIMARY } from '../mesh/fetching/request-plan.js'
@@ -64,8 +64,7 @@ export class NodeBlobs implements Blobs {
   readonly #swarm: MeshSwarm
   readonly #serving: BlobServer
   readonly #primary: LimitedPrimary
-  readonly #guessedPrimary: LimitedPrimary
-  readonly #guessed = new GuessedBlobs()
+  readonly #guessed: GuessedBlobs
   readonly #budget: MemoryBudget
   readonly #transfers = new Map<Digest, Transfer>()
   readonly #starting = new Map<Digest, Promise<Transfer | undefined>>()
@@ -83,7 +82,13 @@ export class NodeBlobs implements Blobs {
     const limits = options.limits ?? new BandwidthLimits({}, now)
     this.#swarm = new MeshSwarm(options.mesh, options.covers, clock, limits)
     this.#primary = new LimitedPrimary(options.primary, limits, clock)
-    this.#guessedPrimary = new LimitedPrimary(options.guessedPrimary ?? options.primary, limits, clock)
+    const primary = new LimitedPrimary(options.guessedPrimary ?? options.primary, limits, clock)
+    this.#guessed = new GuessedBlobs({
+      fetcherOf: (stored, scope) =>
+        new PieceFetcher({ stored, scope, name: stored.digest, swarm: this.#swarm, primary, isGuess: true }),
+      keep: (stored, fetched) => this.#keepClaimed(stored, fetched),
+      signal: this.#stop.signal,
+    })
     this.#budget = new MemoryBudget(BUDGET_BYTES)
     this.#arrivingSmall = new SmallBlobs({
       has: (digest) => this.#cache.has(digest),
@@ -134,9 +139,9 @@ export class NodeBlobs implements Blobs {
     const cached = await this.#cached(file, scope)
     if (cached) return cached
     this.#stop.signal.throwIfAborted()
-    const guessed = this.#guessed.get(file.digest)
-    const fetched = guessed && (await guessed)
-    if (fetched) return this.#claimed(file, fetched)
+    const claimed = this.#guessed.claim(file)
+    const fetched = claimed && (await claimed)
+    if (fetched) return new BufferedBytes(fetched.bytes, fetched.source)
     if (isSmall(file.size)) return this.#small(file, scope, name, 'client')
     const transfer = await this.#begin(file, scope, name)
     if (!transfer) return this.#pass(file, scope, name)
@@ -153,30 +158,21 @@ export class NodeBlobs implements Blobs {
 
   /** Brings a blob into memory, where it waits for a client (guessed-blobs.ts). */
   async guess(stored: StoredBlob, scope: string): Promise<Bytes> {
-    const { digest, size } = stored
-    const fetching = new PieceFetcher({
-      stored,
-      scope,
-      name: digest,
-      swarm: this.#swarm,
-      primary: this.#guessedPrimary,
-    })
-    const fetch = async (): Promise<FetchedPiece> => {
-      const indexes = Array.from({ length: geometryOf(size).pieces }, (_, index) => index)
-      const pieces = await Promise.all(indexes.map((index) => fetching.piece(index, this.#stop.signal, false)))
-      return { bytes: Buffer.concat(pieces.map(({ bytes }) => bytes)), source: pieces[0]?.source ?? 'primary' }
-    }
-    const fetched = this.#transfers.has(digest) ? undefined : await this.#guessed.add(stored, fetch)
-    if (!fetched) throw blobUnavailable(stored, digest, this.#primary.reachable)
+    const fetched = await this.#guess(stored, scope)
+    if (!fetched) throw blobUnavailable(stored, stored.digest, this.#primary.reachable)
     return new BufferedBytes(fetched.bytes, fetched.source)
   }
 
-  /** A client has asked for a guessed blob, so it enters the cache. */
-  async #claimed(stored: StoredBlob, fetched: FetchedPiece): Promise<Bytes> {
-    if (isSmall(stored.size)) await this.#arrivingSmall.get(stored, 'client', async () => fetched)
+  /** undefined: the guess has failed, or the blob is coming into the cache anyway. */
+  async #guess(stored: StoredBlob, scope: string): Promise<FetchedPiece | undefined> {
+    await this.#arrivingSmall.settled(stored.digest)
+    const isComing = this.#transfers.has(stored.digest) || this.#cache.has(stored.digest)
+    return isComing ? undefined : this.#guessed.fetch(stored, scope)
+  }
+
+  async #keepClaimed(stored: StoredBlob, fetched: FetchedPiece): Promise<void> {
+    if (isSmall(stored.size)) await this.#arrivingSmall.get(stored, 'peer', async () => fetched)
     else if (!this.#cache.has(stored.digest)) await this.#cache.take(singleChunk(fetched.bytes), { size: stored.size })
-    this.#guessed.forget(stored.digest)
-    return new BufferedBytes(fetched.bytes, fetched.source)
   }
 
   ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
@@ -365,6 +361,8 @@ export class NodeBlobs implements Blobs {
       transfer: (digest) => this.#transfers.get(digest),
       begin: (stored, scope) => this.#begin(stored, scope, stored.digest),
       small: (stored, scope) => this.#small(stored, scope, stored.digest, 'peer'),
+      guess: (stored, scope) => this.#guess(stored, scope),
+      guessed: this.#guessed,
     }
   }
 }

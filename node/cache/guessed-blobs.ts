@@ -1,35 +1,84 @@
 /**
- * The bytes of files that a client will probably ask for (protocol/ahead/). They wait in memory, and enter the cache only when a client
- * claims them. So a guess evicts nothing, is served to no peer, and is gone soon if it was wrong.
+ * The bytes of files that a client of this node or of a neighbour will probably ask for (protocol/ahead/). They wait in memory, and enter
+ * the cache only when a client claims them. So a guess evicts nothing, and is gone soon if it was wrong. Guesses and claims go through a
+ * blob's home like any request, so the blob crosses into a site once.
  */
 import { LRUCache } from 'lru-cache'
+import { LARGEST_GUESS } from '../../protocol/ahead/running-build.js'
+import { leavesOf } from '../../protocol/blobs/hashing.js'
+import type { BlobPiece } from '../../protocol/blobs/piece.js'
+import { inclusionProof, LEAF_BYTES } from '../../protocol/log/merkle.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import type { FetchedPiece } from '../mesh/fetching/piece-fetcher.js'
+import type { FetchedPiece, PieceFetcher } from '../mesh/fetching/piece-fetcher.js'
+import { geometryOf } from '../mesh/fetching/pieces.js'
+
+export interface GuessedBlobsParts {
+  fetcherOf(stored: StoredBlob, scope: string): PieceFetcher
+  /** Puts a claimed blob into the cache. */
+  keep(stored: StoredBlob, fetched: FetchedPiece): Promise<void>
+  /** Aborted when the node stops. */
+  signal: AbortSignal
+}
+
+/** The whole blob, verified. undefined: it must be fetched in the usual way. */
+type GuessOutcome = Promise<FetchedPiece | undefined>
+
+interface WaitingBlob {
+  fetcher: PieceFetcher
+  fetched: GuessOutcome
+  claimed?: GuessOutcome
+  leaves?: Uint8Array
+}
 
 const [MOST_BYTES, KEPT_MS] = [64 * 1024 * 1024, 60_000]
 
 export class GuessedBlobs {
-  readonly #waiting = new LRUCache<Digest, Promise<FetchedPiece | undefined>>({
-    maxSize: MOST_BYTES,
-    ttl: KEPT_MS,
-    ttlAutopurge: true,
-  })
+  readonly #parts: GuessedBlobsParts
+  readonly #waiting = new LRUCache<Digest, WaitingBlob>({ maxSize: MOST_BYTES, ttl: KEPT_MS, ttlAutopurge: true })
 
-  /** `fetch` returns the whole blob, verified. It is not called if the blob is waiting already. undefined: it has failed. */
-  add({ digest, size }: StoredBlob, fetch: () => Promise<FetchedPiece>): Promise<FetchedPiece | undefined> {
+  constructor(parts: GuessedBlobsParts) {
+    this.#parts = parts
+  }
+
+  /** Fetches the blob, unless it is waiting already or too large. */
+  async fetch(stored: StoredBlob, scope: string): GuessOutcome {
+    const { digest, size } = stored
     const waiting = this.#waiting.get(digest)
-    if (waiting) return waiting
-    const fetched = fetch().catch(() => void this.forget(digest))
-    this.#waiting.set(digest, fetched, { size })
+    if (waiting || size > LARGEST_GUESS) return waiting?.fetched
+    const fetcher = this.#parts.fetcherOf(stored, scope)
+    const fetched = this.#whole(fetcher, size).catch(() => void this.#waiting.delete(digest))
+    this.#waiting.set(digest, { fetcher, fetched }, { size })
     return fetched
   }
 
-  /** undefined, also as the result of the promise: the blob must be fetched in the usual way. */
-  get(digest: Digest): Promise<FetchedPiece | undefined> | undefined {
-    return this.#waiting.get(digest)
+  /** A piece for a neighbour's guess. undefined: the blob is not waiting. */
+  async piece(digest: Digest, first: number, count: number): Promise<BlobPiece | undefined> {
+    const waiting = this.#waiting.get(digest)
+    const { bytes } = (await waiting?.fetched) ?? {}
+    if (!waiting || !bytes) return undefined
+    waiting.leaves ??= leavesOf(bytes)
+    const proof = inclusionProof(waiting.leaves, first, count)
+    return { bytes: bytes.subarray(first * LEAF_BYTES, (first + count) * LEAF_BYTES), proof }
   }
 
-  forget(digest: Digest): void {
-    this.#waiting.delete(digest)
+  /** Moves the blob into the cache, here and at its home. Returns undefined at once if it is not waiting. */
+  claim(stored: StoredBlob): GuessOutcome | undefined {
+    const waiting = this.#waiting.get(stored.digest)
+    if (waiting) waiting.claimed ??= this.#keep(stored, waiting)
+    return waiting?.claimed
+  }
+
+  async #keep(stored: StoredBlob, { fetcher, fetched }: WaitingBlob): GuessOutcome {
+    const whole = await fetched
+    if (!whole) return undefined
+    if (whole.source === 'peer') fetcher.claimAtHome()
+    await this.#parts.keep(stored, whole).finally(() => this.#waiting.delete(stored.digest))
+    return whole
+  }
+
+  async #whole(fetcher: PieceFetcher, size: number): Promise<FetchedPiece> {
+    const indexes = Array.from({ length: geometryOf(size).pieces }, (_, index) => index)
+    const pieces = await Promise.all(indexes.map((index) => fetcher.piece(index, this.#parts.signal, false)))
+    return { bytes: Buffer.concat(pieces.map(({ bytes }) => bytes)), source: pieces[0]?.source ?? 'primary' }
   }
 }

@@ -1,11 +1,12 @@
 /**
  * Requests between peers about blobs, as requests of the peer wire (peer.ts):
  *
- *     piece   JSON {"digest","scope","first","count","fetch"?,"cutOff"?}   leaves [first, first + count), an aligned piece
+ *     piece   JSON {"digest","scope","first","count","fetch"?,"cutOff"?,"guess"?}   leaves [first, first + count), an aligned piece
  *             → u32 first | u16 n | n × 32 bytes proof, lowest sibling first | the bytes
- *     bundle  JSON {"scope","digests":["…"],"fetch"?,"cutOff"?}    small blobs, whole, at most MAX_BUNDLE_BLOBS
+ *     bundle  JSON {"scope","digests":["…"],"fetch"?,"cutOff"?,"guess"?}    small blobs, whole, at most MAX_BUNDLE_BLOBS
  *             → for each blob that the answerer has, as soon as it is ready: u16 index in digests | u32 length | the bytes
  *             The primary answers the same request at POST /fleet/v1/bundle. There, "scopes" may name a scope for each digest.
+ *     claim   JSON {"digest","scope"} → nothing: a client has asked for a blob that the answerer has fetched for a guess
  *     working (empty) → one byte: 1 if the answerer is working on a bundle or piece for the asker, and reaches the primary
  *     swarm   JSON {"digest","scope","fetch"?,"cutOff"?}
  *             → JSON messages, one per part, for as long as the asker reads:
@@ -18,7 +19,8 @@
  *
  * "fetch" asks the answerer, as the blob's home, to fetch what it does not have; a piece is then sent when it has arrived. "cutOff" says
  * that neither the asker nor any peer that it would normally ask can reach the primary; a peer that can reach it then takes the role of
- * the home. A message has at most 64 KiB; unknown fields are ignored. Errors: `missing`, `forbidden`, `unavailable`, `throttled`.
+ * the home. "guess" says that no client has asked yet, so what is fetched stays in memory until it is claimed or asked for without that.
+ * A message has at most 64 KiB; unknown fields are ignored. Errors: `missing`, `forbidden`, `unavailable`, `throttled`.
  */
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
@@ -31,6 +33,7 @@ export interface SwarmAsk {
   scope: string
   fetch: boolean
   cutOff?: boolean | undefined
+  guess?: boolean | undefined
 }
 
 export interface PieceAsk extends SwarmAsk {
@@ -83,6 +86,7 @@ const swarmAsk = z.object({
   scope: z.string().min(1).max(256),
   fetch: z.boolean().default(false),
   cutOff: z.boolean().optional(),
+  guess: z.boolean().optional(),
 })
 const pieceAsk = swarmAsk.extend({ first: z.int().min(0).max(MAX_LEAF), count: z.int().min(1).max(1024) })
 const bundleAsk = swarmAsk.omit({ digest: true }).extend({

@@ -40,13 +40,13 @@ export class BundledRequests {
 
   /** Returns the blob unverified. Throws `missing` if the peer does not have it. `mixesScopes`: other scopes share the request. */
   get(peer: string, ask: SwarmAsk, bytes: number, signal: AbortSignal, mixesScopes = false): Promise<Uint8Array> {
-    const { digest, scope, fetch, cutOff } = ask
-    const key = `${peer} ${fetch} ${cutOff} ${mixesScopes ? '' : scope}`
+    const { digest, scope, fetch, cutOff, guess } = ask
+    const key = `${peer} ${fetch} ${cutOff} ${guess} ${mixesScopes ? '' : scope}`
     const send: Send = (wanted, ...rest) => {
       const [digests, scopes] = [wanted.map((one) => one.digest), wanted.map((one) => one.scope)]
       return this.#send(
         peer,
-        { scope: scopes[0] ?? scope, fetch, cutOff, digests, ...(mixesScopes && { scopes }) },
+        { scope: scopes[0] ?? scope, fetch, cutOff, ...(guess && { guess }), digests, ...(mixesScopes && { scopes }) },
         ...rest,
       )
     }

@@ -26,6 +26,16 @@ export interface FetchedPiece {
   source: 'peer' | 'primary'
 }
 
+export interface PieceFetcherParts {
+  stored: StoredBlob
+  scope: string
+  name: string
+  swarm: Swarm
+  primary: LimitedPrimary
+  /** No client has asked for the blob yet, so its home keeps it only in memory. */
+  isGuess?: true
+}
+
 const STAGGER_MS = 1500
 /** A home that is still working, for instance behind a thin line, gets this many further intervals. */
 const EXTENSIONS = 7
@@ -41,9 +51,11 @@ export class PieceFetcher {
   readonly #swarm: Swarm
   readonly #primary: LimitedPrimary
   readonly #geometry: Geometry
+  readonly #guess: Pick<PieceAsk, 'guess'> | undefined
   #leaves: Promise<Uint8Array> | undefined
 
-  constructor(parts: { stored: StoredBlob; scope: string; name: string; swarm: Swarm; primary: LimitedPrimary }) {
+  constructor(parts: PieceFetcherParts) {
+    this.#guess = parts.isGuess && { guess: true }
     this.#stored = parts.stored
     this.#scope = parts.scope
     this.#name = parts.name
@@ -103,6 +115,12 @@ export class PieceFetcher {
     }
   }
 
+  /** Tells the home that a client has asked for the blob, which was guessed. */
+  claimAtHome(): void {
+    const home = this.#home
+    if (home !== undefined) this.#swarm.claim(home, { digest: this.#stored.digest, scope: this.#scope, fetch: true })
+  }
+
   /** Yields the whole range in order, fetching a few pieces ahead of the reader. Nothing is kept. */
   async *read(start: number, end: number, signal?: AbortSignal): AsyncGenerator<FetchedPiece, void, undefined> {
     const stop = new AbortController()
@@ -140,7 +158,7 @@ export class PieceFetcher {
   async #fromHome(home: string, span: Span, signal: AbortSignal): Promise<FetchedPiece> {
     const askedMs = patientClock.now()
     try {
-      return await this.#fromPeer(home, span, { fetch: true }, signal)
+      return await this.#fromPeer(home, span, { fetch: true, ...this.#guess }, signal)
     } finally {
       if (signal.aborted && patientClock.now() - askedMs >= STAGGER_MS) this.#swarm.reportSilent(home)
     }
@@ -154,7 +172,7 @@ export class PieceFetcher {
   async #fromPeer(
     peer: string,
     span: Span,
-    manner: Pick<PieceAsk, 'fetch' | 'cutOff'>,
+    manner: Pick<PieceAsk, 'fetch' | 'cutOff' | 'guess'>,
     signal: AbortSignal,
   ): Promise<FetchedPiece> {
     const ask = { digest: this.#stored.digest, scope: this.#scope, first: span.first, count: span.count, ...manner }

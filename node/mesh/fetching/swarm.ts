@@ -50,6 +50,8 @@ export interface Swarm {
   piece(peer: string, ask: PieceAsk, bytes: number, signal: AbortSignal, receiving?: Receiving): Promise<PieceAnswer>
   /** Returns a whole small blob, unverified. */
   small(peer: string, ask: SwarmAsk, bytes: number, signal: AbortSignal): Promise<Uint8Array>
+  /** Asks the peer to keep a blob that it has fetched for a guess. Nobody waits for its answer. */
+  claim(peer: string, ask: SwarmAsk): void
   /** True if the peer says that it is still working on requests of this node. */
   isWorking(peer: string): Promise<boolean>
   /** Yields what the peer has, and then every piece that it gets, until the consumer stops. */
@@ -224,6 +226,12 @@ export class MeshSwarm implements Swarm {
       this.#received += blob.bytes.length
       yield blob
     }
+  }
+
+  claim(peer: string, ask: SwarmAsk): void {
+    const options = { signal: deadlineBy(patientClock.after, FAR_INQUIRY_MS), limit: 1 }
+    // A peer that is too old for this request has kept the blob anyway. After other failures, the blob may cross the line again.
+    collect(this.#mesh.request(peer, 'claim', encodeSwarmAsk(ask), options), 1).catch(() => undefined)
   }
 
   isWorking(peer: string): Promise<boolean> {

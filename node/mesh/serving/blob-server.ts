@@ -26,6 +26,7 @@ import {
   type PieceAsk,
   type SwarmAsk,
 } from '../../../protocol/wire/swarm.js'
+import type { GuessedBlobs } from '../../cache/guessed-blobs.js'
 import type { BandwidthLimits } from '../bandwidth-limits.js'
 import { outranks } from '../fetching/homes.js'
 import { geometryOf, isSmall } from '../fetching/pieces.js'
@@ -54,6 +55,9 @@ export interface LocalBlobs {
   begin(stored: StoredBlob, scope: string): Promise<Transfer | undefined>
   /** Returns a small blob, fetched if necessary. */
   small(stored: StoredBlob, scope: string): Promise<Bytes>
+  /** Fetches a blob into memory, unless it is coming into the cache. */
+  guess(stored: StoredBlob, scope: string): Promise<unknown>
+  readonly guessed: Pick<GuessedBlobs, 'piece' | 'claim'>
 }
 
 /** Pieces sent to one peer concurrently, and further requests of that peer that may wait. */
@@ -94,6 +98,7 @@ export class BlobServer {
     mesh.handle('bundle', (from, payload, signal) =>
       this.#bundle(from, this.#granted(from, decodeBundleAsk(payload)), signal),
     )
+    mesh.handle('claim', (from, payload) => this.#claim(from, decodeSwarmAsk(payload)))
     mesh.handle('working', (from) => this.#working(from))
     mesh.handle('swarm', (from, payload, signal) =>
       this.#swarm(from, this.#granted(from, decodeSwarmAsk(payload)), signal),
@@ -141,6 +146,7 @@ export class BlobServer {
     const leave = await this.#enter(from, signal, slotShareOf(wanted))
     try {
       const read = async (stored: StoredBlob): Promise<Uint8Array> => {
+        await this.#meetGuess(ask, stored, true)
         const piece = { ...manner, digest: stored.digest, first: 0, count: leafCount(stored.size) }
         return (await this.#read(piece, stored, undefined, signal)).bytes
       }
@@ -152,6 +158,11 @@ export class BlobServer {
     } finally {
       leave()
     }
+  }
+
+  async *#claim(from: ConnectedPeer, ask: SwarmAsk): AsyncGenerator<Uint8Array, void, undefined> {
+    await this.#holdings.guessed.claim(await this.#check(from, ask))
+    yield* []
   }
 
   async *#working({ peer }: ConnectedPeer): AsyncGenerator<Uint8Array, void, undefined> {
@@ -189,13 +200,20 @@ export class BlobServer {
     stored: StoredBlob,
     signal: AbortSignal,
   ): Promise<Transfer | undefined> {
+    await this.#meetGuess(ask, stored, this.#mayMakeFetch(from, ask))
     if (this.#holdings.holds(stored.digest)) return undefined
     const transfer = this.#holdings.transfer(stored.digest)
-    if (!ask.fetch || transfer?.has(ask.first, ask.count)) return transfer
+    if (!ask.fetch || (ask.guess && !transfer) || transfer?.has(ask.first, ask.count)) return transfer
     if (!this.#mayMakeFetch(from, ask) || isSmall(stored.size)) return transfer
     const begun = transfer ?? (await this.#holdings.begin(stored, ask.scope))
     await begun?.arrival(ask.first, signal)
     return begun
+  }
+
+  /** A peer's guess becomes one of this node, and a peer's real request claims this node's guess. */
+  async #meetGuess(ask: Omit<SwarmAsk, 'digest'>, stored: StoredBlob, mayFetch: boolean): Promise<void> {
+    if (!ask.fetch || !mayFetch) return
+    await (ask.guess ? this.#holdings.guess(stored, ask.scope) : this.#holdings.guessed.claim(stored))
   }
 
   async #read(
@@ -209,7 +227,9 @@ export class BlobServer {
     if (here) return { first, ...here }
     if (this.#holdings.holds(stored.digest))
       return { first, ...(await this.#holdings.disk.piece(stored, first, count, scope, signal)) }
-    if (ask.fetch && isSmall(stored.size) && (!ask.cutOff || this.#holdings.reachable)) {
+    const guessed = ask.guess && (await this.#holdings.guessed.piece(stored.digest, first, count))
+    if (guessed) return { first, ...guessed }
+    if (ask.fetch && !ask.guess && isSmall(stored.size) && (!ask.cutOff || this.#holdings.reachable)) {
       const bytes = await collect((await this.#holdings.small(stored, scope)).read(), stored.size)
       return { first, proof: new Uint8Array(0), bytes }
     }
@@ -219,6 +239,7 @@ export class BlobServer {
   async *#swarm(from: ConnectedPeer, ask: SwarmAsk, signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
     const stored = await this.#check(from, ask)
     const fetch = ask.fetch && this.#mayMakeFetch(from, ask)
+    await this.#meetGuess({ ...ask, guess: false }, stored, fetch)
     const transfer = this.#holdings.holds(stored.digest) ? undefined : await this.#following(stored, ask.scope, fetch)
     // Only the nodes of one site exchange pieces, so a node of another site is introduced to nobody.
     const group = this.#mesh.near(from.peer) ? stored.digest : `${stored.digest} ${from.peer}`

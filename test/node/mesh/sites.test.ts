@@ -107,3 +107,24 @@ test('fifty small blobs that are requested one after another all reach the prima
   answered.resolve()
   await Promise.all(reads)
 })
+
+test('a guess crosses into a site once, and enters the cache of its home only when a client asks', async (t) => {
+  const { swarm, node, other } = await twoNodes(t, 'hamburg')
+  for (const size of SIZES) {
+    const [unused, claimed, atHome] = [
+      await blobAt(swarm, other, size),
+      await blobAt(swarm, other, size),
+      await blobAt(swarm, other, size),
+    ]
+    const sent = swarm.primary.sent
+    for (const { stored, scope } of [unused, claimed])
+      assert.equal((await node.blobs.guess(stored, scope)).source, 'peer')
+    await other.blobs.guess(atHome.stored, atHome.scope)
+    for (const blob of [claimed, atHome]) {
+      await assertReads(node, blob)
+      for (const one of [node, other]) await one.kept(blob)
+    }
+    for (const { cache } of [node, other]) assert.equal(cache.has(unused.stored.digest), false)
+    assert.equal(swarm.primary.sent - sent, 3 * size)
+  }
+})
