@@ -97,7 +97,7 @@ export class LookAhead {
     const end = (sent?: Reply) => {
       watched.unanswered--
       if (!sent || sent.status >= 400) return
-      watched.replyBytes = fileIn(sent)?.size ?? 0
+      watched.replyBytes = isRanged(asked) ? 0 : (fileIn(sent)?.size ?? 0)
       watched.build.succeeded(path, watched.replyBytes)
     }
     reply.then(end, () => end())
@@ -129,7 +129,7 @@ export class LookAhead {
   #buildOf(asked: BuildRequest, path: string): WatchedBuild | undefined {
     const key = keyOf(asked)
     const watched = this.#builds.get(key)
-    if (watched && watched.quietLooks >= PAUSED_LOOKS && watched.build.has(path)) this.#end(key)
+    if (watched && watched.quietLooks >= PAUSED_LOOKS && watched.build.has(path) && !isRanged(asked)) this.#end(key)
     return this.#builds.get(key)
   }
 
@@ -256,6 +256,11 @@ function fileIn({ body }: Reply): Bytes | undefined {
   return body === undefined || isWhole(body) || isStream(body) ? undefined : body
 }
 
+/** uv reads what a wheel declares in this way. A range counts as a request for its file, but not as the bytes of that file. */
+function isRanged({ request }: BuildRequest): boolean {
+  return request.headers.has('range')
+}
+
 /** One program of one user on one machine makes one build in a repository. */
 function keyOf(asked: BuildRequest): string {
   return `${asked.record.scope} ${callerOf(asked)} ${asked.request.headers.get('user-agent') ?? ''}`
@@ -266,8 +271,8 @@ function callerOf({ request, principal }: BuildRequest): string {
 }
 
 /** undefined: the request is not of the kind that is guessed. A query is left out of a guess, since it may hold a secret. */
-function pathOf({ request: { method, headers }, path }: BuildRequest): string | undefined {
-  if (method !== 'GET' || headers.has('range')) return undefined
+function pathOf({ request: { method }, path }: BuildRequest): string | undefined {
+  if (method !== 'GET') return undefined
   const encoded = encodePath(path)
   return isLearnable(encoded) ? encoded : undefined
 }

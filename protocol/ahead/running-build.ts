@@ -31,8 +31,8 @@ interface OpenGuess {
 const [FIRST_WINDOW, CLOSE_GAIN, LOOSE_GAIN] = [32, 4, 0.5]
 /** A client follows a plan closely if it has at least this many hits for each miss. */
 const CLOSE_HITS = 10
-/** Unclaimed bytes for each hit, their ceiling, and the share of the claimed bytes that is allowed on top of that. */
-const [BYTES_PER_HIT, WINDOW_BYTES, CLAIMED_SHARE] = [256 * 1024, 4 * 1024 * 1024, 0.25]
+/** Unclaimed bytes for each hit, their ceiling, and the share of the client's own bytes that is allowed on top of that. */
+const [BYTES_PER_HIT, WINDOW_BYTES, RECEIVED_SHARE] = [256 * 1024, 4 * 1024 * 1024, 0.25]
 /** A build that begins with so many hits and no miss gets that ceiling at once, since its first files may be its largest. */
 const EXACT_HITS = 3
 /** A larger file takes so long to cross that its round trip does not count. */
@@ -58,7 +58,7 @@ export class RunningBuild {
   #hits = 0
   #running = 0
   #unclaimedBytes = 0
-  #claimedBytes = 0
+  #receivedBytes = 0
   #recent: string[] = []
   /** The question to the memory that is under way. */
   #recalling: Promise<void> | undefined
@@ -88,7 +88,6 @@ export class RunningBuild {
     const { bytes = 0 } = this.#open.get(path) ?? {}
     this.#open.delete(path)
     this.#unclaimedBytes -= bytes
-    this.#claimedBytes += bytes
     const plan = this.#plans.find(({ places }) => places.has(path))
     if (plan) {
       this.#hits++
@@ -102,6 +101,8 @@ export class RunningBuild {
   succeeded(path: string, bytes = 0): void {
     if (this.#asked.get(path)) return
     this.#asked.set(path, true)
+    this.#receivedBytes += bytes
+    this.#advance()
     this.#declared?.received(bytes)
     const follow = () => this.#plans.some(({ places }) => places.has(path)) || this.#declared?.follow(path)
     if (this.#recalling) void this.#recalling.then(follow)
@@ -181,7 +182,7 @@ export class RunningBuild {
   #fetchIfRoom(open: OpenGuess, lacked: Bytes): void {
     const isExact = this.#hits >= EXACT_HITS && this.#hits === this.#asked.size
     const earned = isExact ? WINDOW_BYTES : Math.min(WINDOW_BYTES, this.#hits * BYTES_PER_HIT)
-    const window = earned + this.#claimedBytes * CLAIMED_SHARE
+    const window = earned + this.#receivedBytes * RECEIVED_SHARE
     // A client that has filled the window with its hits may exceed it by one file.
     if (this.#unclaimedBytes + (window < WINDOW_BYTES ? lacked.size : 0) > window) return
     open.lacked = undefined

@@ -24,8 +24,8 @@ function watcher() {
     },
   })
   const record = { scope: 'scope', key: 'key' } as RepositoryRecord
-  const ask = (names: string, remote = '10.0.0.1') => {
-    const request = { method: 'GET', headers: new Map(), remote } as unknown as HttpRequest
+  const ask = (names: string, remote = '10.0.0.1', headers = new Map<string, string>()) => {
+    const request = { method: 'GET', headers, remote } as unknown as HttpRequest
     for (const name of names)
       ahead.watch({ request, principal: {} as Principal, record, path: `/${name}` }, Promise.resolve(empty()))
   }
@@ -51,6 +51,15 @@ describe('the builds that a registry watches', () => {
     }
     await clock.advance(5_000)
     assert.deepEqual(learned, ['/a/b/c/d', '/w/x/y/z'])
+  })
+
+  it('a range counts as a request for its file, and a further range of it begins no new build', async () => {
+    const { clock, learned, recalled, ask } = watcher()
+    const range = new Map([['range', 'bytes=-16384']])
+    ask('abcd', '10.0.0.1', range)
+    await clock.advance(5_000)
+    ask('a', '10.0.0.1', range)
+    assert.deepEqual([learned, recalled], [['/a/b/c/d'], ['/a']])
   })
 
   it('builds begin anew when the client repeats a request after a pause', async () => {
