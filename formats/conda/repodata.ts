@@ -3,6 +3,7 @@ import { decode, encode } from '@msgpack/msgpack'
 import { gzipHeaders, identityHeaders, wantsGzip } from '../../protocol/http/compress.js'
 import { gather } from '../../protocol/http/gather.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { SHELVES } from '../../protocol/kinds/outlines/stored-section.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { joinedChunks } from '../../protocol/runtime/chunks.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
@@ -26,6 +27,8 @@ export async function readRepodata(call: SubdirCall<{ index: string }>): Promise
   const groups = await groupsOf(call, await outlineOf(call))
   const headers = indexHeaders(call, `W/"${sha256(groups.map(({ key }) => key).join())}"`)
   const pieces = (read: typeof zstdPieces) => piecesOf(call, groups, read)
+  // micromamba asks in this way whether the index exists, and then reads shards. An index with all groups is too large to have a length.
+  const replyOf = call.request.method === 'HEAD' && groups.length === SHELVES ? unrenderedReply : begunReply
   if (call.params.index.endsWith('.zst')) return replyOf(headers, asOneFrame(pieces(zstdPieces)))
   headers['content-type'] = 'application/json'
   return wantsGzip(call.request)
@@ -33,7 +36,11 @@ export async function readRepodata(call: SubdirCall<{ index: string }>): Promise
     : replyOf(identityHeaders(headers), asText(pieces(zstdPieces)))
 }
 
-async function replyOf(headers: Reply['headers'], body: AsyncIterable<Uint8Array>): Promise<Reply> {
+async function unrenderedReply(headers: Reply['headers'], body: AsyncIterable<Uint8Array>): Promise<Reply> {
+  return { status: 200, headers, body }
+}
+
+async function begunReply(headers: Reply['headers'], body: AsyncIterable<Uint8Array>): Promise<Reply> {
   const gathered = await gather(joinedChunks(body, CHUNK_BYTES), AHEAD_BYTES)
   return { status: 200, headers, body: 'whole' in gathered ? gathered.whole : gathered.stream }
 }

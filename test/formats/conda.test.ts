@@ -268,6 +268,19 @@ describe('a mirror of a conda channel', () => {
         Object.fromEntries(many.map(({ file, record }) => [file, record])),
       )
   })
+
+  it('a HEAD request for a conda index of many packages has the validator of that index', async (t) => {
+    const { upstream, at } = await openChannels(t)
+    const many = Array.from({ length: 3000 }, (_, i) => ({
+      file: `p${i}-1-0.conda`,
+      record: { ...moss.record, name: `p${i}`, version: '1' },
+    }))
+    upstream.answer('/noarch/repodata.json', bytes(repodataOf(many)))
+    const head = await at('far')('/noarch/repodata.json', { method: 'HEAD' })
+    const whole = await at('far')('/noarch/repodata.json')
+    assert.deepEqual([head.status, head.headers.get('etag')], [200, whole.headers.get('etag')])
+    assert.equal(Object.keys(JSON.parse(await whole.text())['packages.conda']).length, many.length)
+  })
 })
 
 describe('a virtual conda channel', () => {

@@ -13,6 +13,7 @@ import { ignoreOutage } from '../checks.js'
 import { ALL_PACKAGES, encodeListing, Listing, type OfferedVersion, type ReadableListing } from '../listing.js'
 import type { ReadableBlobs } from '../recorded.js'
 import type { RemoteParts } from '../remote-parts.js'
+import { type LinkedShelf, ShelvesAhead } from './shelves-ahead.js'
 import {
   readSectionDirectory,
   recordedSections,
@@ -23,7 +24,7 @@ import {
 } from './stored-section.js'
 import { unlistedFiles, withUnlisted } from './unlisted.js'
 
-type PlacedPackage = ShelvedPackage & { shelf: StoredBlob }
+type PlacedPackage = ShelvedPackage & { shelf: LinkedShelf }
 type SectionPackages = ReadonlyMap<string, PlacedPackage>
 type SectionRows = ReadonlyMap<string, { blob: StoredBlob; at: string } | undefined>
 
@@ -57,6 +58,7 @@ export class RemoteSections {
   readonly #parts: RemoteParts
   readonly #directories: SharedReads<SectionPackages>
   readonly #shelves: SharedReads<Buffer>
+  readonly #ahead: ShelvesAhead | undefined
   #rows: { stamp: string; of: SectionRows } | undefined
   /** The directory of each section whose shelves were last reported as read. */
   readonly #followed = new Map<string, string | undefined>()
@@ -70,6 +72,7 @@ export class RemoteSections {
     const own = parts.isForGuesses ? caches.guesses : caches.clients
     this.#directories = new SharedReads(own.directories, caches.clients.directories)
     this.#shelves = new SharedReads(own.shelves, caches.clients.shelves)
+    this.#ahead = parts.isForGuesses ? undefined : new ShelvesAhead(blobs, scope)
     this.#scope = scope
     this.#metadata = metadata
     this.#blobs = blobs
@@ -177,8 +180,13 @@ export class RemoteSections {
     return this.#directories.get(blob.digest, async () => {
       const directory = await readSectionDirectory(await this.#blobs.open(blob, this.#scope))
       const placed = new Map<string, PlacedPackage>()
-      for (const { blob: shelf, packages } of Object.values(directory.shelves))
+      let previous: LinkedShelf | undefined
+      for (const { blob, packages } of Object.values(directory.shelves)) {
+        const shelf: LinkedShelf = { blob }
+        if (previous) previous.next = shelf
+        previous = shelf
         for (const one of packages) placed.set(one.name, Object.assign(one, { shelf }))
+      }
       return placed
     })
   }
@@ -191,8 +199,11 @@ export class RemoteSections {
   }
 
   async #versions({ name, shelf, start, end }: PlacedPackage): Promise<VersionRecord[]> {
-    const read = async () => collect((await this.#blobs.open(shelf, this.#scope)).read())
-    const packed = await this.#shelves.get(shelf.digest, read)
+    const read = async () => {
+      this.#ahead?.note(shelf)
+      return collect((await this.#blobs.open(shelf.blob, this.#scope)).read())
+    }
+    const packed = await this.#shelves.get(shelf.blob.digest, read)
     return [...(await Listing.read(name, await unpackText(packed.subarray(start, end)))).versions.values()]
   }
 }
