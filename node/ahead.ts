@@ -38,6 +38,7 @@ export function nodeAhead({ link, listings, drafts, blobs, isCurrent, life }: No
       return unopened(file, 'cache', () => blobs.open(file, scope).catch(fail))
     return unopened(file, 'primary', async () => {
       // A client may be fetching the file.
+      if ('path' in file) await blobs.arrivals.settled(scope, file.path)
       await blobs.settled(file.digest)
       if (await blobs.has(file.digest)) return blobs.open(file, scope).catch(fail)
       return file.size > LARGEST_GUESS ? fail(undefined) : blobs.guess(file, scope).catch(fail)

@@ -12,6 +12,7 @@ import type { StoredBlob } from '../../protocol/records/files.js'
 import { copiedChunks } from '../../protocol/runtime/chunks.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
 import { ARRIVING_HEADERS, type ArrivingAsk, confirmedBlocks } from '../../protocol/wire/arriving.js'
+import { isNearlyHere } from '../cache/upstream-arrivals.js'
 import type { LinkReply } from './link.js'
 import type { SiteArrivals } from './site-arrivals.js'
 
@@ -88,6 +89,7 @@ export class ArrivingFile {
     try {
       const reply = await this.#parts.request({ tag: this.tag, from: start, to: end }, stop.signal)
       const blob = reply.status === 204 ? await this.#parts.record(reply) : undefined
+      if (blob && isNearlyHere(this.size, this.#at)) return
       if (blob) yield* (await this.#recordedBytes(blob, { start, end }, stop.signal)) ?? []
       else if (this.#isSameVersion(reply)) yield* this.#fromPrimary(reply)
     } finally {

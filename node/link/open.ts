@@ -65,7 +65,7 @@ export async function openPrimaryOrigin(data: string, parts: PrimaryOriginParts)
       fromUpstream(bytes)
       return blobs.throttle(bytes)
     },
-    onStoring: (scope, path, arrival) => blobs.arrivals.add(scope, path, arrival),
+    onReadable: (scope, path, arrival) => blobs.arrivals.add(scope, path, arrival),
     thinLine: patches.thinLine,
     crossedLine: (bytes, sinceMs) => patches.patching.crossedLine(bytes, sinceMs),
     now: patientClock.now,

@@ -5,7 +5,7 @@
 
 import type { Bytes, WriteOptions } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
-import { Arrival } from '../../protocol/kinds/arrival.js'
+import { ARRIVAL_WINDOW, Arrival } from '../../protocol/kinds/arrival.js'
 import { isOutage } from '../../protocol/kinds/checks.js'
 import type {
   OriginCheck,
@@ -44,8 +44,8 @@ export interface LinkOriginParts
     size: number | undefined,
     onWriting: WriteOptions['onWriting'],
   ) => Promise<Digest>
-  /** Called with a new file once `take` has begun to store it. */
-  onStoring?: (scope: string, path: string, arrival: Arrival) => void
+  /** Called with a new file once further readers can get all of it: from memory, or because `take` has begun to store it. */
+  onReadable?: (scope: string, path: string, arrival: Arrival) => void
   /** Describes the line if it is thin and this file should be recorded before it crosses. */
   thinLine: (scope: string, path: string) => Promise<ArrivingFileParts['thinLine']>
 }
@@ -140,6 +140,8 @@ export class LinkOrigin implements RepositoryOrigin {
     }
     const { size, tag } = file
     const modifiedMs = Date.parse(String(reply.headers['last-modified']))
+    const isInMemory = size !== undefined && size <= ARRIVAL_WINDOW
+    const share = () => held || this.#parts.onReadable?.(scope, path, arrival)
     const arrival: Arrival = new Arrival({
       size,
       upstreamAt: Number.isNaN(modifiedMs) ? '' : new Date(modifiedMs).toISOString(),
@@ -151,12 +153,13 @@ export class LinkOrigin implements RepositoryOrigin {
       take: async (body, onWriting) => {
         const digest = await this.#parts.take(body, size, (read) => {
           onWriting?.(read)
-          if (!held) this.#parts.onStoring?.(scope, path, arrival)
+          if (!isInMemory) share()
         })
         return this.#recordOf(scope, path, digest)
       },
       open: (file) => this.#parts.open(file, scope),
     })
+    if (isInMemory) share()
     return arrival
   }
 

@@ -32,7 +32,7 @@ export interface ArrivalParts {
 
 const HELD_BACK = 64 * 1024
 /** Number of bytes kept in memory for readers. Those further behind read what the store has written, or else wait for the end. */
-const WINDOW = 4 * 1024 * 1024
+export const ARRIVAL_WINDOW = 4 * 1024 * 1024
 const CHUNK = 256 * 1024
 /** A range that begins within so many bytes after the newest one is not worth a request of its own. */
 const WITHIN_REACH = 256 * 1024
@@ -226,7 +226,7 @@ export class Arrival {
       if (chunk.length === 0) continue
       this.#chunks.push(chunk)
       this.#received += chunk.length
-      while (this.#received - this.#start > WINDOW && this.#chunks.length > 1)
+      while (this.#received - this.#start > ARRIVAL_WINDOW && this.#chunks.length > 1)
         this.#start += this.#chunks.shift()?.length ?? 0
       this.#wake()
       yield chunk

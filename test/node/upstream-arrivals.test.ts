@@ -42,3 +42,14 @@ test('a reader of other bytes at the same path gets neither the whole arrival no
   }, /has changed/)
   assert.ok(received < file.size)
 })
+
+test('a range of a file that has nearly arrived is read only afterwards, so it crosses the line once', async () => {
+  const file = await recordOf(singleChunk(BYTES))
+  const arrivals = arriving()
+  const fromCache = async () => {
+    assert.equal(arrivals.open(file, 's', unwanted), undefined)
+    return new BufferedBytes(BYTES, 'cache')
+  }
+  const bytes = arrivals.open(file, 's', fromCache) ?? assert.fail()
+  assert.deepEqual(await collect(bytes.read({ start: 5, end: 50 })), BYTES.subarray(5, 50))
+})
