@@ -13,6 +13,9 @@ import type { LinkReply, LinkRequest, PrimaryLink } from './link.js'
 /** A larger blob gets connections of its own, so that it delays no others. Several lanes can take more. */
 const [LARGEST_ON_LANE, LARGEST_ON_LANES] = [8 * 1024 * 1024, 64 * 1024 * 1024]
 
+/** All guesses together get the share of one download, and keep the order in which a client will probably need them. */
+const GUESSES = 'guesses'
+
 type BytesLink = Pick<PrimaryLink, 'reachable' | 'quietMs' | 'byteLanes' | 'request'>
 
 export class LinkBytes {
@@ -53,7 +56,8 @@ export class LinkBytes {
     const get: GetRange = async (range, signal) => {
       const isWhole = range.start === 0 && range.end === stored.size
       const headers = isWhole ? {} : { range: `bytes=${range.start}-${range.end - 1}` }
-      return (await this.#get('blobs', stored, scope, { headers, lane, ...(signal && { signal }) })).body
+      const demand = { bytes: range.end - range.start, owner: this.#isGuess ? GUESSES : stored.digest }
+      return (await this.#get('blobs', stored, scope, { headers, lane, demand, ...(signal && { signal }) })).body
     }
     const range = { start, end }
     for await (const chunk of lane && lanes > 1 ? inParts(range, lanes, get, signal) : await get(range, signal)) {
@@ -62,10 +66,15 @@ export class LinkBytes {
     }
   }
 
-  async *bundle(ask: BundleAsk, signal: AbortSignal): AsyncGenerator<BundledBlob, void, undefined> {
+  async *bundle(ask: BundleAsk, signal: AbortSignal, bytes: number): AsyncGenerator<BundledBlob, void, undefined> {
     const body = encodeBundleAsk(ask).toString()
     const [query, lane] = this.#isGuess ? (['?guess', 'bytes'] as const) : []
-    const reply = await this.#link.request('POST', `/fleet/v1/bundle${query ?? ''}`, { body, signal, lane })
+    const reply = await this.#link.request('POST', `/fleet/v1/bundle${query ?? ''}`, {
+      body,
+      signal,
+      lane,
+      demand: { bytes, owner: GUESSES },
+    })
     if (reply.status !== 200) {
       await reply.body.dump()
       if (reply.status === 404) throw new RegistryError('unsupported', 'The primary is older than bundles')

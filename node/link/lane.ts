@@ -19,6 +19,8 @@ export interface LaneRequest {
   /** How long the request waits for the head of its reply, and then for each further byte. */
   firstByteMs: number
   idleMs: number
+  /** The size of the reply, which the lane then owes, and what is called once the request is over. */
+  expected?: { bytes: number; ended: () => void }
 }
 
 export interface LaneReply {
@@ -44,6 +46,10 @@ interface LaneConnection {
   socket: Socket
   streams: number
   isWatched: boolean
+  owedBytes: number
+  /** The bytes that have arrived, each fading with its age in round trips, as of `recentMs`. */
+  recentBytes: number
+  recentMs: number
 }
 
 export class Lane {
@@ -58,6 +64,8 @@ export class Lane {
   #nextAttemptMs = Number.NEGATIVE_INFINITY
   /** The round trip that was measured when the lane last connected; 0 before that. */
   roundTripMs = 0
+  /** Called when the lane has brought bytes, has opened or has closed. */
+  onChange: () => void = () => undefined
 
   /** `connector` must offer HTTP/2 in its handshake. */
   constructor(url: string, connector: buildConnector.connector, clock: TimerClock = wallClock) {
@@ -74,6 +82,16 @@ export class Lane {
   /** The number of requests that are under way. */
   get load(): number {
     return this.#current?.streams ?? 0
+  }
+
+  /** The expected bytes that have not arrived yet. */
+  get owedBytes(): number {
+    return this.#current?.owedBytes ?? 0
+  }
+
+  /** About as many bytes as have arrived within the last round trip. */
+  get recentBytes(): number {
+    return this.#current ? this.#recentIn(this.#current) : 0
   }
 
   /** Connects in the background, unless the lane is open. */
@@ -94,10 +112,15 @@ export class Lane {
   /** undefined: the primary has not seen the request, so it can be sent another way. */
   async request(request: LaneRequest): Promise<LaneReply | undefined> {
     const connection = this.#current
-    if (!connection || !this.isOpen || connection.streams >= MOST_STREAMS) return undefined
-    const { body, signal } = request
-    signal?.throwIfAborted()
-    const stream = this.#send(connection.session, request)
+    const { body, signal, expected } = request
+    let stream: ClientHttp2Stream | undefined
+    try {
+      signal?.throwIfAborted()
+      if (!connection || !this.isOpen || connection.streams >= MOST_STREAMS) return undefined
+      stream = this.#send(connection.session, request)
+    } finally {
+      if (!stream) expected?.ended()
+    }
     const abort = () => stream.destroy(signal?.reason)
     signal?.addEventListener('abort', abort, { once: true })
     connection.streams++
@@ -107,7 +130,31 @@ export class Lane {
     })
     if (body !== undefined) stream.end(body)
     this.#watch(connection)
-    return this.#reply(stream, request)
+    return this.#reply(stream, request, this.#meter(connection, stream, request))
+  }
+
+  /** Returns the function that counts the bytes of the reply. */
+  #meter(connection: LaneConnection, stream: ClientHttp2Stream, { expected }: LaneRequest): (bytes: number) => void {
+    let owed = expected?.bytes ?? 0
+    const settle = (bytes: number) => {
+      connection.owedBytes -= bytes
+      owed -= bytes
+    }
+    connection.owedBytes += owed
+    stream.once('close', () => {
+      settle(owed)
+      expected?.ended()
+    })
+    return (bytes) => {
+      settle(Math.min(owed, bytes))
+      connection.recentBytes = this.#recentIn(connection) + bytes
+      connection.recentMs = this.#clock.now()
+      this.onChange()
+    }
+  }
+
+  #recentIn({ recentBytes, recentMs }: LaneConnection): number {
+    return recentBytes * Math.exp(-Math.max(0, this.#clock.now() - recentMs) / Math.max(1, this.roundTripMs))
   }
 
   /** Sends further requests on a new connection. The present one only finishes what it has begun. */
@@ -116,6 +163,7 @@ export class Lane {
     this.#current = undefined
     this.#opening = undefined
     this.#nextAttemptMs = Number.NEGATIVE_INFINITY
+    queueMicrotask(this.onChange)
   }
 
   close(): void {
@@ -147,9 +195,10 @@ export class Lane {
       maxSessionMemory: SESSION_MEGABYTES,
       settings: { initialWindowSize: STREAM_WINDOW, enablePush: false },
     })
-    const connection = { session, socket, streams: 0, isWatched: false }
+    const connection = { session, socket, streams: 0, isWatched: false, owedBytes: 0, recentBytes: 0, recentMs: 0 }
     const forget = () => {
       if (this.#current === connection) this.#current = undefined
+      this.onChange()
     }
     // Each stream gets the error of its connection.
     session.on('error', forget).on('goaway', forget)
@@ -167,6 +216,7 @@ export class Lane {
     })
     this.#sessions.add(session)
     this.#current = connection
+    this.onChange()
   }
 
   /** A connection that has died unnoticed, as when a firewall forgets it, would otherwise swallow every request. */
@@ -188,7 +238,11 @@ export class Lane {
     })
   }
 
-  #reply(stream: ClientHttp2Stream, { firstByteMs, idleMs }: LaneRequest): Promise<LaneReply | undefined> {
+  #reply(
+    stream: ClientHttp2Stream,
+    { firstByteMs, idleMs }: LaneRequest,
+    count: (bytes: number) => void,
+  ): Promise<LaneReply | undefined> {
     return new Promise((resolve, reject) => {
       const cancel = this.#clock.after(firstByteMs, () => stream.destroy(new errors.HeadersTimeoutError()))
       const fail = (error: unknown) => {
@@ -204,7 +258,7 @@ export class Lane {
         stream.once('close', keep)
         const chunks = () => {
           keep()
-          return this.#chunks(stream, idleMs)
+          return this.#chunks(stream, idleMs, count)
         }
         const dump = async () =>
           void (stream.closed ? stream.resume() : stream.resume().close(constants.NGHTTP2_CANCEL))
@@ -215,12 +269,17 @@ export class Lane {
   }
 
   /** Node ends a stream whose connection broke as if it were complete, so its code is checked. */
-  async *#chunks(stream: ClientHttp2Stream, idleMs: number): AsyncGenerator<Uint8Array, void, undefined> {
+  async *#chunks(
+    stream: ClientHttp2Stream,
+    idleMs: number,
+    count: (bytes: number) => void,
+  ): AsyncGenerator<Uint8Array, void, undefined> {
     const wait = () => this.#clock.after(idleMs, () => stream.destroy(new errors.BodyTimeoutError()))
     let cancel = wait()
     try {
       for await (const chunk of stream) {
         cancel()
+        count(chunk.length)
         yield chunk
         cancel = wait()
       }

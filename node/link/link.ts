@@ -20,6 +20,7 @@ import { pinned } from '../../protocol/trust/pinned.js'
 import { NODE_HEADER, NODE_REVOKED, nodeIdentity, nodeRevokedError } from '../../protocol/wire/identity.js'
 import { withheldError } from '../../protocol/wire/withheld.js'
 import { Lane, type LaneReply } from './lane.js'
+import { type LaneDemand, LaneQueue } from './lane-queue.js'
 import { pacedConnector } from './paced-connector.js'
 
 const FIRST_BYTE_MS = 30_000
@@ -95,6 +96,8 @@ export interface LinkRequest {
   fromClient?: boolean
   /** Default: the lane of the endpoint, if it has one. */
   lane?: LaneName | undefined
+  /** On a long line, a request for the lanes of bytes then waits for its turn (lane-queue.ts). */
+  demand?: LaneDemand | undefined
 }
 
 export interface LinkReply extends LaneReply {
@@ -111,6 +114,7 @@ export class PrimaryLink {
   readonly #retired = new Set<Dispatcher>()
   readonly #answerLane: Lane
   readonly #byteLanes: readonly Lane[]
+  readonly #queue = new LaneQueue(() => this.#openLanesFor('bytes'))
   #identity: { text: string; expiresMs: number } | undefined
   /** The primary's clock minus this one, so that a wrong clock here does not break the connection. */
   #skewMs = 0
@@ -132,6 +136,7 @@ export class PrimaryLink {
     const lane = () => new Lane(options.url, this.#watched(pinned(options.pin, { allowH2: true })))
     this.#answerLane = lane()
     this.#byteLanes = Array.from({ length: FAR_BYTE_LANES }, lane)
+    for (const one of this.#allLanes) one.onChange = () => this.#queue.advance()
   }
 
   /** True if the last exchange reached the primary. */
@@ -267,6 +272,12 @@ export class PrimaryLink {
     return name === 'answers' ? [this.#answerLane] : this.#byteLanes.slice(0, this.byteLanes)
   }
 
+  /** While its own lanes are opening, a request takes the one for answers. */
+  #openLanesFor(name: LaneName): Lane[] {
+    const own = this.#lanesFor(name).filter(({ isOpen }) => isOpen)
+    return own.length > 0 || !this.#answerLane.isOpen ? own : [this.#answerLane]
+  }
+
   #pool(connections: number): Dispatcher {
     const { pin, firstByteMs = FIRST_BYTE_MS } = this.#options
     return new Agent({
@@ -320,20 +331,24 @@ export class PrimaryLink {
     return { ...reply, headers: texts(reply.headers) }
   }
 
-  /** undefined: no lane can take the request now. While its own lane is opening, it takes the one for answers. */
+  /** undefined: no lane can take the request now. */
   #onLane(
     method: string,
     path: string,
     headers: Record<string, string>,
-    { lane: name = laneOf(path), body, signal, idleMs = IDLE_MS }: LinkRequest,
+    { lane: name = laneOf(path), body, signal, idleMs = IDLE_MS, demand }: LinkRequest,
   ): Promise<LinkReply | undefined> | undefined {
     if (name === undefined || isStreamed(body)) return undefined
-    const own = this.#lanesFor(name)
-    if (this.#reachable) for (const lane of own) lane.open()
-    // Among equals the first lane wins, so that requests which follow each other keep its window open.
-    const [lane = this.#answerLane] = own.filter(({ isOpen }) => isOpen).sort((a, b) => a.load - b.load)
+    if (this.#reachable) for (const lane of this.#lanesFor(name)) lane.open()
     const { firstByteMs = FIRST_BYTE_MS } = this.#options
-    return lane.request({ method, path, headers, body, signal, firstByteMs, idleMs })
+    const request = { method, path, headers, body, signal, firstByteMs, idleMs }
+    if (demand && name === 'bytes' && this.byteLanes > 1)
+      return this.#queue.run(demand, signal, (lane = this.#answerLane, ended) =>
+        lane.request({ ...request, expected: { bytes: demand.bytes, ended } }),
+      )
+    // Among equals the first lane wins, so that requests which follow each other keep its window open.
+    const [lane] = this.#openLanesFor(name).sort((a, b) => a.load - b.load)
+    return lane?.request(request)
   }
 
   async #inPool(

@@ -25,7 +25,7 @@ export class LimitedPrimary implements ProbedPrimary {
     this.#clock = clock
     this.#bundles = new BundledRequests(async function* (_, ask, bytes, signal) {
       await limits.download(PRIMARY, bytes, signal)
-      yield* primary.bundle(ask, signal)
+      yield* primary.bundle(ask, signal, bytes)
     }, clock)
   }
 

@@ -25,5 +25,5 @@ export interface ProbedPrimary extends PrimaryRanges {
 
 export interface PrimaryBytes extends PrimaryRanges {
   /** Yields those of the small blobs that the primary has. Throws `unsupported` if the primary is too old for bundles. */
-  bundle(ask: BundleAsk, signal: AbortSignal): AsyncIterable<BundledBlob>
+  bundle(ask: BundleAsk, signal: AbortSignal, bytes: number): AsyncIterable<BundledBlob>
 }

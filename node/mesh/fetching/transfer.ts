@@ -75,6 +75,9 @@ const FED_MS = 1000
 /** Buffer of a reader. With many readers, these buffers dominate the cost of a cold start. */
 const READ_BYTES = 131_072
 
+/** The pieces that are fetched before a reader has named its range: one for each lane of a long line, so that all gather speed at once. */
+const FIRST_PIECES = 4
+
 export class Transfer {
   /** Never rejects. */
   readonly done: Promise<TransferOutcome>
@@ -240,7 +243,7 @@ export class Transfer {
   /** Returns the source of the first piece. Throws if the transfer failed before that, or stands still: a new reader can retry. */
   async begun(): Promise<'peer' | 'primary'> {
     if (this.#standstill.isActive) throw this.#nobodyHas()
-    const demand = { next: 0, end: 1 }
+    const demand = { next: 0, end: Math.min(this.#geometry.pieces, FIRST_PIECES) }
     const unwant = this.#want(demand)
     try {
       while (!this.#first) {

@@ -25,7 +25,7 @@ async function twoNodes(t: TestContext, otherSite: string) {
       },
       read: (...asked) => overLine(() => primary.read(...asked)),
       leaves: async (stored) => overLine(() => primary.leaves(stored)),
-      bundle: (...asked) => overLine(() => primary.bundle(...asked)),
+      bundle: (ask, signal) => overLine(() => primary.bundle(ask, signal)),
     },
   })
   const other = await swarm.node('other', { site: otherSite, clock: swarm.patient })
