@@ -10,7 +10,7 @@ export interface GuessCredit {
   earn(): void
 }
 
-const [FOR_CALLER, FOR_MACHINE] = [128, 2048]
+const [FOR_CALLER, FOR_MACHINE] = [256, 2048]
 /** Empty credit is full again after this time. */
 const REFILL_MS = 900_000
 const EARNED = 1.25

@@ -30,6 +30,8 @@ interface UnclaimedGuess {
 
 /** Unclaimed guesses that are allowed at first, and further ones for each hit. */
 const [FIRST_WINDOW, GAIN] = [64, 0.25]
+/** Further ones, for requests that are nearly certain. */
+const RESERVE = 128
 /** Unexpected requests that are followed, besides one for each hit. */
 const FIRST_SURPRISES = 128
 /** No package is guessed while more bytes are unclaimed. A share of the bytes that the client has got is allowed on top of that. */
@@ -52,6 +54,10 @@ export class DeclaredGuesses {
   readonly #alternatives = new Map<string, readonly NextRequest[]>()
   /** The requests whose visit has failed. They are visited again once the client has got their paths. */
   readonly #unvisited = new Map<string, NextRequest>()
+  /** The path that declares a request. */
+  readonly #declaredBy = new WeakMap<NextRequest, string>()
+  /** The paths at which the right version was probably chosen: its requirement was known, or the client has asked for what it declares. */
+  readonly #rightChoices = new Set<string>()
   readonly #unclaimed = new Map<string, UnclaimedGuess>()
   #hits = 0
   #surprises = 0
@@ -73,6 +79,9 @@ export class DeclaredGuesses {
       this.#parts.credit.earn()
       this.#unclaimedBytes -= guess.bytes
     }
+    const overtaken = this.#waiting.find((one) => one.path === path)
+    const parent = overtaken && this.#declaredBy.get(overtaken)
+    if (parent !== undefined) this.#rightChoices.add(parent)
     const chosen = this.#expected.has(path) ? [] : (this.#alternatives.get(path) ?? [])
     this.#enqueue(chosen)
     // The client will ask for these next.
@@ -105,6 +114,12 @@ export class DeclaredGuesses {
     return FIRST_WINDOW + GAIN * this.#hits
   }
 
+  /** Wrong choices of versions may fill the window for good. What the client's own packages need still gets its turn. */
+  #windowFor(request: NextRequest): number {
+    const parent = this.#declaredBy.get(request) ?? ''
+    return this.#window + (this.#rightChoices.has(parent) && this.#parts.isAsked(parent) ? RESERVE : 0)
+  }
+
   #enqueue(requests: readonly NextRequest[]): void {
     for (const request of requests) {
       const key = `${request.path} ${request.requirement}`
@@ -118,7 +133,7 @@ export class DeclaredGuesses {
   #advance(): void {
     while (!this.#isOver && this.#running < AT_ONCE) {
       const { isLeft } = this.#parts.credit
-      const at = this.#waiting.findIndex((one) => this.#hasRoomFor(one, this.#window, isLeft))
+      const at = this.#waiting.findIndex((one) => this.#hasRoomFor(one, this.#windowFor(one), isLeft))
       const [request] = at < 0 ? [] : this.#waiting.splice(at, 1)
       if (!request) return
       this.#run(() => this.#visit(request).catch(() => this.#unvisited.set(request.path, request)))
@@ -137,6 +152,8 @@ export class DeclaredGuesses {
     if (bytes?.source === 'primary' && bytes.size > LARGEST_FILE_DRAFT) throw notGuessed()
     if (bytes?.source === 'primary') for await (const _ of bytes.read());
     const next = await this.#parts.next(request, (path) => this.#read({ path }))
+    for (const one of next) this.#declaredBy.set(one, request.path)
+    if (request.requirement !== undefined) this.#rightChoices.add(request.path)
     for (const choice of new Set(next.map(({ alternative }) => alternative))) {
       const requests = next.filter(({ alternative }) => alternative === choice)
       if (choice === undefined) this.#enqueue(requests)
@@ -151,7 +168,7 @@ export class DeclaredGuesses {
 
   /** A format needs these files to go on, so they may exceed the window. */
   async #read(request: NextRequest): Promise<Bytes> {
-    const bytes = !this.#isOver && this.#hasRoomFor(request, 2 * this.#window) && (await this.#guess(request))
+    const bytes = !this.#isOver && this.#hasRoomFor(request, this.#window + RESERVE) && (await this.#guess(request))
     if (bytes) return bytes
     throw notGuessed()
   }

@@ -35,6 +35,8 @@ const CLOSE_HITS = 10
 const [BYTES_PER_HIT, WINDOW_BYTES, RECEIVED_SHARE] = [256 * 1024, 4 * 1024 * 1024, 0.25]
 /** A build that begins with so many hits and no miss gets that ceiling at once, since its first files may be its largest. */
 const EXACT_HITS = 3
+/** Such a build gets more bytes for each file that it needed before there was room for it, as when it asks in another order, up to a limit. */
+const [BYTES_PER_LATE_FILE, MOST_LATE_FILES] = [2 * 1024 * 1024, 4]
 /** A larger file takes so long to cross that its round trip does not count. */
 export const LARGEST_GUESS = 8 * 1024 * 1024
 /** Guesses that are under way. They leave half of a lane to real requests. */
@@ -59,6 +61,7 @@ export class RunningBuild {
   #running = 0
   #unclaimedBytes = 0
   #receivedBytes = 0
+  #lateFiles = 0
   #recent: string[] = []
   /** The question to the memory that is under way. */
   #recalling: Promise<void> | undefined
@@ -85,7 +88,8 @@ export class RunningBuild {
     if (this.#asked.has(path)) return false
     this.#asked.set(path, false)
     this.#recent = [...this.#recent.slice(1 - MOST_RECENT), path]
-    const { bytes = 0 } = this.#open.get(path) ?? {}
+    const { bytes = 0, lacked } = this.#open.get(path) ?? {}
+    if (lacked && this.#lateFiles < MOST_LATE_FILES) this.#lateFiles++
     this.#open.delete(path)
     this.#unclaimedBytes -= bytes
     const plan = this.#plans.find(({ places }) => places.has(path))
@@ -181,7 +185,9 @@ export class RunningBuild {
 
   #fetchIfRoom(open: OpenGuess, lacked: Bytes): void {
     const isExact = this.#hits >= EXACT_HITS && this.#hits === this.#asked.size
-    const earned = isExact ? WINDOW_BYTES : Math.min(WINDOW_BYTES, this.#hits * BYTES_PER_HIT)
+    const earned = isExact
+      ? WINDOW_BYTES + this.#lateFiles * BYTES_PER_LATE_FILE
+      : Math.min(WINDOW_BYTES, this.#hits * BYTES_PER_HIT)
     const window = earned + this.#receivedBytes * RECEIVED_SHARE
     // A client that has filled the window with its hits may exceed it by one file.
     if (this.#unclaimedBytes + (window < WINDOW_BYTES ? lacked.size : 0) > window) return

@@ -50,6 +50,18 @@ describe('declared guesses', () => {
     assert.equal(seen.guessed.length, 64)
   })
 
+  it('guesses for a wrong version do not keep the rest of the build from being guessed', async () => {
+    const declared = new Map([
+      ['/wrong', requests(paths('unused', 300))],
+      ['/app', requests(paths('a', 20), { requirement: '^1' })],
+      ['/a-0', requests(paths('b', 20))],
+    ])
+    const { seen, ask } = await client((path) => declared.get(path) ?? [])
+    await ask(['/wrong', '/app', ...paths('a', 20), ...paths('b', 20)])
+    assert.deepEqual(seen.unguessed, ['/wrong', '/app', '/a-0'])
+    assert.ok(seen.guessed.filter((path) => path.startsWith('/unused')).length < 80)
+  })
+
   it('a caller whose guesses nobody claims runs out of credit across builds, and other callers do not', () => {
     let nowMs = 0
     const credits = new GuessCredits(() => nowMs)
@@ -58,9 +70,9 @@ describe('declared guesses', () => {
       for (; credits.of(caller).isLeft; spent++) credits.of(caller).spend()
       return spent
     }
-    assert.equal(spendAll('bot'), 128)
+    assert.equal(spendAll('bot'), 256)
     nowMs += 12_000
-    assert.deepEqual([spendAll('bot'), spendAll('other')], [1, 128])
+    assert.deepEqual([spendAll('bot'), spendAll('other')], [3, 256])
     const byMany = paths('caller', 100).reduce((sum, caller) => sum + spendAll(caller), 0)
     assert.ok(byMany < 2048)
   })

@@ -82,6 +82,15 @@ describe('a running build', () => {
     assert.ok(unclaimed >= 4 && unclaimed <= 10, `${unclaimed} MiB`)
   })
 
+  it('a build that needs the files of a past one in another order gets more room for them', async () => {
+    const past = paths('a', 30)
+    const { seen, ask } = await client([past], MIB)
+    await ask(past.slice(0, 3))
+    const before = seen.fetched.length
+    await ask(past.slice(20, 21))
+    assert.equal(seen.fetched.length - before, 2)
+  })
+
   it('a build keeps its nearest guesses confirmed', async () => {
     const past = paths('a', 10)
     const { seen, ask } = await client([past])
