@@ -343,9 +343,11 @@ export class PrimaryLink {
     const { firstByteMs = FIRST_BYTE_MS } = this.#options
     const request = { method, path, headers, body, signal, firstByteMs, idleMs }
     if (demand && name === 'bytes' && this.byteLanes > 1)
-      return this.#queue.run(demand, signal, (lane = this.#answerLane, ended) =>
-        lane.request({ ...request, expected: { bytes: demand.bytes, ended } }),
-      )
+      return this.#queue.run(demand, signal, (lane = this.#answerLane, ended) => {
+        // On a thin line, a request may have waited for longer than its signature lasts.
+        if (this.#identity) headers[NODE_HEADER] = this.#identity.text
+        return lane.request({ ...request, expected: { bytes: demand.bytes, ended } })
+      })
     // Among equals the first lane wins, so that requests which follow each other keep its window open.
     const [lane] = this.#openLanesFor(name).sort((a, b) => a.load - b.load)
     return lane?.request(request)
