@@ -40,15 +40,20 @@ export class GuessedBlobs {
     this.#parts = parts
   }
 
-  /** Fetches the blob, unless it is waiting already or too large. */
+  /** Fetches the blob, unless it is waiting already or there is no room. Its time to wait begins when it has arrived. */
   async fetch(stored: StoredBlob, scope: string): GuessOutcome {
     const { digest, size } = stored
-    const waiting = this.#waiting.get(digest)
-    if (waiting || size > LARGEST_GUESS) return waiting?.fetched
+    const known = this.#waiting.get(digest)
+    if (known || size > Math.min(LARGEST_GUESS, MOST_BYTES - this.#waiting.calculatedSize)) return known?.fetched
     const fetcher = this.#parts.fetcherOf(stored, scope)
-    const fetched = this.#whole(fetcher, size).catch(() => void this.#waiting.delete(digest))
-    this.#waiting.set(digest, { fetcher, fetched }, { size })
-    return fetched
+    const arrived = (whole: FetchedPiece) => {
+      this.#waiting.set(digest, waiting, { size })
+      return whole
+    }
+    const failed = () => void this.#waiting.delete(digest)
+    const waiting: WaitingBlob = { fetcher, fetched: this.#whole(fetcher, size).then(arrived, failed) }
+    this.#waiting.set(digest, waiting, { size, ttl: 0 })
+    return waiting.fetched
   }
 
   /** A piece for a neighbour's guess. undefined: the blob is not waiting. */

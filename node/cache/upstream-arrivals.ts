@@ -7,12 +7,17 @@ import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Arrival } from '../../protocol/kinds/arrival.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
+import { abortable } from '../../protocol/runtime/abortable.js'
 
-const SMALL_REST_BYTES = 4 * 1024 * 1024
+/** uv gives up after 30 seconds without a byte. */
+const [SMALL_REST_BYTES, SHORT_REST_MS] = [4 * 1024 * 1024, 15_000]
+/** A download that has just begun counts as having brought this much. */
+const FIRST_BYTES = 16 * 1024
 
 /** A range of such a file waits for its end instead of crossing the line again. */
-export function isNearlyHere(size: number | undefined, arrivedBytes: number): boolean {
-  return size !== undefined && size - arrivedBytes <= SMALL_REST_BYTES
+export function isNearlyHere(size: number | undefined, { bytes, ms }: Arrival['progress']): boolean {
+  const rest = (size ?? Number.POSITIVE_INFINITY) - bytes
+  return rest <= SMALL_REST_BYTES && (rest * ms) / Math.max(FIRST_BYTES, bytes) <= SHORT_REST_MS
 }
 
 export class UpstreamArrivals {
@@ -42,7 +47,8 @@ export class UpstreamArrivals {
       async *read(range, signal) {
         const { start, end } = rangeWithin(size, range)
         if (end - start < size) {
-          await untilDone(arrival)
+          await untilDone(arrival, signal)
+          signal?.throwIfAborted()
           return yield* (await fetch()).read(range, signal)
         }
         yield* arrival.read({ start, end: end - 1 }, signal)
@@ -55,6 +61,7 @@ export class UpstreamArrivals {
 }
 
 /** After a failure, the file is fetched like any other. */
-async function untilDone(arrival: Arrival): Promise<void> {
-  if (isNearlyHere(arrival.size, arrival.progress.bytes)) await arrival.whole().catch(() => undefined)
+async function untilDone(arrival: Arrival, signal?: AbortSignal): Promise<void> {
+  if (!isNearlyHere(arrival.size, arrival.progress)) return
+  await arrival.awaitedDuring(signal ? abortable(arrival.done, signal) : arrival.done).catch(() => undefined)
 }

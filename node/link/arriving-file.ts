@@ -57,6 +57,7 @@ export class ArrivingFile {
   #stop = new AbortController()
   #isPaused = false
   #at = 0
+  #begunMs = 0
 
   constructor(parts: ArrivingFileParts) {
     this.#parts = parts
@@ -66,6 +67,7 @@ export class ArrivingFile {
   /** Sends the first request. */
   async begin(): Promise<LinkReply> {
     const reply = await this.#request(0, this.#stop.signal)
+    this.#begunMs = performance.now()
     const { tag, size } = ARRIVING_HEADERS
     this.tag = reply.headers[tag]?.toString()
     const length = Number(reply.headers[this.tag === undefined ? 'content-length' : size])
@@ -89,7 +91,7 @@ export class ArrivingFile {
     try {
       const reply = await this.#parts.request({ tag: this.tag, from: start, to: end }, stop.signal)
       const blob = reply.status === 204 ? await this.#parts.record(reply) : undefined
-      if (blob && isNearlyHere(this.size, this.#at)) return
+      if (blob && isNearlyHere(this.size, { bytes: this.#at, ms: performance.now() - this.#begunMs })) return
       if (blob) yield* (await this.#recordedBytes(blob, { start, end }, stop.signal)) ?? []
       else if (this.#isSameVersion(reply)) yield* this.#fromPrimary(reply)
     } finally {

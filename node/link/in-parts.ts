@@ -1,6 +1,6 @@
 /**
- * Fetches a range in small parts over several lanes, and yields its bytes in order. A part begins when another has arrived, and takes the
- * least busy lane, so a lane that has lost packets gets fewer parts. The range must fit in memory.
+ * Fetches a range in small parts over several lanes, and yields its bytes in order. A part begins when another has arrived, and
+ * lane-queue.ts chooses its lane. The range must fit in memory.
  */
 import { setMaxListeners } from 'node:events'
 import { PassThrough } from 'node:stream'

@@ -29,7 +29,7 @@ export class LaneQueue<L extends QueuedLane> {
   readonly #underWay = new Map<string, number>()
   #isAdvancing = false
 
-  /** `lanes`: those that are open. */
+  /** `lanes` returns the open lanes. */
   constructor(lanes: () => readonly L[]) {
     this.#lanes = lanes
   }
@@ -101,7 +101,7 @@ export class LaneQueue<L extends QueuedLane> {
   }
 }
 
-/** Returns the first of those with the least value. */
+/** Returns the first item with the least value. */
 function leastBy<T>(items: readonly T[], measure: (item: T) => number): T | undefined {
   let [best, least]: [T | undefined, number] = [undefined, Number.POSITIVE_INFINITY]
   for (const item of items) {

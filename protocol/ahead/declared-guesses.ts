@@ -30,7 +30,7 @@ interface UnclaimedGuess {
 
 /** Unclaimed guesses that are allowed at first, and further ones for each hit. */
 const [FIRST_WINDOW, GAIN] = [64, 0.25]
-/** Further ones, for requests that are nearly certain. */
+/** Further unclaimed guesses are allowed for requests that are nearly certain. */
 const RESERVE = 128
 /** Unexpected requests that are followed, besides one for each hit. */
 const FIRST_SURPRISES = 128

@@ -19,7 +19,7 @@
  *
  * "fetch" asks the answerer, as the blob's home, to fetch what it does not have; a piece is then sent when it has arrived. "cutOff" says
  * that neither the asker nor any peer that it would normally ask can reach the primary; a peer that can reach it then takes the role of
- * the home. "guess" says that no client has asked yet, so what is fetched stays in memory until it is claimed or asked for without that.
+ * the home. "guess" says that no client has asked yet, so what is fetched stays in memory until a claim or a real request comes.
  * A message has at most 64 KiB; unknown fields are ignored. Errors: `missing`, `forbidden`, `unavailable`, `throttled`.
  */
 import { z } from 'zod'

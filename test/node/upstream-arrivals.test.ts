@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
-import { UpstreamArrivals } from '../../node/cache/upstream-arrivals.js'
+import { isNearlyHere, UpstreamArrivals } from '../../node/cache/upstream-arrivals.js'
 import { BufferedBytes } from '../../protocol/blobs/disk-bytes.js'
 import { hashBody } from '../../protocol/blobs/hashing.js'
 import { Arrival } from '../../protocol/kinds/arrival.js'
@@ -52,4 +52,11 @@ test('a range of a file that has nearly arrived is read only afterwards, so it c
   }
   const bytes = arrivals.open(file, 's', fromCache) ?? assert.fail()
   assert.deepEqual(await collect(bytes.read({ start: 5, end: 50 })), BYTES.subarray(5, 50))
+})
+
+test('a range waits for a small rest of a file only if the line will bring that soon', () => {
+  const size = 4_000_000
+  assert.equal(isNearlyHere(size, { bytes: 500_000, ms: 1000 }), true)
+  assert.equal(isNearlyHere(size, { bytes: 64_000, ms: 1000 }), false)
+  assert.equal(isNearlyHere(10 * size, { bytes: size, ms: 100 }), false)
 })

@@ -10,7 +10,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { leafCount, pieceLevel } from '../../../protocol/log/merkle.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
-import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
@@ -68,6 +68,7 @@ const ALL_AT_ONCE = 16
 const ALL_WAITING = 1024
 /** A slot holds a full bundle, or this many of the smallest ones. */
 const SLOT_PARTS = 16
+const CLAIM_MS = 1000
 
 export class BlobServer {
   readonly #holdings: LocalBlobs
@@ -76,6 +77,8 @@ export class BlobServer {
   readonly #limits: BandwidthLimits
   readonly #clock: TimerClock
   readonly #slots = new Map<string, Slots>()
+  /** The number of each peer's requests that wait for a guess. */
+  readonly #awaitingGuesses = new Map<string, number>()
   readonly #rosters = new Rosters()
   readonly #all = new Slots(ALL_AT_ONCE, ALL_WAITING)
   #served = 0
@@ -146,7 +149,7 @@ export class BlobServer {
     const leave = await this.#enter(from, signal, slotShareOf(wanted))
     try {
       const read = async (stored: StoredBlob): Promise<Uint8Array> => {
-        await this.#meetGuess(ask, stored, true)
+        await this.#meetGuess(from, ask, stored, true)
         const piece = { ...manner, digest: stored.digest, first: 0, count: leafCount(stored.size) }
         return (await this.#read(piece, stored, undefined, signal)).bytes
       }
@@ -166,7 +169,7 @@ export class BlobServer {
   }
 
   async *#working({ peer }: ConnectedPeer): AsyncGenerator<Uint8Array, void, undefined> {
-    yield Uint8Array.of(Number(this.#slots.has(peer) && this.#holdings.reachable))
+    yield Uint8Array.of(Number((this.#slots.has(peer) || this.#awaitingGuesses.has(peer)) && this.#holdings.reachable))
   }
 
   /** Waits for a slot. The returned function releases it. */
@@ -200,7 +203,7 @@ export class BlobServer {
     stored: StoredBlob,
     signal: AbortSignal,
   ): Promise<Transfer | undefined> {
-    await this.#meetGuess(ask, stored, this.#mayMakeFetch(from, ask))
+    await this.#meetGuess(from, ask, stored, this.#mayMakeFetch(from, ask))
     if (this.#holdings.holds(stored.digest)) return undefined
     const transfer = this.#holdings.transfer(stored.digest)
     if (!ask.fetch || (ask.guess && !transfer) || transfer?.has(ask.first, ask.count)) return transfer
@@ -211,9 +214,22 @@ export class BlobServer {
   }
 
   /** A peer's guess becomes one of this node, and a peer's real request claims this node's guess. */
-  async #meetGuess(ask: Omit<SwarmAsk, 'digest'>, stored: StoredBlob, mayFetch: boolean): Promise<void> {
+  async #meetGuess(
+    { peer }: ConnectedPeer,
+    ask: Omit<SwarmAsk, 'digest'>,
+    stored: StoredBlob,
+    mayFetch: boolean,
+  ): Promise<void> {
     if (!ask.fetch || !mayFetch) return
-    await (ask.guess ? this.#holdings.guess(stored, ask.scope) : this.#holdings.guessed.claim(stored))
+    const guess = ask.guess ? this.#holdings.guess(stored, ask.scope) : this.#holdings.guessed.claim(stored)
+    if (!guess) return
+    const count = (more: number) => {
+      const waiting = (this.#awaitingGuesses.get(peer) ?? 0) + more
+      if (waiting > 0) this.#awaitingGuesses.set(peer, waiting)
+      else this.#awaitingGuesses.delete(peer)
+    }
+    count(1)
+    await guess.finally(() => count(-1))
   }
 
   async #read(
@@ -239,7 +255,9 @@ export class BlobServer {
   async *#swarm(from: ConnectedPeer, ask: SwarmAsk, signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
     const stored = await this.#check(from, ask)
     const fetch = ask.fetch && this.#mayMakeFetch(from, ask)
-    await this.#meetGuess({ ...ask, guess: false }, stored, fetch)
+    const claimed = fetch && this.#holdings.guessed.claim(stored)
+    // The peer gets no sign of life meanwhile, so a guess that is far from complete gives way to a transfer.
+    if (claimed) await Promise.race([claimed, pause(this.#clock, CLAIM_MS, signal)])
     const transfer = this.#holdings.holds(stored.digest) ? undefined : await this.#following(stored, ask.scope, fetch)
     // Only the nodes of one site exchange pieces, so a node of another site is introduced to nobody.
     const group = this.#mesh.near(from.peer) ? stored.digest : `${stored.digest} ${from.peer}`

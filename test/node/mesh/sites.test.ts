@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { homes } from '../../../node/mesh/fetching/homes.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { until } from '../../support/fleet.js'
 import { type Blob, newSwarmRig, type SwarmRig, type TestNode } from './swarm-rig.js'
@@ -127,4 +128,21 @@ test('a guess crosses into a site once, and enters the cache of its home only wh
     for (const { cache } of [node, other]) assert.equal(cache.has(unused.stored.digest), false)
     assert.equal(swarm.primary.sent - sent, 3 * size)
   }
+})
+
+test('a home says that it is working while it fetches a blob for the guess of a neighbour', async (t) => {
+  const { swarm, node, other } = await twoNodes(t, 'hamburg')
+  const { stored, scope } = await blobAt(swarm, other, MIB)
+  const [asked, line] = [withResolvers<void>(), withResolvers<void>()]
+  swarm.primary.pace = () => {
+    asked.resolve()
+    return line.promise
+  }
+  const guessed = node.blobs.guess(stored, scope)
+  await asked.promise
+  const options = { signal: t.signal, limit: 1 }
+  const [isWorking] = await collect(node.mesh.request(other.mesh.self, 'working', Buffer.of(), options))
+  line.resolve()
+  await guessed
+  assert.equal(isWorking, 1)
 })
