@@ -8,6 +8,7 @@ import { type ErrorKind, RegistryError } from '../protocol/errors.js'
 import { withPrefixedLinks } from '../protocol/http/path.js'
 import type { Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, withRequestView } from '../protocol/http/request.js'
+import { KeyCounts } from '../protocol/runtime/key-counts.js'
 import type { Visitor } from './console-accounts.js'
 import { html } from './html.js'
 import { pageReply } from './layout.js'
@@ -57,7 +58,7 @@ interface RenderedPart {
 export class LiveUpdates {
   readonly #parts: LiveUpdatesParts
   /** Number of open streams by session, or by address for visitors without one. */
-  readonly #open = new Map<string, number>()
+  readonly #open = new KeyCounts<string>()
   readonly #shared = new Map<string, Promise<RenderedPart | 'unchanged' | undefined>>()
   #all = 0
 
@@ -70,7 +71,7 @@ export class LiveUpdates {
     const [path = '', query = ''] = (new URLSearchParams(request.query).get('page') ?? '').split('?', 2)
     if (!path.startsWith('/')) throw new RegistryError('invalid', '"page" must be the path of a page of the console')
     const key = visitor.session?.id ?? request.remote
-    if (this.#all >= MOST || (this.#open.get(key) ?? 0) >= MOST_PER_VISITOR)
+    if (this.#all >= MOST || this.#open.of(key) >= MOST_PER_VISITOR)
       throw new RegistryError('unavailable', 'Too many pages that update themselves are open', { retryAfter: 30 })
     const page = withRequestView(request, { path, query })
     return { status: 200, headers: HEADERS, body: this.#counted(key, this.#events(page, visitor)) }
@@ -78,14 +79,12 @@ export class LiveUpdates {
 
   async *#counted(key: string, events: AsyncIterable<string>): AsyncGenerator<Uint8Array, void, undefined> {
     this.#all++
-    this.#open.set(key, (this.#open.get(key) ?? 0) + 1)
+    this.#open.hold(key)
     try {
       for await (const event of events) yield Buffer.from(event)
     } finally {
       this.#all--
-      const left = (this.#open.get(key) ?? 1) - 1
-      if (left > 0) this.#open.set(key, left)
-      else this.#open.delete(key)
+      this.#open.release(key)
     }
   }
 

@@ -3,6 +3,7 @@
  * request cannot change its lane. So a request waits here until a lane has room, and each lane takes only what it can bring within about two
  * round trips. Every owner has one request under way at any time, and the rest of the line is shared evenly among the owners.
  */
+import { KeyCounts } from '../../protocol/runtime/key-counts.js'
 import type { Lane } from './lane.js'
 
 export interface LaneDemand {
@@ -26,7 +27,7 @@ export class LaneQueue<L extends QueuedLane> {
   readonly #lanes: () => readonly L[]
   readonly #waiting: WaitingRequest<L>[] = []
   /** The bytes of each owner's requests that are under way. */
-  readonly #underWay = new Map<string, number>()
+  readonly #underWay = new KeyCounts<string>()
   #isAdvancing = false
 
   /** `lanes` returns the open lanes. */
@@ -75,8 +76,7 @@ export class LaneQueue<L extends QueuedLane> {
     const free = lanes.filter(
       (lane) => lane.owedBytes <= Math.max(LEAST_OWED_BYTES, OWED_ROUND_TRIPS * lane.recentBytes),
     )
-    const claimOf = ({ bytes, owner }: LaneDemand) =>
-      bytes <= FIRST_WINDOW_BYTES ? 0 : (this.#underWay.get(owner) ?? 0)
+    const claimOf = ({ bytes, owner }: LaneDemand) => (bytes <= FIRST_WINDOW_BYTES ? 0 : this.#underWay.of(owner))
     const next = leastBy(this.#waiting, claimOf)
     if (!next || (claimOf(next) > 0 && free.length === 0 && lanes.length > 0)) return false
     this.#waiting.splice(this.#waiting.indexOf(next), 1)
@@ -88,14 +88,9 @@ export class LaneQueue<L extends QueuedLane> {
 
   /** Returns the function that ends the request. */
   #count({ bytes, owner }: LaneDemand): () => void {
-    const add = (more: number) => {
-      const sum = (this.#underWay.get(owner) ?? 0) + more
-      if (sum > 0) this.#underWay.set(owner, sum)
-      else this.#underWay.delete(owner)
-    }
-    add(bytes)
+    this.#underWay.hold(owner, bytes)
     return () => {
-      add(-bytes)
+      this.#underWay.release(owner, bytes)
       this.advance()
     }
   }

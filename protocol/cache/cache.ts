@@ -136,7 +136,7 @@ export class Cache {
   /** The bytes that pinned blobs occupy, as far as they count. */
   pinnedBytes(counts: (digest: Digest) => boolean): number {
     let bytes = 0
-    for (const digest of this.#pins.digests())
+    for (const digest of this.#pins.keys())
       if (this.has(digest) && counts(digest)) bytes += bytesOnDisk(this.#blobs.sizeOf(digest) ?? 0)
     return bytes
   }

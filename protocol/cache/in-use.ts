@@ -1,37 +1,9 @@
 /** Counts references to blobs: those that are pinned or being read are not evicted. */
 import type { Bytes } from '../blobs/store.js'
 import type { Digest } from '../records/files.js'
+import { KeyCounts } from '../runtime/key-counts.js'
 
-export class InUse {
-  readonly #counts = new Map<Digest, number>()
-
-  has(digest: Digest): boolean {
-    return this.#counts.has(digest)
-  }
-
-  digests(): Iterable<Digest> {
-    return this.#counts.keys()
-  }
-
-  hold(digest: Digest): void {
-    this.#counts.set(digest, (this.#counts.get(digest) ?? 0) + 1)
-  }
-
-  release(digest: Digest): void {
-    const count = (this.#counts.get(digest) ?? 0) - 1
-    if (count > 0) this.#counts.set(digest, count)
-    else this.#counts.delete(digest)
-  }
-
-  async during<T>(digest: Digest, work: () => Promise<T>): Promise<T> {
-    this.hold(digest)
-    try {
-      return await work()
-    } finally {
-      this.release(digest)
-    }
-  }
-
+export class InUse extends KeyCounts<Digest> {
   /** Wraps bytes so that they count as in use while they are read. */
   guarded(digest: Digest, bytes: Bytes): Bytes {
     const hold = () => this.hold(digest)

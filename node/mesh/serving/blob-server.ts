@@ -11,6 +11,7 @@ import { leafCount, pieceLevel } from '../../../protocol/log/merkle.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
+import { KeyCounts } from '../../../protocol/runtime/key-counts.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
@@ -78,7 +79,7 @@ export class BlobServer {
   readonly #clock: TimerClock
   readonly #slots = new Map<string, Slots>()
   /** The number of each peer's requests that wait for a guess. */
-  readonly #awaitingGuesses = new Map<string, number>()
+  readonly #awaitingGuesses = new KeyCounts<string>()
   readonly #rosters = new Rosters()
   readonly #all = new Slots(ALL_AT_ONCE, ALL_WAITING)
   #served = 0
@@ -222,14 +223,7 @@ export class BlobServer {
   ): Promise<void> {
     if (!ask.fetch || !mayFetch) return
     const guess = ask.guess ? this.#holdings.guess(stored, ask.scope) : this.#holdings.guessed.claim(stored)
-    if (!guess) return
-    const count = (more: number) => {
-      const waiting = (this.#awaitingGuesses.get(peer) ?? 0) + more
-      if (waiting > 0) this.#awaitingGuesses.set(peer, waiting)
-      else this.#awaitingGuesses.delete(peer)
-    }
-    count(1)
-    await guess.finally(() => count(-1))
+    if (guess) await this.#awaitingGuesses.during(peer, () => guess)
   }
 
   async #read(
