@@ -110,13 +110,20 @@ function problemOf(node: NodeView, online: readonly NodeView[]): Diagnosis | und
   return neighbourProblem(name, site, neighbours ?? { known: others(), connected: peers, relayed: 0 }, page)
 }
 
-function syncProblemsOf({ id, name, state, heartbeat }: NodeView): Diagnosis[] {
-  const { syncShortage, syncFailures } = (state === 'online' && heartbeat) || {}
+function syncProblemsOf({ id, name, state, heartbeat, unmatchedGlobs }: NodeView): Diagnosis[] {
+  if (state !== 'online') return []
+  const { syncShortage, syncFailures } = heartbeat ?? {}
   const warn = (sentence: string, remedy: string) =>
     warning(`Node ${name || id}: ${sentence}`, remedy, `/admin/nodes/${id}`)
   return [
     ...(syncShortage ? [warn(shortageSentence(syncShortage), SHORTAGE_REMEDY)] : []),
     ...(syncFailures ? [warn(failuresSentence(syncFailures), FAILURES_REMEDY)] : []),
+    ...unmatchedGlobs.map((glob) =>
+      warn(
+        `The sync policy for "${glob}" fetches nothing, since it matches no repository that the node may hold`,
+        "Correct the policy's `repository`, or the node's list of repositories",
+      ),
+    ),
   ]
 }
 

@@ -1,8 +1,10 @@
 /** The nodes of the fleet as administrators see them: joined, expected and removed ones, with their last heartbeats. */
 
 import type pg from 'pg'
+import { isWithinLimits } from '../../protocol/access/rule.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { Position } from '../../protocol/records/changes.js'
+import { matches } from '../../protocol/runtime/glob.js'
 import { capabilityOf } from '../../protocol/wire/capability.js'
 import type { SyncPolicy } from '../../protocol/wire/sync-policy.js'
 import type { Heartbeat } from './heartbeat.js'
@@ -21,6 +23,8 @@ export interface NodeView {
   /** Whether the node cosigns checkpoints. */
   witness: boolean
   policies: SyncPolicy[]
+  /** The globs of policies that would fetch, but match no repository that the node may hold. */
+  unmatchedGlobs: string[]
   createdAt: string
   /** Time of the last heartbeat, ISO 8601. undefined: there was none. */
   heardAt: string | undefined
@@ -108,6 +112,7 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
     repositories,
     witness: record?.witness === true,
     policies,
+    unmatchedGlobs: unmatchedGlobs(policies, repositories, metadata),
     createdAt: row.created_at.toISOString(),
     heardAt: row.at?.toISOString(),
     heartbeat,
@@ -125,6 +130,13 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
       ? { used: row.used, uses: row.uses ?? undefined, expiresAt: row.expires_at.toISOString() }
       : undefined,
   }
+}
+
+function unmatchedGlobs(policies: readonly SyncPolicy[], limits: string[], records: RuleRecords): string[] {
+  const globs = new Set(policies.filter(({ mode }) => mode !== 'on_demand').map(({ repository }) => repository))
+  return [...globs].filter(
+    (glob) => !records.repositories().some((record) => matches(glob, record.key) && isWithinLimits(limits, record)),
+  )
 }
 
 function stateOf({ revoked, ephemeral }: Row, hasJoined: boolean, online: boolean): NodeState {

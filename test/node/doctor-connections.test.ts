@@ -79,7 +79,7 @@ for (const [title, site, known, direct, relayed, state, text] of [
     census.known = known.map((peer) => ({ peer, near: peer !== 'far' }))
     finds(await atNode({ site, neighbours: census.count() }), 'nodes', state, text)
     const heartbeat = { site, neighbours: census.count(), version: '1', capability: CAPABILITY }
-    const view = { name: 'one', state: 'online', heartbeat, unenforced: [] } as unknown as NodeView
+    const view = { name: 'one', state: 'online', heartbeat, unenforced: [], unmatchedGlobs: [] } as unknown as NodeView
     const [found] = await checkNodes({ nodes: { list: async () => [view] }, version: '1' })
     assert.equal(found?.state, state)
   })
@@ -87,7 +87,7 @@ for (const [title, site, known, direct, relayed, state, text] of [
 it('older nodes without peers are named by the primary, unless they are alone at their sites', async () => {
   const views = ['lisbon', 'hamburg', 'hamburg'].map((site) => {
     const heartbeat = { site, peers: 0, version: '1', capability: CAPABILITY }
-    return { name: site, state: 'online', heartbeat, unenforced: [] } as unknown as NodeView
+    return { name: site, state: 'online', heartbeat, unenforced: [], unmatchedGlobs: [] } as unknown as NodeView
   })
   const found = await checkNodes({ nodes: { list: async () => views }, version: '1' })
   assert.deepEqual(

@@ -69,6 +69,14 @@ describe('sync policies', () => {
     assert.match(await warnings(fleet.nodeUrls[0]), /"warning","text":"The sync policies ask for about 2/)
   })
 
+  it('the doctor names a sync policy that matches no repository', async () => {
+    const report = async () => JSON.stringify(await fleet.api('GET', '/api/v1/doctor'))
+    await give({ repository: 'mirorr', mode: 'eager' })
+    assert.match(await report(), /Node node-1: The sync policy for \\"mirorr\\" fetches nothing/)
+    await give({ repository: 'mirr*', mode: 'eager' })
+    assert.doesNotMatch(await report(), /fetches nothing/)
+  })
+
   it('the doctor of a running node tells its round trip and that it is the only node', async () => {
     const reply = await fetch(`${fleet.nodeUrls[0]}/api/v1/doctor`, { headers: { authorization: fleet.admin } })
     assert.match(await reply.text(), /^(?=.*A round trip to the primary takes)(?=.*This is the only node)/)
