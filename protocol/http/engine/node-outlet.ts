@@ -220,7 +220,9 @@ export class Http2Outlet extends NodeOutlet {
   }
 
   protected override cut(complete: boolean): void {
-    this.#stream.close(complete ? constants.NGHTTP2_NO_ERROR : constants.NGHTTP2_INTERNAL_ERROR)
+    if (complete) this.#stream.close(constants.NGHTTP2_NO_ERROR)
+    // Even with an error code, `close` first ends the body, and a body without a length would then look complete.
+    else this.#stream.destroy(new Error('The reply broke off'))
   }
 }
 

@@ -116,6 +116,11 @@ test(
   },
 )
 
+test('curl detects an HTTP/2 reply without a length that fails midway as incomplete', CURL, async (t) => {
+  const { url } = await secure(t)
+  assert.equal((await curl('-k', '--http2', `${url}/failing`)).exitCode, 92)
+})
+
 async function secure(t: TestContext) {
   const dir = await mkdtemp(join(tmpdir(), 'cairn-h2-'))
   t.after(() => rm(dir, { recursive: true }))
@@ -125,6 +130,7 @@ async function secure(t: TestContext) {
     t,
     async (request) => {
       if (request.path === '/blob') return { status: 200, headers: {}, body: pattern(3_000_000) }
+      if (request.path === '/failing') return { status: 200, headers: {}, body: failing() }
       if (request.path === '/host') return text(request.headers.get('host') ?? '')
       if (request.path === '/refused') return text('no', 403)
       let size = 0
