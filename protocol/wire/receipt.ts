@@ -4,27 +4,20 @@
  * nodes ask for none.
  */
 import { z } from 'zod'
+import { MOST_RECEIPT_ENTRIES, type ReceiptEntry } from '../blobs/receipt.js'
 import { jsonIn } from '../runtime/json-in.js'
 
 /** In a request, it asks for a receipt. In the reply, it is the receipt as JSON. */
 export const RECEIPT_HEADER = 'x-cairn-receipt'
-/** A multiple of three, so that the base64 of a file begins with that of its beginning. */
-export const BEGINNING_BYTES = 48
-/** Keeps the header below 8 KiB. */
-export const MOST_RECEIPT_ENTRIES = 40
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/)
 const upload = z.string().max(64)
 
 const entrySchema = z.discriminatedUnion('kind', [
-  /** A file was stored at once. It may be a part of the body, or have been made from it. */
   z.object({ kind: z.literal('file'), digest, beginning: z.base64() }),
-  /** The body was appended to an upload in several requests. */
   z.object({ kind: z.literal('part'), upload, start: z.int().nonnegative(), end: z.int().nonnegative() }),
-  /** The upload has become a file. Without a digest, it was given up. */
   z.object({ kind: z.literal('end'), upload, digest: digest.optional() }),
 ])
-export type ReceiptEntry = z.infer<typeof entrySchema>
 
 /** Returns no entries for a receipt that is absent or not understood. */
 export function parseReceipt(header: string | string[] | undefined): ReceiptEntry[] {
