@@ -193,7 +193,7 @@ export class NodeBlobs implements Blobs {
     onWriting?: WriteOptions['onWriting'],
   ): Promise<Digest> {
     const hash = createHash('sha256')
-    await this.#cache.take(hashed(body, hash), { size, onWriting })
+    await this.#cache.take(hashed(body, hash), { size, onWriting, mayGrow: true })
     return hash.digest('hex') as Digest
   }
 

@@ -1,6 +1,6 @@
 /**
  * The bytes of a file that is still arriving at the primary (protocol/wire/arriving.ts). They come from the primary, from the file's home in
- * this site, or, once it is recorded, through the mesh. Whenever one of these stops, the next goes on at the same byte. While the file has no
+ * this site or region, or, once it is recorded, through the mesh. Whenever one of these stops, the next goes on at the same byte. While the file has no
  * reader here, it leaves the line to others. The caller compares the digest of the whole with the record.
  */
 import { setTimeout as delay } from 'node:timers/promises'

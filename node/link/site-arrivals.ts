@@ -1,7 +1,7 @@
 /**
- * Shares a file within the site while it is still arriving from an upstream. It has no digest yet, so its home follows from its path. The
- * home reads it from the primary as it would for a client, and the others read along. They need not trust the home, because the primary sends
- * them the hash of each block (protocol/wire/arriving.ts).
+ * Shares a file within the site, and among the sites of a hub, while it is still arriving from an upstream. It has no digest yet, so its home
+ * follows from its path. The home reads it as it would for a client, from its hub or from the primary, and the others read along. They need
+ * not trust the home, because the primary sends them the hash of each block (protocol/wire/arriving.ts).
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest } from '../../protocol/records/files.js'
@@ -10,12 +10,12 @@ import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { NodeCertificate } from '../../protocol/trust/certificate.js'
 import { type ArrivingPeerAsk, decodeArrivingPeerAsk } from '../../protocol/wire/arriving.js'
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
-import { homes } from '../mesh/fetching/homes.js'
+import { homesNearFirst } from '../mesh/fetching/homes.js'
 import type { ConnectedPeer } from '../mesh/mesh.js'
 import type { Neighbours } from '../mesh/neighbours.js'
 
 export interface SiteArrivalsParts {
-  mesh: Pick<Neighbours, 'self' | 'members' | 'near' | 'isRelayed' | 'request' | 'handle'>
+  mesh: Pick<Neighbours, 'self' | 'members' | 'near' | 'isDetour' | 'isTopLevel' | 'isRelayed' | 'request' | 'handle'>
   limits: BandwidthLimits
   /** True if the certificate's owner may have the content of the scope from this node. */
   covers: (certificate: NodeCertificate, scope: string) => boolean
@@ -38,19 +38,13 @@ export class SiteArrivals {
 
   /** The peers of this site that may hold the scope. */
   neighbours(scope: string): string[] {
-    const { mesh, covers } = this.#parts
-    return mesh
-      .members()
-      .filter(({ peer, certificate }) => mesh.near(peer) && !mesh.isRelayed(peer) && covers(certificate, scope))
-      .map(({ peer }) => peer)
+    return this.#holders(scope).filter((peer) => this.#parts.mesh.near(peer))
   }
 
-  /** undefined: this node is the home. */
+  /** undefined: this node reads the file from the primary. */
   homeOf(scope: string, path: string): string | undefined {
-    const [{ self }, near] = [this.#parts.mesh, this.neighbours(scope)]
-    if (near.length === 0) return undefined
-    const [home] = homes(sha256(`${scope}\0${path}`) as Digest, [self, ...near])
-    return home === self ? undefined : home
+    const { mesh } = this.#parts
+    return homesNearFirst(sha256(`${scope}\0${path}`) as Digest, mesh.self, this.#holders(scope), mesh, true)[0]
   }
 
   /** The bytes are not verified. */
@@ -63,6 +57,14 @@ export class SiteArrivals {
       await limits.download(home, chunk.length, signal)
       yield chunk
     }
+  }
+
+  #holders(scope: string): string[] {
+    const { mesh, covers } = this.#parts
+    return mesh
+      .members()
+      .filter(({ peer, certificate }) => !mesh.isRelayed(peer) && covers(certificate, scope))
+      .map(({ peer }) => peer)
   }
 
   async *#serve(

@@ -37,15 +37,16 @@ export async function arrivingAnswer(arrival: Arrival, ask: ArrivingAsk): Promis
   const endMs = performance.now() + SILENT_MS
   while (!file && isWorthWaiting(arrival, ask) && performance.now() < endMs)
     file = await arrival.awaitedDuring(Promise.race([arrival.done, sleep(LOOK_MS, undefined)]))
-  if (file) return file.size >= least ? file : replyWith(arrival, 'bytes', bytesOf(arrival, from, file.size), file.size)
-  if (ask.from !== undefined && isWorthWaiting(arrival, ask)) {
+  if (file && file.size >= least) return file
+  if (!file && ask.from !== undefined && isWorthWaiting(arrival, ask)) {
     const length = Math.min(MOST_SLICE_BYTES, Math.ceil(SLICE_SHARE * leastSizeOf(arrival)))
     return replyWith(arrival, 'slice', arrival.read({ start: from, end: from + length }))
   }
-  const end = arrival.size ?? Number.POSITIVE_INFINITY
+  const size = file?.size ?? arrival.size
+  const end = size ?? Number.POSITIVE_INFINITY
   if (ask.near && end >= LEAST_SHARED_BYTES)
-    return replyWith(arrival, 'hashes', blockHashes(arrival.read({ start: from, end })))
-  return replyWith(arrival, 'bytes', bytesOf(arrival, from, end))
+    return replyWith(arrival, 'hashes', blockHashes(arrival.read({ start: from, end })), size)
+  return replyWith(arrival, 'bytes', bytesOf(arrival, from, end), size)
 }
 
 function isWorthWaiting(arrival: Arrival, { rate, least = LEAST_PATCHED_BYTES, from = 0 }: ArrivingAsk): boolean {

@@ -47,6 +47,8 @@ const SAVE_MS = 60_000
 const GIVE_WAY_MS = 5_000
 /** This much overhead of packs does not count against the limit, just as the file system's own does not. */
 const FREE_OVERHEAD_BYTES = 1024 * 1024
+/** A body of unknown size may take this share of the cache. It could otherwise evict everything, and still turn out not to fit. */
+const UNSIZED_SHARE = 0.25
 
 export class Cache {
   readonly disk: DiskBlobs
@@ -199,11 +201,21 @@ export class Cache {
    * arriving.
    */
   reserve(size: number): Reservation | undefined {
-    const bytes = bytesOnDisk(size)
-    if (this.awaitsPins && this.#missing(bytes) > 0) return undefined
-    if (!this.#makeRoom(bytes)) return undefined
-    this.#used += bytes
-    this.#arriving += bytes
+    return this.#reserve(size)
+  }
+
+  /** `growTo` returns false if there cannot be room for that size. */
+  #reserve(size: number): (Reservation & { growTo(size: number): boolean }) | undefined {
+    let bytes = 0
+    const growTo = (larger: number): boolean => {
+      const more = bytesOnDisk(larger) - bytes
+      if ((this.awaitsPins && this.#missing(more) > 0) || !this.#makeRoom(more)) return false
+      bytes += more
+      this.#used += more
+      this.#arriving += more
+      return true
+    }
+    if (!growTo(size)) return undefined
     let open = true
     const end = (): boolean => {
       const was = open
@@ -213,6 +225,7 @@ export class Cache {
     }
     return {
       size,
+      growTo,
       keep: (stored) => {
         if (!end()) return
         if (!this.#blobs.add(stored.digest, stored.size)) this.#used -= bytes
@@ -244,24 +257,31 @@ export class Cache {
     }
   }
 
-  /** Reads a body to its end. It is kept if its size is known, there is room and the disk accepts writes. */
+  /** Reads a body to its end. It is kept if its size is known or it `mayGrow`, there is room, and the disk accepts writes. */
   async take(
     body: AsyncGenerator<Uint8Array, void, undefined>,
-    { size, onWriting, expected }: Pick<WriteOptions, 'size' | 'onWriting' | 'expected'>,
+    options: Pick<WriteOptions, 'size' | 'onWriting' | 'expected'> & { mayGrow?: boolean },
   ): Promise<void> {
+    const { size, onWriting, expected, mayGrow } = options
+    const limit = size ?? UNSIZED_SHARE * this.limit
+    const room = size !== undefined || mayGrow ? this.#reserve(size ?? 0) : undefined
+    const noRoom = new Error('The cache has no room for this body')
     let latest: Promise<IteratorResult<Uint8Array>> | undefined
-    const next = () => {
+    let read = 0
+    const next = async () => {
       latest = body.next()
-      return latest
+      const chunk = await latest
+      read += chunk.value?.length ?? 0
+      if (size === undefined && (read > limit || !room?.growTo(read))) throw noRoom
+      return chunk
     }
     // A failing disk must not end the body, so this iterator has no `return`.
     const unended = { [Symbol.asyncIterator]: () => ({ next }) }
-    const room = size === undefined ? undefined : this.reserve(size)
     try {
       if (expected) await this.#evicting.get(expected.digest)
-      room?.keep(await this.disk.write(unended, { limit: room.size, onWriting, ...(expected && { expected }) }))
+      room?.keep(await this.disk.write(unended, { limit, onWriting, ...(expected && { expected }) }))
     } catch (error) {
-      if (!isDiskFailure(error)) throw error
+      if (error !== noRoom && !isDiskFailure(error)) throw error
       // The body may write to a disk itself, and its own failure must not pass for its end.
       await latest
     } finally {

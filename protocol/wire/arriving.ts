@@ -31,7 +31,7 @@ const askShape = z.object({
   /** The bytes per second of a thin line. A file of `least` bytes or more should be recorded first, if the upstream is faster. */
   rate: natural.optional(),
   least: natural.optional(),
-  /** 1: another node of the site fetches this path for all. */
+  /** 1: another node of the site, or a hub, fetches this path for all. */
   near: natural.optional(),
   /** 1: the node has a draft of the file (draft.ts), so it needs only the record. */
   holds: natural.optional(),

@@ -177,6 +177,20 @@ test('when the disk runs full, the cache evicts everything that is not pinned', 
     await cache.close()
   }))
 
+test('a body of unknown size is kept up to a quarter of the cache, and a larger one is read to its end', () =>
+  withFolder(async (folder) => {
+    const { cache, blobs } = await filled(folder, 10, 10)
+    let read = 0
+    async function* unsized(chunks: number): AsyncGenerator<Uint8Array, void, undefined> {
+      for (let at = 0; at < chunks; at++, read++) yield randomBytes(SIZE / 2)
+    }
+    await cache.take(unsized(2), { mayGrow: true })
+    assert.deepEqual([cache.used, cache.blobs, held(cache, blobs).lastIndexOf(false)], [10 * TAKEN, 10, 0])
+    await cache.take(unsized(40), { mayGrow: true })
+    assert.deepEqual([read, cache.used, cache.blobs], [42, 7 * TAKEN, 7])
+    await cache.close()
+  }))
+
 test('the cache does not take the failure of a body that writes to another disk for its end', () =>
   withFolder(async (folder) => {
     const { cache } = await filled(folder, 1, 0)

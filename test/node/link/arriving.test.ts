@@ -1,11 +1,12 @@
-/** Files that are still arriving from an upstream, between a real primary and the nodes of one site. */
+/** Files that are still arriving from an upstream, between a real primary and the nodes of one site or region. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, before, it } from 'node:test'
 import { untilMeshed, untilSettled } from '../../../bench/rig/fleet-state.js'
 import { metric } from '../../../bench/rig/rest.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
-import type { RunningPart } from '../../../protocol/settings.js'
+import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
+import type { NodeSettings, RunningPart } from '../../../protocol/settings.js'
 import { blockHashes, confirmedBlocks } from '../../../protocol/wire/arriving.js'
 import { nodeAt, type TestFleet, testFleet, until } from '../../support/fleet.js'
 import { startNode } from '../../support/parts.js'
@@ -30,10 +31,16 @@ const get = (node: RunningPart | undefined, path: string, range?: string): Promi
   fetch(`${node?.url}/repository/far/${path}`, { headers: range ? { range: `bytes=${range}` } : {} })
 const bodyOf = async (reply: Response | Promise<Response>) => Buffer.from(await (await reply).arrayBuffer())
 
-async function overTheLine(): Promise<number> {
+async function overTheLine(counted = nodes): Promise<number> {
   const names = ['cairn_arriving_received_bytes_total', 'cairn_primary_received_bytes_total']
-  const all = await Promise.all(nodes.flatMap(({ url }) => names.map((name) => metric(url, name))))
+  const all = await Promise.all(counted.flatMap(({ url }) => names.map((name) => metric(url, name))))
   return all.reduce<number>((sum, bytes) => sum + (bytes ?? assert.fail()), 0)
+}
+
+async function joinedNode(at: number, location: Partial<NodeSettings>): Promise<RunningPart> {
+  const { join_token } = (await fleet.api('POST', '/api/v1/edge-nodes', { name: `n${at}` })) as { join_token: string }
+  const settings = { ...(await nodeAt(fleet.dir, at, join_token)), ...location, patches: false }
+  return startNode(settings, { version: '0.0.0-test' })
 }
 
 before(async () => {
@@ -41,11 +48,7 @@ before(async () => {
   fleet = await testFleet({ primary: { upstreamAllow: ['127.0.0.1'] } })
   const remote = { key: 'far', format: 'generic', is_public: true, repo_type: 'remote', upstream_url: upstream.url }
   await fleet.api('POST', '/api/v1/repositories', remote)
-  for (const at of [0, 1, 2]) {
-    const { join_token } = (await fleet.api('POST', '/api/v1/edge-nodes', { name: `n${at}` })) as { join_token: string }
-    const settings = { ...(await nodeAt(fleet.dir, at, join_token)), site: 'lisbon', patches: false }
-    nodes.push(await startNode(settings, { version: '0.0.0-test' }))
-  }
+  for (const at of [0, 1, 2]) nodes.push(await joinedNode(at, { site: 'lisbon' }))
   const urls = nodes.map(({ url }) => url)
   await untilMeshed(urls)
   await untilSettled(fleet.primaryUrl, urls)
@@ -65,6 +68,40 @@ it('a file that is still arriving from a slow upstream crosses into a site once'
   for (const reply of replies) assert.ok(file.equals(await bodyOf(reply)))
   assert.ok((await overTheLine()) - earlier < 1.01 * SIZE)
   assert.equal(upstream.count('/model'), 1)
+})
+
+it('an arriving file without a length crosses into a site once, and stays there', async () => {
+  const file = randomBytes(SIZE)
+  const gate = withResolvers<void>()
+  upstream.answer('/archive', (_, response) => {
+    response.write(file.subarray(0, SIZE / 2))
+    void gate.promise.then(() => response.end(file.subarray(SIZE / 2)))
+  })
+  const earlier = await overTheLine()
+  const replies = await Promise.all(nodes.map((node) => get(node, 'archive')))
+  gate.resolve()
+  for (const reply of replies) assert.ok(file.equals(await bodyOf(reply)))
+  for (const node of nodes) assert.ok(file.equals(await bodyOf(get(node, 'archive'))))
+  assert.ok((await overTheLine()) - earlier < 1.01 * SIZE)
+})
+
+it('an arriving file leaves the primary once for all sites of a hub', async (t) => {
+  const region: RunningPart[] = []
+  t.after(() => Promise.all(region.map((node) => node.close())))
+  for (const [at, site] of ['tokyo', 'osaka', 'seoul'].entries())
+    region.push(await joinedNode(10 + at, { site, region: 'asia', hub: at === 0 }))
+  const sites = region.slice(1)
+  for (const { url } of sites)
+    await until(async () => JSON.parse(await (await fetch(`${url}/health`)).text()).neighbours.hubs === 1)
+  await untilSettled(
+    fleet.primaryUrl,
+    region.map(({ url }) => url),
+  )
+  const { file, open } = serve('weights', SIZE / 2)
+  const replies = await Promise.all(sites.map((node) => get(node, 'weights')))
+  open()
+  for (const reply of replies) assert.ok(file.equals(await bodyOf(reply)))
+  assert.ok((await overTheLine(region)) < 1.01 * SIZE)
 })
 
 it('a block from a peer is passed on only if it has the hash that the primary sent', async () => {
