@@ -116,7 +116,7 @@ export const SETTINGS = {
   fleetPort: optional(kinds.port, PRIMARY, 'port + 1000', { help: 'TLS port for nodes' }),
   fleetHost: optional(kinds.host, PRIMARY, 'as host', { help: 'Address that the TLS port listens on' }),
   fleetUrl: optional(kinds.fleetHost, SERVERS, 'fleet host, or the name of this machine', {
-    help: 'Address of the primary’s TLS port, as nodes reach it',
+    help: 'Address of the primary’s TLS port, as nodes reach it. A node reads it only to join with a secret',
   }),
   databaseUrl: optional(kinds.databaseUrl, PRIMARY, 'an embedded Postgres below data', {
     secret: true,

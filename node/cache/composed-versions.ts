@@ -2,21 +2,29 @@
  * What a sync policy wants of a package whose versions consist of other records, as images do: the chosen versions with their platforms,
  * their layers, and whatever describes them, such as signatures.
  */
+import { folderOfPackage } from '../../protocol/access/denied-files.js'
 import type { VersionLinks } from '../../protocol/format/composition.js'
-import { wantedPlatform } from '../../protocol/format/platform.js'
+import { type WantedPlatform, wantedPlatform } from '../../protocol/format/platform.js'
 import { hasTagsForVersions } from '../../protocol/format/tagged.js'
 import type { Format } from '../../protocol/format.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
 import { isSelective, isTagGlob, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
+import { pagedFiles } from './paged-files.js'
 import { wants } from './sync-policies.js'
 
 /** Maps the `recordKey` of a record to the time when the newest chosen version that needs it was published, in milliseconds since 1970. */
 export type NeededRecords = ReadonlyMap<string, number>
 
+export interface ComposedChoice {
+  needed: NeededRecords
+  /** Number of chosen versions that lack a part. A mirror has only the platforms and layers that somebody has pulled. */
+  incomplete: number
+}
+
 export interface ComposedPackage {
-  metadata: Pick<Metadata, 'versions' | 'tags'>
+  metadata: Pick<Metadata, 'scope' | 'files' | 'versions' | 'tags'>
   scope: string
   format: Format
   name: string
@@ -41,13 +49,13 @@ export function recordKey(isPart: boolean, version: string): string {
   return `${isPart ? 'part' : 'version'} ${version}`
 }
 
-export async function chooseComposed(composed: ComposedPackage, policy: SyncPolicy): Promise<NeededRecords> {
+export async function chooseComposed(composed: ComposedPackage, policy: SyncPolicy): Promise<ComposedChoice> {
   const versions = await linkedVersions(composed)
   const platforms = (policy.platforms ?? []).map(wantedPlatform)
+  const isFor = (words: string, platform: WantedPlatform): boolean =>
+    composed.format.parts?.composition?.suits?.(words, platform) ?? true
   const suits = (words: string | undefined): boolean =>
-    words === undefined ||
-    platforms.length === 0 ||
-    platforms.some((platform) => composed.format.parts?.composition?.suits?.(words, platform) ?? true)
+    words === undefined || platforms.length === 0 || platforms.some((platform) => isFor(words, platform))
   const runs = ({ links: { platforms: own = [] } }: LinkedVersion): boolean => own.length === 0 || own.some(suits)
   const chosen = [...versions.values()]
     .filter((one) => (!one.isPart || one.tags.length > 0) && runs(one) && isNamedBy(policy, composed, one))
@@ -70,7 +78,30 @@ export async function chooseComposed(composed: ComposedPackage, policy: SyncPoli
       }
     }
   }
-  return needed
+  const { metadata, scope } = composed
+  if (policy.mode === 'on_demand' || !isSelective(policy) || metadata.scope(scope)?.type === 'local')
+    return { needed, incomplete: 0 }
+  const wanted = platforms.length > 0 ? platforms.map((one) => (words: string) => isFor(words, one)) : [() => true]
+  return { needed, incomplete: await countIncomplete(composed, versions, chosen, wanted) }
+}
+
+/** A version is whole if its parts are recorded, and for each wanted platform that it offers, those of one version within it. */
+async function countIncomplete(
+  { metadata, scope, format, name }: ComposedPackage,
+  versions: ReadonlyMap<string, LinkedVersion>,
+  chosen: readonly LinkedVersion[],
+  wanted: readonly ((platform: string) => boolean)[],
+): Promise<number> {
+  if (chosen.length === 0) return 0
+  const parts = new Set<string>()
+  for await (const file of pagedFiles(metadata, scope, folderOfPackage(format.grammar, name)))
+    if (format.parts?.packageOf(file.package) === name) parts.add(file.version)
+  const hasParts = (one: LinkedVersion | undefined) => one?.links.uses.every((part) => parts.has(part)) === true
+  const hasPlatform = ({ links }: LinkedVersion, isWanted: (platform: string) => boolean): boolean => {
+    const offered = Object.entries(links.platformOf ?? {}).filter(([, platform]) => isWanted(platform))
+    return offered.length === 0 || offered.some(([inner]) => hasParts(versions.get(inner)))
+  }
+  return chosen.filter((one) => !hasParts(one) || !wanted.every((isWanted) => hasPlatform(one, isWanted))).length
 }
 
 function isNamedBy(policy: SyncPolicy, { format, name }: ComposedPackage, { path, tags }: LinkedVersion): boolean {

@@ -3,11 +3,10 @@ import { newestFirst } from '../../protocol/catalogue/newest.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { wantedPlatform } from '../../protocol/format/platform.js'
 import type { Format } from '../../protocol/format.js'
-import type { Metadata } from '../../protocol/ports.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { isSelective, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
-import { chooseComposed, type NeededRecords, recordKey } from './composed-versions.js'
+import { type ComposedPackage, chooseComposed, type NeededRecords, recordKey } from './composed-versions.js'
 import { wants } from './sync-policies.js'
 
 /** The files of a package are nearly always listed one after the other. */
@@ -19,19 +18,16 @@ export class PolicySelection {
   readonly needsPackage: boolean
   /** `note` must see all files before `timeOf` is right. */
   readonly countsVersions: boolean
-  readonly #metadata: Pick<Metadata, 'versions' | 'tags'>
+  readonly #metadata: ComposedPackage['metadata']
   readonly #scope: string
   readonly #format: Format | undefined
   /** For each package, its newest versions so far. */
   readonly #newest = new Map<string, { label: string; ms: number }[]>()
   readonly #composed = lru<NeededRecords>(REMEMBERED_PACKAGES)
+  /** For the packages that have any, the number of chosen versions that lack a part. */
+  readonly #incomplete = new Map<string, number>()
 
-  constructor(
-    policy: SyncPolicy,
-    metadata: Pick<Metadata, 'versions' | 'tags'>,
-    scope: string,
-    format: Format | undefined,
-  ) {
+  constructor(policy: SyncPolicy, metadata: ComposedPackage['metadata'], scope: string, format: Format | undefined) {
     this.policy = policy
     this.#metadata = metadata
     this.#scope = scope
@@ -39,6 +35,11 @@ export class PolicySelection {
     const isComposed = format?.parts?.composition !== undefined
     this.needsPackage = isComposed && isSelective(policy)
     this.countsVersions = !isComposed && policy.newest !== undefined
+  }
+
+  /** Number of chosen versions that lack a part, among the packages that `timeOf` has seen. */
+  get incomplete(): number {
+    return [...this.#incomplete.values()].reduce((sum, versions) => sum + versions, 0)
   }
 
   /** Counts the file's version among those of its package. */
@@ -63,10 +64,7 @@ export class PolicySelection {
     const format = this.#format
     if (!format?.parts?.composition) return publishedMs(file)
     const name = format.parts.packageOf(file.package)
-    const needed =
-      this.#composed.get(name) ??
-      (await chooseComposed({ metadata: this.#metadata, scope: this.#scope, format, name }, this.policy))
-    this.#composed.set(name, needed)
+    const needed = this.#composed.get(name) ?? (await this.#choose(format, name))
     const ms = needed.get(recordKey(file.package !== name, file.version))
     return this.needsPackage ? ms : (ms ?? publishedMs(file))
   }
@@ -74,6 +72,15 @@ export class PolicySelection {
   /** Makes `timeOf` read the package again. */
   forget(name: string): void {
     this.#composed.delete(name)
+  }
+
+  async #choose(format: Format, name: string): Promise<NeededRecords> {
+    const composed = { metadata: this.#metadata, scope: this.#scope, format, name }
+    const { needed, incomplete } = await chooseComposed(composed, this.policy)
+    this.#composed.set(name, needed)
+    if (incomplete > 0) this.#incomplete.set(name, incomplete)
+    else this.#incomplete.delete(name)
+    return needed
   }
 
   #matches({ path }: FileRecord): boolean {

@@ -23,6 +23,7 @@ import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import type { SyncPolicy, SyncShortage } from '../../protocol/wire/sync-policy.js'
 import { FetchQueue, QUEUE_LIMIT, type QueuedFetch } from './fetch-queue.js'
+import { pagedFiles } from './paged-files.js'
 import { type PinnableCache, PolicyPins } from './policy-pins.js'
 import { PolicySelection } from './policy-selection.js'
 import { SnapshotPins } from './snapshot-pins.js'
@@ -64,7 +65,6 @@ type SyncRun = (typeof RUNS)[number]
 
 const INDEXES_FOLLOWED = 10_000
 const LISTINGS_FOLLOWED = 20_000
-const PAGE = 500
 /** A run that only changes have called for waits this many times as long as the last one took. */
 const REVIEW_REST = 100
 
@@ -96,6 +96,7 @@ export class Prefetch {
   readonly #changed = new Set<string>()
   /** Runs, and readings of changed packages, take turns. */
   #work: Promise<void> = Promise.resolve()
+  #incomplete = 0
   #isLearning = false
   #closed = false
 
@@ -124,6 +125,11 @@ export class Prefetch {
   /** Number of files that the policies want, and that could not be fetched. */
   get failures(): number {
     return this.#queue.failures
+  }
+
+  /** Number of versions that the policies chose in the last run, and of which the primary lacks a part. */
+  get incomplete(): number {
+    return this.#incomplete
   }
 
   /** Set while the policies want more than the cache holds. */
@@ -335,6 +341,7 @@ export class Prefetch {
     for (const [scope, selections] of this.#selections) await this.#planScope(plan, which, scope, selections)
     if (this.#closed || this.#options.isPostponed?.()) return
     this.#pins.endReview()
+    this.#incomplete = [...this.#selections.values()].flat().reduce((sum, { incomplete }) => sum + incomplete, 0)
     // The fetches below need evictions. A run may also come before the policies are known, or after they have changed again.
     if (this.#isLearning && policies === this.#policies) this.#pins.setAwaited(false)
     const { fetches, ...finished } = plan.finish(this.#capacity - (room?.pinnedBytes((one) => !plan.has(one)) ?? 0))
@@ -377,12 +384,10 @@ export class Prefetch {
   }
 
   async *#files(scope: string, prefix?: string): AsyncGenerator<FileRecord, void, undefined> {
-    for (let after: string | undefined; !this.#closed; ) {
-      const page = { limit: PAGE, ...(prefix ? { prefix } : {}), ...(after === undefined ? {} : { after }) }
-      const files = await this.#options.metadata.files(scope, page)
-      yield* files
-      if (files.length < PAGE) return
-      after = files.at(-1)?.path
+    if (this.#closed) return
+    for await (const file of pagedFiles(this.#options.metadata, scope, prefix)) {
+      yield file
+      if (this.#closed) return
     }
   }
 

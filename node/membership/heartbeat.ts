@@ -74,6 +74,8 @@ export interface NodeStatus {
   syncShortage?: SyncShortage | undefined
   /** Files that sync policies want, and that could not be fetched. */
   syncFailures?: number | undefined
+  /** Versions that sync policies choose, and of which the primary lacks a part. */
+  syncIncomplete?: number | undefined
 }
 
 export interface HeartbeatOptions {

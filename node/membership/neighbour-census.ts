@@ -2,13 +2,15 @@
 import type { NeighbourCounts } from '../../protocol/doctor/connections.js'
 import type { Mesh } from '../mesh/mesh.js'
 
+type CountedMesh = Pick<Mesh, 'self' | 'member' | 'isRelayed' | 'isTopLevel' | 'hubs'>
+
 export class NeighbourCensus {
   readonly site: string | undefined
   /** The peers in the primary's last list. */
   known: readonly { peer: string; near?: boolean | undefined }[] = []
-  readonly #mesh: Pick<Mesh, 'member' | 'isRelayed'>
+  readonly #mesh: CountedMesh
 
-  constructor(mesh: Pick<Mesh, 'member' | 'isRelayed'>, site: string | undefined) {
+  constructor(mesh: CountedMesh, site: string | undefined) {
     this.#mesh = mesh
     this.site = site
   }
@@ -17,6 +19,7 @@ export class NeighbourCensus {
     const known = this.known.filter(({ near }) => near || this.site === undefined)
     const connected = known.filter(({ peer }) => this.#mesh.member(peer))
     const relayed = connected.filter(({ peer }) => this.#mesh.isRelayed(peer))
-    return { known: known.length, connected: connected.length, relayed: relayed.length }
+    const hubs = this.#mesh.isTopLevel(this.#mesh.self) ? undefined : this.#mesh.hubs().length
+    return { known: known.length, connected: connected.length, relayed: relayed.length, hubs }
   }
 }

@@ -100,6 +100,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       cache: { used: cache.used, limit: cache.limit },
       syncShortage: prefetch.shortage,
       syncFailures: prefetch.failures || undefined,
+      syncIncomplete: prefetch.incomplete || undefined,
       peers: mesh.members().length,
       neighbours: parts.census.count(),
       version,

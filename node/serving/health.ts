@@ -29,7 +29,7 @@ export interface NodeHealthParts {
   mesh: Mesh
   pending: Pending
   publishes: Publishing
-  prefetch: Pick<Prefetch, 'shortage' | 'failures'>
+  prefetch: Pick<Prefetch, 'shortage' | 'failures' | 'incomplete'>
   census: NeighbourCensus
   roundTrip: Pick<RoundTrip, 'ms'>
   engine: ChosenEngine
@@ -71,6 +71,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       stopped: Object.keys(replica.stopped).map((scope) => state.scope(scope)?.key ?? scope),
       sync_warning: parts.prefetch.shortage ? shortageSentence(parts.prefetch.shortage) : null,
       sync_failures: parts.prefetch.failures,
+      sync_incomplete: parts.prefetch.incomplete,
       pending: pending.waiting,
       copies: pending.copied,
       refused: publishes.refused,

@@ -1,7 +1,7 @@
 /** The doctor's checks of the nodes, from their heartbeats, and of the address at which they reach the primary. */
 
 import { Client } from 'undici'
-import { neighbourProblem } from '../../protocol/doctor/connections.js'
+import { hubProblem, neighbourProblem } from '../../protocol/doctor/connections.js'
 import {
   advice,
   type Diagnosis,
@@ -20,6 +20,8 @@ import { CAPABILITY, capabilityOf } from '../../protocol/wire/capability.js'
 import {
   FAILURES_REMEDY,
   failuresSentence,
+  INCOMPLETE_REMEDY,
+  incompleteSentence,
   SHORTAGE_REMEDY,
   shortageSentence,
 } from '../../protocol/wire/sync-policy.js'
@@ -107,17 +109,19 @@ function problemOf(node: NodeView, online: readonly NodeView[]): Diagnosis | und
   const { site, peers, neighbours } = heartbeat
   // An older node tells only how many peers it has anywhere.
   const others = () => online.filter((one) => site === undefined || one.heartbeat?.site === site).length - 1
-  return neighbourProblem(name, site, neighbours ?? { known: others(), connected: peers, relayed: 0 }, page)
+  const counts = neighbours ?? { known: others(), connected: peers, relayed: 0 }
+  return hubProblem(name, counts, page) ?? neighbourProblem(name, site, counts, page)
 }
 
 function syncProblemsOf({ id, name, state, heartbeat, unmatchedGlobs }: NodeView): Diagnosis[] {
   if (state !== 'online') return []
-  const { syncShortage, syncFailures } = heartbeat ?? {}
+  const { syncShortage, syncFailures, syncIncomplete } = heartbeat ?? {}
   const warn = (sentence: string, remedy: string) =>
     warning(`Node ${name || id}: ${sentence}`, remedy, `/admin/nodes/${id}`)
   return [
     ...(syncShortage ? [warn(shortageSentence(syncShortage), SHORTAGE_REMEDY)] : []),
     ...(syncFailures ? [warn(failuresSentence(syncFailures), FAILURES_REMEDY)] : []),
+    ...(syncIncomplete ? [warn(incompleteSentence(syncIncomplete), INCOMPLETE_REMEDY)] : []),
     ...unmatchedGlobs.map((glob) =>
       warn(
         `The sync policy for "${glob}" fetches nothing, since it matches no repository that the node may hold`,

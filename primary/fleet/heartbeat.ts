@@ -39,6 +39,7 @@ export const heartbeatSchema = z.object({
   /** Set while the node's sync policies want more than its cache holds. Older nodes do not tell. */
   syncShortage: syncShortageSchema.optional().catch(undefined),
   syncFailures: z.number().int().nonnegative().optional().catch(undefined),
+  syncIncomplete: z.number().int().nonnegative().optional().catch(undefined),
   peers: z.number().int().nonnegative(),
   /** Older nodes do not tell. */
   neighbours: neighboursSchema.optional().catch(undefined),

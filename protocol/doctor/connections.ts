@@ -9,6 +9,8 @@ export const neighboursSchema = z.object({
   connected: z.number(),
   /** The number of connected neighbours that are reached only through another node. */
   relayed: z.number(),
+  /** The number of connected hubs, if the node is in a region and is no hub itself. */
+  hubs: z.number().optional(),
 })
 export type NeighbourCounts = z.infer<typeof neighboursSchema>
 
@@ -22,6 +24,17 @@ export function checkRoundTrip(ms: number): Diagnosis {
   const text = `${takes}. A build waits that long for each file or current list that this node has to ask for, or ${Math.round(ms / 10)} s for 100 in a row. Files in the cache do not wait`
   if (ms < VERY_FAR_MS) return ok(text)
   return advice(text, 'Let sync policies or `cairn prefetch` fetch ahead, and build from lock files')
+}
+
+/** `name` begins the sentence. */
+export function hubProblem(name: string, counts: NeighbourCounts | undefined, page?: string): Diagnosis | undefined {
+  if (counts?.hubs !== 0) return undefined
+  const text = `${name} reaches no hub of its region, so it gets files and changes from the primary, and changes arrive later`
+  return warning(
+    text,
+    'Start a node of the region with CAIRN_HUB=yes, and open its CAIRN_MESH_PORT to the others',
+    page,
+  )
 }
 
 /** `name` begins the sentence. undefined: nothing is wrong, as for the only node of a site. */

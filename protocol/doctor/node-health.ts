@@ -1,8 +1,14 @@
 /** The doctor's checks of what a node tells everybody at /health. They need no credentials, and work with nodes of earlier versions. */
 
 import { z } from 'zod'
-import { FAILURES_REMEDY, failuresSentence, SHORTAGE_REMEDY } from '../wire/sync-policy.js'
-import { checkRoundTrip, neighbourProblem, neighboursSchema } from './connections.js'
+import {
+  FAILURES_REMEDY,
+  failuresSentence,
+  INCOMPLETE_REMEDY,
+  incompleteSentence,
+  SHORTAGE_REMEDY,
+} from '../wire/sync-policy.js'
+import { checkRoundTrip, hubProblem, neighbourProblem, neighboursSchema } from './connections.js'
 import { type DoctorChecks, failure, ok, orOk, warning } from './examine.js'
 import { checkClock } from './machine.js'
 
@@ -18,6 +24,7 @@ const healthShape = z.object({
   outdated: z.string().nullish(),
   sync_warning: z.string().nullish(),
   sync_failures: z.number().default(0),
+  sync_incomplete: z.number().default(0),
   stopped: z.array(z.string()).default([]),
   refused: z.array(z.string()).default([]),
   pending: z.number().default(0),
@@ -49,11 +56,15 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
       const { site, neighbours } = rest
       const problem = neighbours && neighbourProblem('This node', site ?? undefined, neighbours)
       const alone = neighbours?.known === 0 ? `. This is the only node${site ? ' of its site' : ''}` : ''
-      return [problem ?? ok(`Connected peers: ${peers}${alone}`)]
+      return orOk(
+        [problem ?? [], hubProblem('This node', neighbours) ?? []].flat(),
+        `Connected peers: ${peers}${alone}`,
+      )
     },
     cache: () => [
       ...(rest.sync_warning ? [warning(rest.sync_warning, SHORTAGE_REMEDY)] : []),
       ...(rest.sync_failures > 0 ? [warning(failuresSentence(rest.sync_failures), FAILURES_REMEDY)] : []),
+      ...(rest.sync_incomplete > 0 ? [warning(incompleteSentence(rest.sync_incomplete), INCOMPLETE_REMEDY)] : []),
     ],
     consistency: () => {
       const problems = [

@@ -62,3 +62,9 @@ export const FAILURES_REMEDY = "The node's log tells why. It tries again at leas
 export function failuresSentence(files: number): string {
   return `Files that the sync policies ask for could not be fetched (${files}), so the node cannot serve them while it is cut off`
 }
+
+export const INCOMPLETE_REMEDY = 'Pull each of them once for the wanted platforms, at the primary or at any node'
+
+export function incompleteSentence(versions: number): string {
+  return `Mirrored versions that the sync policies choose lack a platform or a layer that nobody has pulled yet (${versions}), so the node cannot serve them while it is cut off`
+}

@@ -12,6 +12,8 @@ import { nodeHealthChecks } from '../../protocol/doctor/node-health.js'
 import { CAPABILITY } from '../../protocol/wire/capability.js'
 import { finds } from '../operating/doctor-run.js'
 
+const ALONE = { self: 'self', member: () => undefined, isRelayed: () => false, isTopLevel: () => true, hubs: () => [] }
+
 const atNode = async (health: object) => ({
   findings: await examine(nodeHealthChecks({ primary: 'reachable', peers: 0, ...health }, undefined)),
 })
@@ -75,7 +77,7 @@ for (const [title, site, known, direct, relayed, state, text] of [
   it(`${title}, by both doctors`, async () => {
     const isIn = (list: readonly string[], peer: string): boolean => list.includes(peer)
     const member = (peer: string) => (isIn([...direct, ...relayed], peer) ? ({ peer } as ConnectedPeer) : undefined)
-    const census = new NeighbourCensus({ member, isRelayed: (peer) => isIn(relayed, peer) }, site)
+    const census = new NeighbourCensus({ ...ALONE, member, isRelayed: (peer) => isIn(relayed, peer) }, site)
     census.known = known.map((peer) => ({ peer, near: peer !== 'far' }))
     finds(await atNode({ site, neighbours: census.count() }), 'nodes', state, text)
     const heartbeat = { site, neighbours: census.count(), version: '1', capability: CAPABILITY }
@@ -83,6 +85,31 @@ for (const [title, site, known, direct, relayed, state, text] of [
     const [found] = await checkNodes({ nodes: { list: async () => [view] }, version: '1' })
     assert.equal(found?.state, state)
   })
+
+for (const [hubs, state, text] of [
+  [[], 'warning', /reaches no hub of its region/],
+  [['hub'], 'ok', /Connected peers/],
+] as const)
+  it(`both doctors say "${state}" of a node in a region with ${hubs.length} connected hubs`, async () => {
+    const neighbours = new NeighbourCensus(
+      { ...ALONE, isTopLevel: () => false, hubs: () => [...hubs] },
+      'lisbon',
+    ).count()
+    finds(await atNode({ neighbours }), 'nodes', state, text)
+    const heartbeat = { neighbours, version: '1', capability: CAPABILITY }
+    const view = { name: 'one', state: 'online', heartbeat, unenforced: [], unmatchedGlobs: [] } as unknown as NodeView
+    const [found] = await checkNodes({ nodes: { list: async () => [view] }, version: '1' })
+    assert.equal(found?.state, state)
+  })
+
+it('both doctors warn of chosen images that the primary has only in part', async () => {
+  const text = /lack a platform or a layer that nobody has pulled yet \(2\)/
+  finds(await atNode({ sync_incomplete: 2 }), 'cache', 'warning', text)
+  const heartbeat = { syncIncomplete: 2, version: '1', capability: CAPABILITY }
+  const view = { name: 'one', state: 'online', heartbeat, unenforced: [], unmatchedGlobs: [] } as unknown as NodeView
+  const [found] = await checkNodes({ nodes: { list: async () => [view] }, version: '1' })
+  assert.match(found?.text ?? '', text)
+})
 
 it('older nodes without peers are named by the primary, unless they are alone at their sites', async () => {
   const views = ['lisbon', 'hamburg', 'hamburg'].map((site) => {

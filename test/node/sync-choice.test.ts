@@ -17,6 +17,7 @@ import { sha256 } from '../../protocol/runtime/sha256.js'
 import { policyFor, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
 import { digestOf, IMAGE, INDEX } from '../formats/oci/images.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
+import { ociRegistry } from '../support/oci-registry.js'
 import { ORIGIN } from '../support/request.js'
 
 const FILE_BYTES = 1000
@@ -254,6 +255,36 @@ describe('sync policies for images', () => {
     assert.deepEqual(held(), ['base', 'new arm64', 'newer arm64'])
     await push('old', 'stable')
     assert.deepEqual(held(), ['base', 'new arm64', 'newer arm64', 'old arm64'])
+  })
+
+  it('a mirrored image counts as incomplete until the wanted platform has been pulled with all its layers', async (t) => {
+    const { fleet, prefetch, sync } = await office(t)
+    const upstream = await ociRegistry()
+    t.after(() => upstream.close())
+    await fleet.repository('mirror', 'oci', { type: 'remote', upstream: upstream.url })
+    const config = upstream.blob(Buffer.from('{}'), 'application/vnd.oci.image.config.v1+json')
+    const [amd64, arm64] = ['amd64', 'arm64'].map((architecture) => {
+      const layer = upstream.blob(Buffer.from(architecture))
+      const manifest = upstream.manifest('app', { schemaVersion: 2, mediaType: IMAGE, config, layers: [layer] })
+      const paths = [`manifests/${manifest.digest}`, `blobs/${config.digest}`, `blobs/${layer.digest}`]
+      return { paths, described: { ...manifest, platform: { os: 'linux', architecture } } }
+    })
+    assert.ok(amd64 && arm64)
+    upstream.manifest(
+      'app',
+      { schemaVersion: 2, mediaType: INDEX, manifests: [amd64.described, arm64.described] },
+      'v1',
+    )
+    const incompleteAfter = async (paths: string[], platforms: string[]) => {
+      for (const path of paths) await (await fleet.client('primary')(`${ORIGIN}/v2/mirror/app/${path}`)).arrayBuffer()
+      await sync(eager('mirror', { newest: 3, platforms }))
+      return prefetch.incomplete
+    }
+    assert.equal(await incompleteAfter(['manifests/v1'], []), 1)
+    assert.equal(await incompleteAfter(arm64.paths, []), 0)
+    assert.equal(await incompleteAfter([], ['amd64']), 1)
+    assert.equal(await incompleteAfter(amd64.paths.slice(0, -1), ['amd64']), 1)
+    assert.equal(await incompleteAfter(amd64.paths, ['amd64', 'arm64']), 0)
   })
 
   it('globs choose among tags', async (t) => {
