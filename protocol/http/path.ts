@@ -100,5 +100,5 @@ export function isConsolePath(path: string): boolean {
 
 /** A decoded path as it is written in a URL. */
 export function encodePath(path: string): string {
-  return path.split('/').map(encodeURIComponent).join('/')
+  return /^[\w./~-]*$/.test(path) ? path : path.split('/').map(encodeURIComponent).join('/')
 }
