@@ -100,7 +100,12 @@ export class OutdatedGuard implements OutdatedRecords {
     const [, scope] = asked
     if (!gaps.isInLog || scope === FLEET) return entitled(...asked)
     const waited = this.#waitUntil(() => !gaps.isInLog || this.#isWaitingFutile, PEER_WAIT_MS)
-    return waited.then(() => (gaps.isInLog ? undefined : entitled(...asked)))
+    return waited.then(() => {
+      if (!gaps.isInLog) return entitled(...asked)
+      if (this.#isWaitingFutile) return undefined
+      // A peer in the middle of a file asks again (mesh/fetching/piece-requests.ts), since another source would cost a second copy.
+      throw new RegistryError('throttled', 'This node is catching up', { retryAfter: 1 })
+    })
   }
 
   /** Waits a moment for a starting node to find out whether it is cut off. */

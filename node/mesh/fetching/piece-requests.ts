@@ -35,9 +35,14 @@ interface RunningRequest extends PieceRequest {
   askedMs: number
 }
 
+/** A home that puts requests off is asked again for this long, unless it does so at once: asking again would then flood it. */
+const [PUT_OFF_MS, LEAST_WAITED_MS] = [10_000, 500]
+
 export class PieceRequests {
   readonly #parts: PieceRequestsParts
   readonly #asks = new Set<RunningRequest>()
+  /** Since when the home has put off all requests. */
+  #putOffMs: number | undefined
 
   constructor(parts: PieceRequestsParts) {
     this.#parts = parts
@@ -108,9 +113,10 @@ export class PieceRequests {
     try {
       piece = await this.#pieceOf(source, first, stop.signal)
     } catch (error) {
-      if (!this.#parts.signal.aborted) this.#failed(source, first, error)
+      if (!this.#parts.signal.aborted && !this.#isPutOff(source, askedMs, error)) this.#failed(source, first, error)
       return
     }
+    if (this.#parts.peers.isHome(source)) this.#putOffMs = undefined
     if (piece && !this.#parts.swarm.near(source)) this.#parts.rebuilder?.crossedLine(piece.bytes.length, askedMs)
     if (piece) return this.#parts.keep(source, first, piece)
     this.drop(source)
@@ -135,6 +141,15 @@ export class PieceRequests {
     // Only a complete piece in the provided buffer can be reused: other memory belongs to someone else, and an incomplete piece may still
     // be written to.
     return leaves && { bytes, proof, leaves, memory: bytes.buffer === memory?.buffer ? memory : undefined }
+  }
+
+  /** A home that is briefly behind the log gives no pieces, and soon will again. */
+  #isPutOff(peer: string, askedMs: number, error: unknown): boolean {
+    const nowMs = this.#parts.clock.now()
+    const isThrottled = error instanceof RegistryError && error.kind === 'throttled'
+    if (!isThrottled || !this.#parts.peers.isHome(peer) || nowMs - askedMs < LEAST_WAITED_MS) return false
+    this.#putOffMs ??= nowMs
+    return nowMs - this.#putOffMs < PUT_OFF_MS
   }
 
   #failed(peer: string, piece: number, error: unknown): void {

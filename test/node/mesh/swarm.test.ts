@@ -252,6 +252,29 @@ test('nodes that do not reach the primary get their own blobs through nodes that
     }
   }))
 
+for (const [outcome, gapMs, copies] of [
+  ['is waited for', 3000, 1],
+  ['is given up after ten seconds', Number.POSITIVE_INFINITY, 2],
+] as const)
+  test(`a home that falls behind the log for ${gapMs} ms during a transfer ${outcome}`, () =>
+    withSwarm(async (swarm) => {
+      const blob = await swarm.blob(8 * MIB)
+      let [nowMs, checks] = [0, 0]
+      const entitled = async () => {
+        if (++checks <= 4 || nowMs >= gapMs) return blob.stored
+        nowMs += 600
+        throw new RegistryError('throttled', 'This node is catching up')
+      }
+      const nodes = await fleet(swarm, 2, { clock: { now: () => nowMs, after: () => () => undefined }, entitled })
+      const home = homeOf(nodes, blob)
+      await home.read(blob)
+      await home.kept(blob)
+      checks = 0
+      const read = await nodes.find((node) => node !== home)?.read(blob)
+      assert.ok(read?.body.equals(blob.bytes))
+      assert.equal(Math.round(swarm.primary.sent / blob.bytes.length), copies)
+    }))
+
 test('if the home is killed during a transfer, all other nodes finish', () =>
   withSwarm(async (swarm) => {
     const nodes = await fleet(swarm, 4, { clock: swarm.patient })
