@@ -13,6 +13,7 @@ export interface WideFleet extends Office {
 export const IMAGES = 'images'
 
 const HUBS_PER_REGION = 2
+const SMALL_FLEET = 16
 const LINES = {
   backbones: [
     { mbit: 100, delayMs: 5 },
@@ -36,9 +37,12 @@ export async function wideFleet(rig: Rig, hostsPerSite: number): Promise<WideFle
   )
   const hostsOf = ({ sites }: WideRegion) => sites.flatMap(({ hosts }) => hosts)
   const hosts = [network.primary, ...network.regions.flatMap(hostsOf)]
-  const fleet = await office(rig, { nodes: locations.length, hosts, locations })
+  const nodes = locations.length
+  const fleet = await office(rig, { nodes, hosts, locations })
   // The lines, the clients, the primary and the hubs each work for many nodes, and would have processors of their own.
-  for (const [at, node] of fleet.nodes.entries()) if (!locations[at]?.hub) await lowerPriority(node.process.pid)
+  // A small fleet does without that: a node with a low priority may not run for seconds, and its site then fetches a second copy.
+  if (nodes > SMALL_FLEET)
+    for (const [at, node] of fleet.nodes.entries()) if (!locations[at]?.hub) await lowerPriority(node.process.pid)
   await fleet.rest.createRepository(IMAGES, 'docker', false)
   return {
     ...fleet,
