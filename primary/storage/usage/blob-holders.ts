@@ -41,7 +41,10 @@ export function visibleFile(row: string): string {
           where ${row}.value::json ->> 'removedAt' is null and ${row}.value::json ->> 'package' not like '%/'`
 }
 
-/** Adds the changes that follow the position `after`, and returns the growth by scope. `scopes`: the repositories that count. */
+/**
+ * Adds the changes that follow the position `after`, and returns the growth by scope. `db` is in a transaction. `scopes`: the repositories
+ * that count.
+ */
 export async function addHoldings(
   db: Queries,
   changes: readonly BlobHolding[],
@@ -90,8 +93,8 @@ async function sharedBlobs(db: Queries, changes: readonly BlobHolding[]): Promis
 
 /**
  * The files that had these bytes at the position `at`. With `=`, a plan that was made for a small table may read all files from another index,
- * for each digest. Only the right index gives a range in the inner order. The inner queries have no condition that their index lacks, since
- * the planner would read all of a second index for it, again for each digest.
+ * for each digest. Only the right index gives a range in the inner order, and the planner may not sort the rows of another one instead. The
+ * inner queries have no condition that their index lacks, since the planner would read all of a second index for it, again for each digest.
  */
 async function recordedHoldings(
   db: Queries,
@@ -99,6 +102,7 @@ async function recordedHoldings(
   scopes: readonly string[],
   at: number,
 ): Promise<BlobHolding[]> {
+  await db.query('set local enable_sort = off')
   const { rows } = await db.query<BlobHolding>({
     name: 'usage_single',
     text: `select file.scope, shown.*, 1 as files from unnest($1::text[]) as t(d) cross join lateral (
@@ -113,6 +117,7 @@ async function recordedHoldings(
              and ${isAmong('file.scope', '$2')}`,
     values: [digests, scopes, at],
   })
+  await db.query('set local enable_sort to default')
   return rows
 }
 

@@ -6,7 +6,8 @@ import { testDatabase } from '../../support/postgres.js'
 
 const FILES = 1000
 
-for (const atFirst of [0, 10, 100])
+// Postgres may plan a statement again at any time, so the plan must be right for every size.
+for (const atFirst of [0, 10, 100, 500, FILES])
   it(`usage finds the holders of new blobs by their digests, although its plan was made for ${atFirst} files`, () =>
     inTransaction(async (client) => {
       await addFiles(client, 1, atFirst)
