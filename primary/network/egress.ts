@@ -10,6 +10,7 @@ import { refuseUnsendable } from '../../protocol/http/outgoing.js'
 import { forbidden, guardedConnect, type Resolve } from './connect.js'
 import { bareHost, type Guard } from './guard.js'
 import { proxyExceptions } from './no-proxy.js'
+import { poolThatFailsAtResets } from './resets.js'
 
 export interface EgressOptions {
   guard: Guard
@@ -38,7 +39,7 @@ export class Egress {
     // Reading the certificates anew would block the process for a tenth of a second for each connection.
     const trusted = ca === undefined ? {} : { secureContext: createSecureContext({ ca: [...rootCertificates, ca] }) }
     const tls = { ...trusted, timeout: connectMs, allowH2: false }
-    const pool = { connections, pipelining: 1, maxHeaderSize: MAX_HEADER_BYTES }
+    const pool = { connections, pipelining: 1, maxHeaderSize: MAX_HEADER_BYTES, factory: poolThatFailsAtResets }
     this.#guard = guard
     this.#isException = proxyExceptions(noProxy)
     this.#straight = new Agent({ ...pool, connect: guardedConnect({ guard, resolve, tls }) }).compose(refuseUnsendable)

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { createServer, type Server } from 'node:http'
-import { type AddressInfo, connect } from 'node:net'
+import { type AddressInfo, connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, beforeEach, describe, it } from 'node:test'
+import { after, before, beforeEach, describe, it, type TestContext } from 'node:test'
 import { guard } from '../../../../primary/network/guard.js'
 import { proxyExceptions } from '../../../../primary/network/no-proxy.js'
 import { UpstreamClient, type UpstreamClientOptions } from '../../../../primary/packages/upstream/client.js'
@@ -99,6 +99,40 @@ describe('proxy for upstreams', () => {
     })
     assert.deepEqual(proxy.asked, [])
   })
+})
+
+describe('a reply that ends with its connection', () => {
+  async function begun(t: TestContext, isProxy: boolean) {
+    let socket: Socket | null = null
+    const server = await scriptedUpstream((_, response) => {
+      socket = response.socket
+      socket?.write('HTTP/1.1 200 OK\r\nconnection: close\r\n\r\nsome bytes')
+    })
+    const client = new UpstreamClient({ guard: guard(['127.0.0.1']), ...(isProxy && { proxy: server.url }) })
+    t.after(async () => {
+      await client.close()
+      await server.close()
+    })
+    const { body } = await client.get(new URL(isProxy ? 'http://upstream.example/' : server.url))
+    return { whole: collect(body, 1000), socket: socket as Socket | null }
+  }
+
+  for (const [isProxy, sender] of [
+    [false, 'the upstream'],
+    [true, 'a proxy'],
+  ] as const) {
+    it(`a reply without a length is complete when ${sender} closes the connection`, async (t) => {
+      const { whole, socket } = await begun(t, isProxy)
+      socket?.end()
+      assert.equal(String(await whole), 'some bytes')
+    })
+
+    it(`a reply without a length fails when ${sender} resets the connection`, async (t) => {
+      const { whole, socket } = await begun(t, isProxy)
+      socket?.resetAndDestroy()
+      await assert.rejects(whole, { kind: 'upstream' })
+    })
+  }
 })
 
 describe('exceptions from the proxy', () => {
