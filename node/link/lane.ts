@@ -1,6 +1,8 @@
 /**
  * One HTTP/2 connection to the primary that many requests share, so that none of them waits for a handshake or starts with a small window.
  * Nobody waits for a lane: while it is closed or full, or if the primary speaks only HTTP/1.1, the link uses its other connections.
+ *
+ * A request whose connection is lost before the head of its reply is sent again, so a lane carries only requests that may be repeated.
  */
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
@@ -20,7 +22,7 @@ export interface LaneRequest {
   firstByteMs: number
   idleMs: number
   /** The size of the reply, which the lane then owes, and what is called once the request is over. */
-  expected?: { bytes: number; ended: () => void }
+  expected?: { bytes: number; ended: () => void } | undefined
 }
 
 export interface LaneReply {
@@ -34,18 +36,24 @@ const [STREAM_WINDOW, SESSION_WINDOW] = [4 * 1024 * 1024, 16 * 1024 * 1024]
 const SESSION_MEGABYTES = 64
 /** The primary's limit. Further requests would wait for a stream. */
 const MOST_STREAMS = 100
-/** A connection is pinged when a request has brought no byte for this long, and given up after as long again. */
+/** A connection is pinged when a request has brought no byte for this long, and replaced after as long again. */
 const SILENT_MS = 2_500
 /** Delays before the next attempt to connect, after a failure and after the primary has chosen HTTP/1.1. */
 const [RETRY_MS, UNSUPPORTED_MS] = [2_000, 600_000]
 const UNREAD_MS = 120_000
 const MAX_TEXT_BYTES = 4 * 1024 * 1024
 
+/** The connection has ended before the head of the reply. */
+const LOST = Symbol('lost')
+type LaneOutcome = LaneReply | typeof LOST | undefined
+
 interface LaneConnection {
   session: ClientHttp2Session
   socket: Socket
   streams: number
   isWatched: boolean
+  /** The number of bytes that the connection had brought when it failed to answer a ping. */
+  silentAfter?: number
   owedBytes: number
   /** The bytes that have arrived, each fading with its age in round trips, as of `recentMs`. */
   recentBytes: number
@@ -57,7 +65,7 @@ export class Lane {
   readonly #connector: buildConnector.connector
   readonly #clock: TimerClock
   /** All connections, also those that only finish what they have begun. */
-  readonly #sessions = new Set<ClientHttp2Session>()
+  readonly #connections = new Set<LaneConnection>()
   #current: LaneConnection | undefined
   /** Identifies the handshake that is under way. */
   #opening: object | undefined
@@ -66,6 +74,8 @@ export class Lane {
   roundTripMs = 0
   /** Called when the lane has brought bytes, has opened or has closed. */
   onChange: () => void = () => undefined
+  /** Called for each request whose connection was lost, before it is sent again. */
+  onLost: () => void = () => undefined
 
   /** `connector` must offer HTTP/2 in its handshake. */
   constructor(url: string, connector: buildConnector.connector, clock: TimerClock = wallClock) {
@@ -109,8 +119,16 @@ export class Lane {
     })
   }
 
-  /** undefined: the primary has not seen the request, so it can be sent another way. */
+  /** undefined: the request must be sent another way. */
   async request(request: LaneRequest): Promise<LaneReply | undefined> {
+    const reply = await this.#attempt(request)
+    if (reply !== LOST) return reply
+    this.onLost()
+    const again = await this.#attempt({ ...request, expected: undefined })
+    return again === LOST ? undefined : again
+  }
+
+  async #attempt(request: LaneRequest): Promise<LaneOutcome> {
     const connection = this.#current
     const { body, signal, expected } = request
     let stream: ClientHttp2Stream | undefined
@@ -125,12 +143,12 @@ export class Lane {
     signal?.addEventListener('abort', abort, { once: true })
     connection.streams++
     stream.once('close', () => {
-      connection.streams--
+      if (--connection.streams === 0 && connection !== this.#current) connection.session.close()
       signal?.removeEventListener('abort', abort)
     })
     if (body !== undefined) stream.end(body)
     this.#watch(connection)
-    return this.#reply(stream, request, this.#meter(connection, stream, request))
+    return this.#reply(connection, stream, request)
   }
 
   /** Returns the function that counts the bytes of the reply. */
@@ -159,7 +177,8 @@ export class Lane {
 
   /** Sends further requests on a new connection. The present one only finishes what it has begun. */
   renew(): void {
-    this.#current?.session.close()
+    // A session that is closing could not be pinged.
+    if (this.#current?.streams === 0) this.#current.session.close()
     this.#current = undefined
     this.#opening = undefined
     this.#nextAttemptMs = Number.NEGATIVE_INFINITY
@@ -169,7 +188,7 @@ export class Lane {
   close(): void {
     this.renew()
     this.#nextAttemptMs = Number.POSITIVE_INFINITY
-    for (const session of this.#sessions) session.destroy()
+    for (const { session } of this.#connections) session.destroy()
   }
 
   #send(session: ClientHttp2Session, { method, path, headers, body }: LaneRequest): ClientHttp2Stream {
@@ -204,7 +223,7 @@ export class Lane {
     session.on('error', forget).on('goaway', forget)
     session.once('close', () => {
       forget()
-      this.#sessions.delete(session)
+      this.#connections.delete(connection)
       socket.destroy()
     })
     session.once('connect', () => {
@@ -214,9 +233,20 @@ export class Lane {
         if (!error) this.roundTripMs = ms
       })
     })
-    this.#sessions.add(session)
+    this.#connections.add(connection)
     this.#current = connection
+    this.#dropSilent()
     this.onChange()
+  }
+
+  /** A slow primary answers on no connection. So a silent one counts as dead only when a later handshake has succeeded. */
+  #dropSilent(): void {
+    for (const { session, socket, silentAfter } of this.#connections)
+      if (silentAfter === socket.bytesRead) {
+        session.destroy(brokenOff())
+        // A session would wait for its last bytes to be sent.
+        socket.destroy()
+      }
   }
 
   /** A connection that has died unnoticed, as when a firewall forgets it, would otherwise swallow every request. */
@@ -227,28 +257,34 @@ export class Lane {
     const { bytesRead } = socket
     const unlessHeard = (then: () => void) =>
       this.#clock.after(SILENT_MS, () => {
-        if (this.#current !== connection || session.destroyed || session.closed) return
+        if (session.destroyed || session.closed) return
         if (socket.bytesRead === bytesRead) return then()
         connection.isWatched = false
         if (connection.streams > 0) this.#watch(connection)
       })
     unlessHeard(() => {
       session.ping(() => undefined)
-      unlessHeard(() => this.renew())
+      unlessHeard(() => {
+        connection.silentAfter = bytesRead
+        if (this.#current === connection) this.renew()
+        // A connection that has replaced this one already is proof enough.
+        if (this.isOpen) this.#dropSilent()
+        else this.open()
+      })
     })
   }
 
-  #reply(
-    stream: ClientHttp2Stream,
-    { firstByteMs, idleMs }: LaneRequest,
-    count: (bytes: number) => void,
-  ): Promise<LaneReply | undefined> {
+  #reply(connection: LaneConnection, stream: ClientHttp2Stream, request: LaneRequest): Promise<LaneOutcome> {
+    const { firstByteMs, idleMs, signal } = request
+    const count = this.#meter(connection, stream, request)
     return new Promise((resolve, reject) => {
       const cancel = this.#clock.after(firstByteMs, () => stream.destroy(new errors.HeadersTimeoutError()))
       const fail = (error: unknown) => {
         cancel()
+        const isGivenUp = signal?.aborted || error instanceof errors.HeadersTimeoutError
         if (stream.rstCode === constants.NGHTTP2_REFUSED_STREAM) resolve(undefined)
-        else reject(error)
+        else if (isGivenUp || !connection.session.destroyed) reject(error)
+        else resolve(LOST)
       }
       stream.on('error', fail).once('close', () => fail(brokenOff()))
       stream.once('response', ({ ':status': status = 0, ...headers }) => {

@@ -40,6 +40,8 @@ const LONGEST_KEPT_MS = 30_000
  * after a lost packet. Each connection has a window of its own, so together they get there sooner.
  */
 const [FAR_MS, FAR_BYTE_LANES] = [40, 4]
+/** Requests that are lost within this time have one cause. */
+const SAME_LOSS_MS = 2_000
 const OWN_CONNECTIONS = 64
 /** Further writes wait at the node. The primary takes 512 uploads of all nodes together at the same time. */
 const WRITE_CONNECTIONS = 128
@@ -48,7 +50,7 @@ export const TIME_PATH = `${FLEET_PATHS}time`
 
 export type LaneName = 'answers' | 'bytes'
 
-/** The lanes of the endpoints below /fleet/v1/. Heartbeats keep the first one open. */
+/** The lanes of the endpoints below /fleet/v1/, whose requests may all be repeated. Heartbeats keep the first one open. */
 const LANES = new Map<string, LaneName>([
   ...[
     'heartbeat',
@@ -122,6 +124,8 @@ export class PrimaryLink {
   #since: number
   #answeredMs = Number.NEGATIVE_INFINITY
   #answers = 0
+  #lostMs = Number.NEGATIVE_INFINITY
+  #isClosed = false
   /** The open connections on which the primary has proved its key. */
   readonly #sockets = new Set<Socket>()
   readonly #handshakes = new Set<Socket>()
@@ -136,7 +140,10 @@ export class PrimaryLink {
     const lane = () => new Lane(options.url, this.#watched(pinned(options.pin, { allowH2: true })))
     this.#answerLane = lane()
     this.#byteLanes = Array.from({ length: FAR_BYTE_LANES }, lane)
-    for (const one of this.#allLanes) one.onChange = () => this.#queue.advance()
+    for (const one of this.#allLanes) {
+      one.onChange = () => this.#queue.advance()
+      one.onLost = () => this.#renewIdle(one)
+    }
   }
 
   /** True if the last exchange reached the primary. */
@@ -243,12 +250,7 @@ export class PrimaryLink {
 
   /** Sends further requests on new connections. The present ones may have died unnoticed, so they only finish what they have begun. */
   renewConnections(): void {
-    for (const pool of [this.#own, this.#writes]) {
-      this.#retired.add(pool)
-      pool.close(() => this.#retired.delete(pool))
-    }
-    this.#own = this.#pool(OWN_CONNECTIONS)
-    this.#writes = this.#pool(WRITE_CONNECTIONS)
+    this.#renewPools()
     for (const lane of this.#allLanes) lane.renew()
     for (const socket of this.#sockets) this.#forget(socket)
     this.#handshakes.clear()
@@ -260,8 +262,26 @@ export class PrimaryLink {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
     for (const lane of this.#allLanes) lane.close()
     await Promise.all([this.#own, this.#writes, ...this.#retired].map((pool) => pool.destroy()))
+  }
+
+  #renewPools(): void {
+    for (const pool of [this.#own, this.#writes]) {
+      this.#retired.add(pool)
+      pool.close(() => this.#retired.delete(pool))
+    }
+    this.#own = this.#pool(OWN_CONNECTIONS)
+    this.#writes = this.#pool(WRITE_CONNECTIONS)
+  }
+
+  /** A firewall that has forgotten one connection has probably forgotten the others. A lane that is in use finds that out by itself. */
+  #renewIdle(lost: Lane): void {
+    if (this.#isClosed || Math.abs(this.#options.now() - this.#lostMs) < SAME_LOSS_MS) return
+    this.#lostMs = this.#options.now()
+    this.#renewPools()
+    for (const lane of this.#allLanes) if (lane !== lost && lane.load === 0) lane.renew()
   }
 
   get #allLanes(): Lane[] {

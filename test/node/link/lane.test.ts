@@ -82,19 +82,53 @@ describe('a lane', () => {
     await assert.rejects(async () => reply?.body.text())
   })
 
-  it('a lane is given up when it has died unnoticed, and its request ends by its deadline', async (t) => {
+  for (const isRenewed of [false, true])
+    it(`a lane repeats a request whose connection has died unnoticed${isRenewed ? ' after its renewal' : ''}`, async (t) => {
+      const { relay, url } = await primary(t, () => text('fine'))
+      const { lane, clock } = await opened(t, url)
+      assert.equal(await (await lane.request(GET))?.body.text(), 'fine')
+      relay.fallSilent()
+      const reply = lane.request(GET)
+      if (isRenewed) lane.renew()
+      await clock.advance(7_500)
+      assert.equal(await (await reply)?.body.text(), 'fine')
+    })
+
+  it('a lane waits until the deadline for a primary that answers on no connection', async (t) => {
     const { relay, url } = await primary(t, () => text('fine'))
     const { lane, clock } = await opened(t, url)
     assert.equal(await (await lane.request(GET))?.body.text(), 'fine')
-    relay.fallSilent()
-    const lost = assert.rejects(lane.request(GET), { code: 'UND_ERR_HEADERS_TIMEOUT' })
+    relay.deaf = true
+    const late = assert.rejects(lane.request(GET), { code: 'UND_ERR_HEADERS_TIMEOUT' })
     await clock.advance(10_000)
     assert.equal(lane.isOpen, false)
     await clock.advance(20_000)
-    await lost
-    lane.open()
-    await until(async () => lane.isOpen)
-    assert.equal(await (await lane.request(GET))?.body.text(), 'fine')
+    await late
+  })
+
+  it('a node is not cut off when one lane is reset, and gets its answer', async (t) => {
+    let cut: (() => void) | undefined
+    const { relay, url } = await primary(t, () => {
+      cut?.()
+      cut = undefined
+      return text('fine')
+    })
+    const link = new PrimaryLink({ url, pin: tls.pin, identity: undefined, now: Date.now })
+    t.after(() => link.close())
+    const ask = () => link.request('GET', '/fleet/v1/listing')
+    // Only HTTP/1.1 has a reason phrase.
+    await until(async () => {
+      const { reason, body } = await ask()
+      await body.text()
+      return reason === undefined
+    })
+    link.onChange(() => assert.fail('The node was cut off'))
+    cut = () => {
+      relay.up = false
+      relay.up = true
+    }
+    assert.equal(await (await ask()).body.text(), 'fine')
+    assert.equal(cut, undefined)
   })
 
   it('a lane is not needed with a primary that speaks only HTTP/1.1', async (t) => {
