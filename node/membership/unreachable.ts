@@ -1,6 +1,7 @@
 /** The error of a node that cannot join. It is for the operator, so it names the address, which a node's replies to clients leave out. */
 import { reasonOf } from '../../protocol/doctor/examine.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { WrongKeyError } from '../../protocol/trust/pinned.js'
 
 const REMEDIES = {
   token:
@@ -10,6 +11,9 @@ const REMEDIES = {
 
 /** `source`: where the node has the address from. */
 export function unreachableError(url: string, source: keyof typeof REMEDIES, cause: unknown): RegistryError {
-  const sentence = `The primary at ${url} cannot be reached (${reasonOf(cause)}). ${REMEDIES[source]}`
+  const sentence =
+    cause instanceof WrongKeyError
+      ? `The server at ${url} does not hold the primary's key. Check that the address is the primary's port for nodes, and that no proxy ends TLS before it`
+      : `The primary at ${url} cannot be reached (${reasonOf(cause)}). ${REMEDIES[source]}`
   return new RegistryError('unavailable', sentence, { cause, code: 'cut_off', manualPage: 'nodes/add-a-node' })
 }

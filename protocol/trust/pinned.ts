@@ -11,6 +11,13 @@ export const LONGEST_HANDSHAKE_MS = 10_000
 const LOOK_MS = 500
 const HTTPS_PORT = 443
 
+/** The server has answered, but is not the primary. */
+export class WrongKeyError extends Error {
+  constructor() {
+    super('the server does not hold the key that is pinned here')
+  }
+}
+
 export interface PinnedOptions {
   /** The TCP sockets of the handshakes that are under way are kept in this set. Their `bytesRead` includes the handshake. */
   handshakes?: Set<Socket>
@@ -56,7 +63,7 @@ export function pinned(
         const spki = certificate?.publicKey.export({ type: 'spki', format: 'der' })
         if (spki && createHash('sha256').update(spki).digest('base64url') === pin) return end(null, socket)
         socket.destroy()
-        end(new Error('the server does not hold the key that is pinned here'), null)
+        end(new WrongKeyError(), null)
       }),
     )
   }

@@ -1,7 +1,9 @@
 /** Nodes that join with the secret that they share with the primary, and leave the list when they are gone. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { PrimaryLink, TIME_PATH } from '../../node/link/link.js'
 import { primaryKeys } from '../../node/membership/primary-keys.js'
+import { unreachableError } from '../../node/membership/unreachable.js'
 import type { Heartbeat } from '../../primary/fleet/heartbeat.js'
 import { Nodes } from '../../primary/fleet/nodes.js'
 import { SelfJoinedNodes } from '../../primary/fleet/self-joined.js'
@@ -83,6 +85,24 @@ describe('a node with the shared secret', () => {
         new RegExp(`The primary at https://127.0.0.1:${fleetPort} cannot be reached .*CAIRN_FLEET_URL at the primary`),
       )
       .finally(() => fleet.startPrimary())
+  })
+
+  it('a node that meets a server with another key says so', async () => {
+    const link = new PrimaryLink({
+      url: `https://127.0.0.1:${fleetPort}`,
+      pin: 'other',
+      identity: undefined,
+      now: Date.now,
+    })
+    const error = await link.request('GET', TIME_PATH).then(
+      () => assert.fail(),
+      (error: Error) => error,
+    )
+    await link.close()
+    assert.match(
+      unreachableError('URL', 'token', error.cause).message,
+      /does not hold the primary's key.*no proxy ends TLS/,
+    )
   })
 
   it('a node that joined by itself does not come back once an administrator has removed it', async () => {
