@@ -19,6 +19,7 @@ import type { OriginFileRequest } from '../../protocol/kinds/origin.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { neverBack } from '../../protocol/runtime/clock.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { decodeDraft } from '../../protocol/wire/draft.js'
 import { unpackListing } from '../../protocol/wire/packed-listing.js'
@@ -42,8 +43,8 @@ const LARGEST_SHARED = 256 * 1024
 const PATIENCE_MS = 1_000
 
 export class LinkDrafts {
-  readonly listings = new Drafts<ListingDraft>(DRAFTS_BYTES, Date.now)
-  readonly files = new Drafts<FileDraft>(DRAFTS_BYTES, Date.now)
+  readonly listings = new Drafts<ListingDraft>(DRAFTS_BYTES, neverBack())
+  readonly files = new Drafts<FileDraft>(DRAFTS_BYTES, neverBack())
   /** The views for clients. */
   readonly claimed: { listings: ClaimedDrafts<ListingDraft>; files: ClaimedDrafts<FileDraft> }
   readonly #parts: LinkDraftsParts

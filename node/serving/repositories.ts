@@ -7,6 +7,7 @@ import { type HostedParts, HostedRepository } from '../../protocol/kinds/hosted.
 import type { ListingCache } from '../../protocol/kinds/listings.js'
 import { RecordedRepository } from '../../protocol/kinds/recorded.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
+import { neverBack } from '../../protocol/runtime/clock.js'
 import type { RegistryOptions } from '../../protocol/serving/registry.js'
 import type { NodeBlobs } from '../cache/blobs.js'
 import type { PrimaryOrigin } from '../link/open.js'
@@ -42,7 +43,7 @@ export function openRepositories(parts: NodeRepositoriesParts): Pick<RegistryOpt
     if (record.type === 'local') return new RecordedRepository(record, state, blobs, grammar?.name, readLicence)
     if (record.type !== 'remote' || !upstream)
       return new RemoteRepository(record, state, blobs, undefined, grammar?.name)
-    const times = { nowMs: Date.now, absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }
+    const times = { nowMs: neverBack(), absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }
     const remote = { origin, upstream, listings, openListing, absences, licences, onListingRead, ...times }
     return new RemoteRepository(record, state, blobs, { ...remote, drafts: drafts.claimed })
   }

@@ -16,6 +16,19 @@ export const wallClock: TimerClock = {
   },
 }
 
+/**
+ * Returns the time since 1970 for measuring ages. It ignores a step of the wall clock backwards, which would make old things young. It follows
+ * a step forwards, because the steady clock stands still while the machine sleeps.
+ */
+export function neverBack(wallMs = () => Date.now(), steadyMs = () => performance.now()): () => number {
+  let offsetMs = Number.NEGATIVE_INFINITY
+  return () => {
+    const [wall, steady] = [wallMs(), steadyMs()]
+    offsetMs = Math.max(offsetMs, wall - steady)
+    return Math.floor(steady + offsetMs)
+  }
+}
+
 /** Resolves after the delay, or when the signal is aborted, without throwing. */
 export function pause(clock: TimerClock, delayMs: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve()
