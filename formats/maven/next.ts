@@ -11,6 +11,7 @@ import { readPomModel } from './pom.reader.js'
 import type { PomDependency } from './pom-model.js'
 
 const MOST_BYTES = 4 * 1024 * 1024
+const [MOST_DEPENDENCIES, MOST_EXCLUSION_CHARACTERS] = [1000, 8192]
 const JARS = new Set(['jar', 'bundle', 'maven-plugin'])
 /** Gradle looks for a module file only if the POM has this comment. */
 const GRADLE_MARK = 'published-with-gradle-metadata'
@@ -28,10 +29,7 @@ export const readNextRequests: NextRequestReader = async ({ path, requirement, r
   const model = await readPomModel(pom, undefined, reading)
   const isOwn = requirement === undefined
   const { dependencies, effective } = await new PomResolver(find).dependenciesOf(model)
-  const exclusionsOf = (name: string) =>
-    [...effective.dependencies, ...effective.managed]
-      .filter(({ group, artifact }) => `${group}:${artifact}` === name)
-      .map(({ exclusions }) => exclusions)
+  const exclusions = exclusionsByName([...effective.dependencies, ...effective.managed])
   const excluded = new Set(requirement?.split(' '))
   const isExcluded = (name: string) => [name, name.replace(/:.*/, ':*'), '*:*'].some((one) => excluded.has(one))
   // The dependencies of a parent or a BOM matter only in the POMs that use it.
@@ -41,8 +39,24 @@ export const readNextRequests: NextRequestReader = async ({ path, requirement, r
     ...importsOf(effective).flatMap(({ group, artifact, version }) => pomOf(`${group}:${artifact}`, version)),
     ...needed
       .filter(({ name, kind }) => kind === 'runtime' && !isExcluded(name))
-      .flatMap(({ name, range }) => pomOf(name, range, [requirement, ...exclusionsOf(name)].filter(Boolean).join(' '))),
+      .slice(0, MOST_DEPENDENCIES)
+      .flatMap(({ name, range }) => pomOf(name, range, joined(requirement, exclusions.get(name)))),
   ]
+}
+
+function exclusionsByName(entries: readonly PomDependency[]): Map<string, string> {
+  const byName = new Map<string, string>()
+  for (const { group, artifact, exclusions } of entries) {
+    const name = `${group}:${artifact}`
+    if (exclusions) byName.set(name, joined(byName.get(name), exclusions))
+  }
+  return byName
+}
+
+/** Exclusions that do not fit are left out, which at worst causes guesses in vain. */
+function joined(earlier = '', later = ''): string {
+  if (later === '' || earlier.length + later.length > MOST_EXCLUSION_CHARACTERS) return earlier
+  return earlier === '' ? later : `${earlier} ${later}`
 }
 
 /** Nothing for a range, a snapshot or a version that is not known. */
