@@ -190,10 +190,12 @@ export async function restoreRepository(
     }),
   )
   const job = await awaitJob(client, String(begun.id), terminal)
-  const { repository: key, number, at, created, isPublic, versions, restored, refused } = record(job.result)
+  const { repository: key, number, at, created, isPublic, isRemote, versions, restored, refused } = record(job.result)
   print(terminal, flags, job.result, () =>
     [
-      `${key} is as it was at change ${number} of the log, made at ${at}: ${restored} of ${versions} versions were brought back.`,
+      isRemote
+        ? `${key} is a remote repository, so no files were brought back: it fetches them from its upstream again. Only a restore of the whole registry brings back those that the upstream has lost.`
+        : `${key} is as it was at change ${number} of the log, made at ${at}: ${restored} of ${versions} versions were brought back.`,
       ...(created
         ? [isPublic ? 'Everybody can read it, as before.' : 'It is private: only grants and its project open it.']
         : []),

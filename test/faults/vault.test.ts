@@ -229,6 +229,20 @@ describe('backups at a place', () => {
     assert.equal(jobs.includes('cairn_recovery_'), false)
   })
 
+  it('the restore of a remote repository says that it brings no files back', async () => {
+    const remote = { key: 'mirror', format: 'generic', repo_type: 'remote', upstream_url: 'https://upstream.invalid/' }
+    await fleet.api('POST', '/api/v1/repositories', remote)
+    await create()
+    const restored = await cairn(
+      ['backup', 'restore', '--repository', 'mirror', '--recovery-key-file', 'recovery.key'],
+      {
+        folder: dir,
+        environment: { CAIRN_URL: fleet.primary.url, CAIRN_TOKEN: fleet.admin.slice('Bearer '.length) },
+      },
+    )
+    assert.match(restored.out, /^mirror is a remote repository, so no files were brought back/, restored.err)
+  })
+
   it('restore every row into another folder beside the running primary', async () => {
     await settled()
     const now = await create()

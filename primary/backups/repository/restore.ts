@@ -66,6 +66,8 @@ export interface RepositoryRestoreReport extends Record<string, unknown> {
   created: boolean
   /** Whether everybody can read the repository now. */
   isPublic: boolean
+  /** The repository is remote, and the files that it had stored are not restored. */
+  isRemote: boolean
   /** Number of versions that the backup has. */
   versions: number
   /** Number of those that were published, changed back or repaired. */
@@ -103,6 +105,7 @@ export async function restoreRepository(
         ...point,
         created: !existing,
         isPublic: record.public,
+        isRemote: record.type === 'remote',
       }
       const done = { ...report, versions: 0, restored: 0, refused: 0 }
       // Remote and virtual repositories hold only what upstreams or members have.
