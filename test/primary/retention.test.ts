@@ -624,6 +624,7 @@ describe('retention', () => {
     assert.equal((await run('retention', { repository: 'sixth' })).result?.freedBytes, 4)
     assert.deepEqual([await blobs.has(idle.digest), await blobs.has(busy.digest)], [false, true])
     assert.equal((await state.file(record.scope, idle.path))?.digest, idle.digest)
+    assert.deepEqual(await victims(record), [], 'The preview counts bytes that are gone')
   })
 })
 

@@ -78,6 +78,16 @@ export class CachedFiles {
     }
   }
 
+  /** Leaves out the files whose bytes an earlier run has deleted. */
+  async stillStored({ scope }: RepositoryRecord, unused: readonly UnusedFile[]): Promise<UnusedFile[]> {
+    const { rows } = await this.#parts.pool.query<{ path: string }>(
+      'select path from expired_file where scope = $1 and path = any($2) and is_deleted',
+      [scope, unused.map(({ file }) => file.path)],
+    )
+    const deleted = new Set(rows.map(({ path }) => path))
+    return unused.filter(({ file }) => !deleted.has(file.path))
+  }
+
   /** Notes which files of a page are unused, and deletes the bytes of those that have been for long enough. */
   async expire(
     { scope }: RepositoryRecord,

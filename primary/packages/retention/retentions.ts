@@ -273,7 +273,7 @@ export class Retentions {
     after: string | undefined,
   ): AsyncGenerator<{ cursor: string; some: Omit<Victim, 'steps'>[] }> {
     for await (const { to: cursor, unused } of this.#cached.unused(record, policies, after)) {
-      const some = unused.map(({ rule, file }) => {
+      const some = (await this.#cached.stillStored(record, unused)).map(({ rule, file }) => {
         const { package: name, version, publishedAt, path, size } = file
         return { package: name, version, label: version, tags: [], publishedAt, rule, bytes: size, path }
       })
