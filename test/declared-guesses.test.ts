@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { withResolvers } from '../protocol/runtime/with-resolvers.js'
 import { condaOf, repodataOf, shardPaths } from './support/conda-package.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 import { publishDocument } from './support/npm-package.js'
@@ -262,6 +263,25 @@ describe('guesses from declared dependencies', () => {
     } finally {
       await limited.close()
     }
+  })
+
+  it('a client that is throttled because of running guesses ends them, and gets its answer', async (t) => {
+    const limited = await scriptedUpstream()
+    t.after(() => limited.close())
+    const list = (name: string, dependencies = {}) => {
+      const versions = { '1.0.0': { name, version: '1.0.0', dependencies, dist: { tarball: `${limited.url}a.tgz` } } }
+      return tagged(Buffer.from(JSON.stringify({ name, versions })))
+    }
+    const guessEnded = withResolvers<void>()
+    limited.answer('/app', list('app', { left: '*' }))
+    limited.answer('/left', (_, response) => response.on('close', guessEnded.resolve))
+    limited.answer('/other', sequence(status(429, { 'retry-after': '60' }), list('other')))
+    await mirror('crowded', 'npm', { upstream_url: limited.url })
+    await fleet.settled()
+    await get('crowded', 'app')
+    await limited.askedFor('/left', 1)
+    assert.equal((await get('crowded', 'other')).status, 200)
+    await guessEnded.promise
   })
 
   it("the wheel for pip's platform is guessed, and the requirements whose markers hold there", async () => {

@@ -1,5 +1,5 @@
 /**
- * Limits the declared guesses that nobody claims, across builds: for each caller, and for the whole machine. A guess costs one credit, which
+ * Limits the guesses that nobody claims, across builds: for each caller, and for the whole machine. A guess costs one credit, which
  * a claim returns with interest. Otherwise credit comes back only slowly, so callers who merely look at packages soon cause few guesses.
  */
 import { lru } from '../runtime/lru.js'

@@ -72,6 +72,7 @@ export class LookAhead {
   readonly #parts: LookAheadParts
   readonly #clock: TimerClock
   readonly #credits: GuessCredits
+  readonly #planCredits: GuessCredits
   readonly #builds = new Map<string, WatchedBuild>()
   readonly #running = new Set<Promise<unknown>>()
   readonly #stop = new AbortController()
@@ -80,6 +81,7 @@ export class LookAhead {
     this.#parts = parts
     this.#clock = parts.clock ?? wallClock
     this.#credits = new GuessCredits(() => this.#clock.now())
+    this.#planCredits = new GuessCredits(() => this.#clock.now())
   }
 
   /** While this is false, `repeated` need not be called. */
@@ -150,6 +152,7 @@ export class LookAhead {
       guess: async (path) => (isPossible() ? this.#tracked(this.#guess(watched, path)) : undefined),
       next: next && (async (...step) => (isPossible() ? this.#tracked(this.#next(watched, next, ...step)) : [])),
       credit: this.#credits.of(callerOf(asked)),
+      planCredit: this.#planCredits.of(callerOf(asked)),
       nowMs: () => this.#clock.now(),
     })
     const look = () => {

@@ -4,11 +4,14 @@
  * stops by itself. Requests that no past build explains are followed by what their packages declare (declared-guesses.ts).
  */
 import type { Bytes } from '../blobs/store.js'
+import type { GuessCredit } from './credit.js'
 import { DeclaredGuesses, type DeclaredGuessesParts } from './declared-guesses.js'
 import { FEWEST_PATHS, MOST_PATHS, MOST_RECENT } from './past-builds.js'
 
 export interface RunningBuildParts extends Pick<DeclaredGuessesParts, 'guess' | 'credit' | 'nowMs'> {
   recall(recent: readonly string[]): Promise<readonly string[]>
+  /** Pays for the first window of guesses from past builds. */
+  planCredit: GuessCredit
   /** undefined: the format does not tell what follows a path. */
   next: DeclaredGuessesParts['next'] | undefined
 }
@@ -27,7 +30,7 @@ interface OpenGuess {
   bytes: number
 }
 
-/** Guesses that may be open at first, and further ones for each hit: many while the client follows a plan closely, otherwise few. */
+/** Guesses that may be open at first, and further ones for each later hit: many while the client follows a plan closely, otherwise few. */
 const [FIRST_WINDOW, CLOSE_GAIN, LOOSE_GAIN] = [32, 4, 0.5]
 /** A client follows a plan closely if it has at least this many hits for each miss. */
 const CLOSE_HITS = 10
@@ -58,6 +61,8 @@ export class RunningBuild {
   /** Guesses that the client has not asked for yet. */
   readonly #open = new Map<string, OpenGuess>()
   #hits = 0
+  /** The part of the first window that is paid for. */
+  #granted = 0
   #running = 0
   #unclaimedBytes = 0
   #receivedBytes = 0
@@ -90,7 +95,7 @@ export class RunningBuild {
     this.#recent = [...this.#recent.slice(1 - MOST_RECENT), path]
     const { bytes = 0, lacked } = this.#open.get(path) ?? {}
     if (lacked && this.#lateFiles < MOST_LATE_FILES) this.#lateFiles++
-    this.#open.delete(path)
+    if (this.#open.delete(path)) this.#parts.planCredit.earn()
     this.#unclaimedBytes -= bytes
     const plan = this.#plans.find(({ places }) => places.has(path))
     if (plan) {
@@ -158,7 +163,10 @@ export class RunningBuild {
     if (this.#isOver) return
     const { paths = [] } = this.#plans[0] ?? {}
     const isClose = this.#hits >= CLOSE_HITS * (this.#asked.size - this.#hits)
-    const window = FIRST_WINDOW + this.#hits * (isClose ? CLOSE_GAIN : LOOSE_GAIN)
+    const { planCredit } = this.#parts
+    for (; this.#granted < Math.min(FIRST_WINDOW, paths.length - 1) && planCredit.isLeft; this.#granted++)
+      planCredit.spend()
+    const window = this.#granted + Math.max(0, this.#hits - 1) * (isClose ? CLOSE_GAIN : LOOSE_GAIN)
     const dueMs = this.#parts.nowMs() - RENEW_MS
     let ahead = 0
     // Clients that ask in parallel do not keep their order exactly, so the window begins a little before the latest hit.

@@ -51,6 +51,7 @@ interface KeptDraft<Draft> {
   repository: RepositoryRecord
   draft: Draft | undefined
   confirmedMs: number
+  madeMs: number
 }
 
 export const LARGEST_DRAFT = 8 * 1024 * 1024
@@ -58,6 +59,8 @@ export const LARGEST_DRAFT = 8 * 1024 * 1024
 export const LARGEST_FILE_DRAFT = 2 * 1024 * 1024
 export const DRAFT_MS = 60_000
 const ENTRY_BYTES = 1000
+/** A draft that has been unclaimed for this long is probably a wrong guess, and gives way when memory is short. */
+const SPARE_AFTER_MS = 15_000
 
 /** The age up to which a draft of a listing is as good as an answer of the origin. Such an answer counts for `AGAIN_MS` at least. */
 export function listingDraftMs({ metadataTtlSeconds }: RepositoryRecord, mustRevalidate = false): number {
@@ -99,11 +102,9 @@ export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Dr
     const id = idOf(repository, key)
     const running = this.#making.get(id)
     if (running || this.aged(repository, key, maxAgeMs - GUESS_AHEAD_MS)) return running ?? Promise.resolve()
-    // Drafts that nobody claims must not be replaced by ever more of them.
-    const isFull = this.#kept.calculatedSize > this.#kept.maxSize / 2
-    if (isFull && !this.#kept.has(id)) return Promise.reject(notGuessed())
+    if (!this.#kept.has(id) && !this.#makeRoom()) return Promise.reject(notGuessed())
     const keep = ({ draft, ageMs }: AgedDraft<Draft>) => {
-      this.#kept.set(id, { repository, draft, confirmedMs: this.#nowMs() - ageMs })
+      this.#kept.set(id, { repository, draft, confirmedMs: this.#nowMs() - ageMs, madeMs: this.#nowMs() })
       if (draft) this.#found.set(key, true)
       this.onMade?.(repository, key)
     }
@@ -112,6 +113,16 @@ export class Drafts<Draft extends { bytes: Uint8Array }> implements DraftView<Dr
       .finally(() => this.#making.delete(id))
     this.#making.set(id, making)
     return making
+  }
+
+  /** Returns false if there is no room. Young drafts stay, so that those which nobody claims are not replaced by ever more of them. */
+  #makeRoom(): boolean {
+    while (this.#kept.calculatedSize > this.#kept.maxSize / 2) {
+      const [oldest] = this.#kept.rvalues()
+      if (oldest && this.#nowMs() - oldest.madeMs < SPARE_AFTER_MS) return false
+      this.#kept.pop()
+    }
+    return true
   }
 
   /** Resolves when the draft that is being made has succeeded or failed. undefined: none is being made. */

@@ -41,6 +41,8 @@ export const BUDGET: Omit<BudgetOptions, 'nowMs' | 'random'> = {
   maxBackoffMs: 60_000,
 }
 const LONGEST_RETRY_AFTER_MS = 3_600_000
+/** For this long after guesses were stopped, the host may still count them. */
+const BLAMED_MS = 500
 /** Most used-up quotas that are remembered; the oldest is forgotten. */
 const QUOTAS = 1000
 
@@ -70,6 +72,7 @@ export class HostBudget {
   #failed = 0
   #pausedUntilMs = 0
   #noGuessesUntilMs = 0
+  #guessesStoppedMs = Number.NEGATIVE_INFINITY
   /** Until when each quota is used up. */
   readonly #usedUp = new Map<string, number>()
   /** Earliest time of the next request, by the rate. */
@@ -106,9 +109,7 @@ export class HostBudget {
   async enter(host: string, { quota, spare = false, ...request }: TurnOptions = {}): Promise<() => void> {
     const { concurrency, waiting } = this.#options
     const { signal } = request
-    // A guess is no probe of a failing host, since its failure would not count.
-    if (request.claim?.priority === 'guessed' && (this.#isOpen || this.#options.nowMs() < this.#noGuessesUntilMs))
-      throw this.#later(host)
+    if (this.#isUnwelcomeGuess(request)) throw this.#later(host)
     await this.#pace(host, request)
     await this.#patience(host, quota, signal)
     // While the circuit is open, a single request probes whether the host is back. The others wait a moment for its result.
@@ -120,7 +121,15 @@ export class HostBudget {
       ? this.#isOpen || this.#turns.running >= Math.floor(concurrency / 2)
       : (this.#isOpen && this.#turns.running > 0) || this.#turns.isFull(request, waiting)
     if (isRefused) throw this.#later(host)
-    return this.#turns.take(request)
+    const leave = await this.#turns.take(request)
+    if (!this.#isUnwelcomeGuess(request)) return leave
+    leave()
+    throw this.#later(host)
+  }
+
+  /** A guess is no probe of a failing host, since its failure would not count. */
+  #isUnwelcomeGuess({ claim }: TurnRequest): boolean {
+    return claim?.priority === 'guessed' && (this.#isOpen || this.#options.nowMs() < this.#noGuessesUntilMs)
   }
 
   succeeded(): void {
@@ -159,6 +168,20 @@ export class HostBudget {
   pauseGuesses(ms: number): void {
     const untilMs = this.#options.nowMs() + Math.min(ms, LONGEST_RETRY_AFTER_MS)
     this.#noGuessesUntilMs = Math.max(this.#noGuessesUntilMs, untilMs)
+  }
+
+  /**
+   * The host has throttled a request. Stops the running guesses, and returns whether guesses may have been the cause. If they were so again
+   * soon after their last pause, the next one is as long as possible.
+   */
+  stopGuesses(): boolean {
+    const nowMs = this.#options.nowMs()
+    const isAgain = nowMs > this.#noGuessesUntilMs && nowMs - this.#guessesStoppedMs < LONGEST_RETRY_AFTER_MS
+    if (this.#turns.interruptGuesses() > 0) {
+      this.#guessesStoppedMs = nowMs
+      if (isAgain) this.pauseGuesses(LONGEST_RETRY_AFTER_MS)
+    }
+    return nowMs - this.#guessesStoppedMs < BLAMED_MS
   }
 
   #pause(untilMs: number): void {

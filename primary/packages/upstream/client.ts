@@ -223,8 +223,14 @@ export class UpstreamClient {
     const isUsedUp = status === 429 || (status === 403 && headers.get('x-ratelimit-remaining') === '0')
     const isThrottled = isUsedUp || (status === 503 && wait !== undefined)
     const isRefused = isGuess(options) && status === 401 && (options.authorization ?? options.own) !== undefined
+    const isDueToGuesses = isThrottled && budget.stopGuesses()
     if (isThrottled || isRefused || hasLittleLeft(headers)) budget.pauseGuesses(Math.max(wait ?? 0, GUESS_PAUSE_MS))
     if ((isThrottled || status >= 500) && isGuess(options)) return notGuessed()
+    if (isDueToGuesses)
+      return new RegistryError('unavailable', `The upstream ${url.host} has too many requests`, {
+        retryAfter: 1,
+        code: 'upstream_passing',
+      })
     if (isThrottled) {
       budget.throttled(wait, isUsedUp ? options.quota : undefined)
       notes.failed(`It answered ${status}: too many requests`)

@@ -104,6 +104,13 @@ export class Turns {
     })
   }
 
+  /** Interrupts the running guesses, and returns their number. */
+  interruptGuesses(): number {
+    const guesses = [...this.#running].filter((turn) => priorityOf(turn) === 'guessed')
+    for (const { interrupt } of guesses) interrupt?.()
+    return guesses.length
+  }
+
   #review(): void {
     const interrupted = this.#beyondShare()
     for (const turn of interrupted) this.#running.delete(turn)

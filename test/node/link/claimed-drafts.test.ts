@@ -20,7 +20,7 @@ function node() {
       claimed.unlessDrafted(record, 'key', new Promise(() => {}), maxAgeMs).then(() => true),
       setImmediate(false),
     ])
-  return { state, claimed, make, goesOn }
+  return { state, drafts, claimed, make, goesOn }
 }
 
 describe('drafts at a node', () => {
@@ -30,6 +30,16 @@ describe('drafts at a node', () => {
     assert.equal(claimed.get(repository, 'key'), undefined)
     assert.equal(await goesOn(), true)
     assert.equal(claimed.get(repository, 'key'), draft)
+  })
+
+  it('large drafts that nobody claims keep others out for fifteen seconds only', async () => {
+    const { state, drafts, make, goesOn } = node()
+    await drafts.make(repository, 'large', 60_000, async () => ({ draft: { bytes: Buffer.alloc(5000) }, ageMs: 0 }))
+    state.nowMs = 14_000
+    await assert.rejects(make())
+    state.nowMs = 15_000
+    await make()
+    assert.deepEqual([await goesOn(), drafts.get(repository, 'large')], [true, undefined])
   })
 
   it('a client that waits for the primary takes a draft that arrives meanwhile', async () => {

@@ -17,6 +17,7 @@ async function client(declared: (path: string) => NextRequest[], { past = [] as 
   await memory.learn('scope', past)
   const seen = { guessed: [] as string[], unguessed: [] as string[], nowMs: 0 }
   const build = new RunningBuild({
+    planCredit: new GuessCredits(() => 0).of('caller'),
     recall: (recent) => memory.recall('scope', recent),
     guess: async (path) => {
       seen.guessed.push(path)

@@ -10,8 +10,10 @@ import { singleChunk } from '../../../protocol/runtime/chunks.js'
 const MIB = 1024 * 1024
 const paths = (prefix: string, count: number) => Array.from({ length: count }, (_, i) => `/${prefix}-${i}`)
 
+const newCredit = () => new GuessCredits(() => 0).of('caller')
+
 /** `size`: each guess is a file of this size that is not here. */
-async function client(past: readonly (readonly string[])[], size?: number) {
+async function client(past: readonly (readonly string[])[], size?: number, planCredit = newCredit()) {
   const memory = new PastBuilds()
   for (const build of past) await memory.learn('scope', build)
   const seen = { guessed: [] as string[], fetched: [] as string[], recalls: 0, nowMs: 0, unguessed: [] as string[] }
@@ -29,7 +31,8 @@ async function client(past: readonly (readonly string[])[], size?: number) {
       return size === undefined ? undefined : { size, source: 'primary', read }
     },
     next: undefined,
-    credit: new GuessCredits(() => seen.nowMs).of('caller'),
+    credit: newCredit(),
+    planCredit,
     nowMs: () => seen.nowMs,
   })
   const ask = async (asked: readonly string[]) => {
@@ -89,6 +92,20 @@ describe('a running build', () => {
     const before = seen.fetched.length
     await ask(past.slice(20, 21))
     assert.equal(seen.fetched.length - before, 2)
+  })
+
+  it('a caller who only looks at the first package of a past build soon causes no guesses, until it builds', async () => {
+    const [past, credit] = [paths('a', 100), newCredit()]
+    const run = async (asked: readonly string[]) => {
+      const { seen, ask } = await client([past], undefined, credit)
+      await ask(asked)
+      return seen
+    }
+    const guesses: number[] = []
+    for (let look = 0; look < 10; look++) guesses.push((await run(past.slice(0, 1))).guessed.length)
+    assert.deepEqual(guesses, [32, 32, 32, 32, 32, 32, 32, 32, 0, 0])
+    assert.deepEqual((await run(past)).unguessed, past.slice(0, 2))
+    for (let build = 0; build < 10; build++) assert.deepEqual((await run(past)).unguessed, past.slice(0, 1))
   })
 
   it('a build keeps its nearest guesses confirmed', async () => {

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { retryAfterMs } from '../../../../primary/network/retry-after.js'
 import { BUDGET, type BudgetOptions, HostBudget } from '../../../../primary/packages/upstream/budget.js'
+import { TurnClaim } from '../../../../primary/packages/upstream/turns.js'
 
 const LIMITS = {
   ...BUDGET,
@@ -34,6 +35,30 @@ describe('request budget of an upstream host', () => {
     first()
     await waiting
     assert.ok(third)
+  })
+
+  it('a host that throttles running guesses gets none of those that wait, and none for an hour after the second time', async () => {
+    const { budget, clock } = world()
+    const guess = async () => {
+      const leave: () => void = await budget.enter('h', { claim: new TurnClaim('guessed'), interrupt: () => leave() })
+    }
+    const throttle = () => {
+      assert.equal(budget.stopGuesses(), true)
+      budget.pauseGuesses(300_000)
+    }
+    await guess()
+    const waiting = guess()
+    await setImmediate()
+    throttle()
+    await assert.rejects(waiting, { code: 'upstream_paused' })
+    clock.ms += 301_000
+    assert.equal(budget.stopGuesses(), false)
+    await guess()
+    throttle()
+    clock.ms += 3_599_000
+    await assert.rejects(guess(), { code: 'upstream_paused' })
+    clock.ms += 1000
+    await guess()
   })
 
   it('removes an aborted request from the queue', async () => {
