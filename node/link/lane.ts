@@ -262,15 +262,18 @@ export class Lane {
         connection.isWatched = false
         if (connection.streams > 0) this.#watch(connection)
       })
+    // It is repeated, because a handshake may fail or be cancelled.
+    const replace = (): void => {
+      connection.silentAfter = bytesRead
+      if (this.#current === connection) this.renew()
+      // A connection that has replaced this one already is proof enough.
+      if (this.isOpen) this.#dropSilent()
+      else this.open()
+      unlessHeard(replace)
+    }
     unlessHeard(() => {
       session.ping(() => undefined)
-      unlessHeard(() => {
-        connection.silentAfter = bytesRead
-        if (this.#current === connection) this.renew()
-        // A connection that has replaced this one already is proof enough.
-        if (this.isOpen) this.#dropSilent()
-        else this.open()
-      })
+      unlessHeard(replace)
     })
   }
 

@@ -281,7 +281,7 @@ export class PrimaryLink {
     if (this.#isClosed || Math.abs(this.#options.now() - this.#lostMs) < SAME_LOSS_MS) return
     this.#lostMs = this.#options.now()
     this.#renewPools()
-    for (const lane of this.#allLanes) if (lane !== lost && lane.load === 0) lane.renew()
+    for (const lane of this.#allLanes) if (lane !== lost && lane.isOpen && lane.load === 0) lane.renew()
   }
 
   get #allLanes(): Lane[] {

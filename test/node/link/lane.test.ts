@@ -94,6 +94,18 @@ describe('a lane', () => {
       assert.equal(await (await reply)?.body.text(), 'fine')
     })
 
+  it('a lane repeats such a request even if the handshake of its new connection is cancelled', async (t) => {
+    const { relay, url } = await primary(t, () => text('fine'))
+    const { lane, clock } = await opened(t, url)
+    assert.equal(await (await lane.request(GET))?.body.text(), 'fine')
+    relay.fallSilent()
+    const open = t.mock.method(lane, 'open')
+    open.mock.mockImplementationOnce(() => undefined)
+    const reply = lane.request(GET)
+    await clock.advance(10_000)
+    assert.equal(await (await reply)?.body.text(), 'fine')
+  })
+
   it('a lane waits until the deadline for a primary that answers on no connection', async (t) => {
     const { relay, url } = await primary(t, () => text('fine'))
     const { lane, clock } = await opened(t, url)
