@@ -157,6 +157,7 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
     isPublic: (scope) => scope === FLEET || state.scope(scope)?.public === true,
     log: (sentence, error) => log.warn(errorFields(error), sentence),
   })
+  link.onLoss = () => follow.listenAnew()
   mesh.onGossip((bytes) => rebroadcast.receive(bytes, (unknown) => follow.receive(unknown)))
   const sees = (from: ConnectedPeer, scope: string) => {
     if (!covers(from.certificate.repositories, scope)) return false

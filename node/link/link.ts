@@ -131,6 +131,8 @@ export class PrimaryLink {
   readonly #handshakes = new Set<Socket>()
   #bytesOfClosed = 0
   readonly #listeners = new Set<() => void>()
+  /** Called when a connection has turned out to be dead, so that those of the log may be dead too. */
+  onLoss: () => void = () => undefined
 
   constructor(options: LinkOptions) {
     this.#options = options
@@ -282,6 +284,7 @@ export class PrimaryLink {
     this.#lostMs = this.#options.now()
     this.#renewPools()
     for (const lane of this.#allLanes) if (lane !== lost && lane.isOpen && lane.load === 0) lane.renew()
+    this.onLoss()
   }
 
   get #allLanes(): Lane[] {

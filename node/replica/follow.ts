@@ -85,6 +85,8 @@ export class LogFollower {
   readonly #clock: TimerClock
   readonly #random: () => number
   readonly #stop = new AbortController()
+  /** Ends the present feed only. */
+  #feed = new AbortController()
   #running: Promise<void> | undefined
   #catching: Promise<void> | undefined
   /** True once the primary itself was heard since the start. A node that does not know the time cannot learn it from peers. */
@@ -105,6 +107,7 @@ export class LogFollower {
 
   async close(): Promise<void> {
     this.#stop.abort()
+    this.#feed.abort()
     await this.#running
     await this.#catching
   }
@@ -130,6 +133,11 @@ export class LogFollower {
       this.#options.log('A gossip message was refused', error)
       return error instanceof RegistryError && error.code === 'corrupt' ? 'reject' : 'ignore'
     }
+  }
+
+  /** Replaces the feed at once, because its connection may have died unnoticed. */
+  listenAnew(): void {
+    this.#feed.abort()
   }
 
   /** Fetches missing entries. Runs only once at a time. */
@@ -194,10 +202,12 @@ export class LogFollower {
     let wait = RETRY_MIN_MS
     while (!this.#stop.signal.aborted) {
       const begun = this.#clock.now()
+      this.#feed = new AbortController()
       try {
         this.#isListening = this.#listens
         if (this.#isListening) await this.#listen()
       } catch (error) {
+        if (this.#feed.signal.aborted && !this.#stop.signal.aborted) continue
         if (!this.#stop.signal.aborted && this.#options.link.reachable) this.#options.log('The feed ended', error)
         this.#options.link.mark(false)
       }
@@ -224,7 +234,7 @@ export class LogFollower {
   async #listen(): Promise<void> {
     const path = this.#options.isHub ? '/fleet/v1/feed?hub' : '/fleet/v1/feed'
     const reply = await this.#options.link.request('GET', path, {
-      signal: this.#stop.signal,
+      signal: this.#feed.signal,
       idleMs: SILENCE_MS,
     })
     if (reply.status !== 200) {

@@ -9,6 +9,7 @@ import { Replica } from '../../node/replica/replica.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import { newRecoveryKey, parseRecoveryKey, publicHalves } from '../../protocol/recovery/key.js'
+import { abortable } from '../../protocol/runtime/abortable.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import type { TimerClock } from '../../protocol/runtime/clock.js'
 import { decodeFrames, encodeFrame } from '../../protocol/wire/feed.js'
@@ -38,6 +39,8 @@ describe('a node that listens to the primary', () => {
   let counts: { requests: number; rounds: number }
   let peers: LogPeer[]
   let told: Uint8Array[]
+  /** The signal of the latest request, and each state that the link was marked with. */
+  let seen: { signal?: AbortSignal | undefined; marks: boolean[] }
   /** All delays are short. */
   const clock: TimerClock = {
     now: () => nowMs,
@@ -56,6 +59,7 @@ describe('a node that listens to the primary', () => {
     drawn = 0.5
     counts = { requests: 0, rounds: 0 }
     told = []
+    seen = { marks: [] }
     peers = []
     ledger = await MemoryLedger.open()
     log = new SignedLog(ledger)
@@ -71,8 +75,9 @@ describe('a node that listens to the primary', () => {
       replica,
       link: {
         reachable: true,
-        mark: () => undefined,
-        request: async () => {
+        mark: (isReachable) => void seen.marks.push(isReachable),
+        request: async (_, __, options) => {
+          seen.signal = options?.signal
           counts.requests++
           const feed = feeds.shift()
           if (feed) return { status: 200, headers: {}, body: Object.assign(feed, unused) }
@@ -106,6 +111,19 @@ describe('a node that listens to the primary', () => {
       encodeFrame({ type: 'checkpoint', note }),
     ])
   }
+
+  it('a node replaces a feed that may have died, without counting as cut off', async () => {
+    async function* silentAfter(...batches: Uint8Array[]): AsyncGenerator<Uint8Array> {
+      yield* batches
+      await abortable(new Promise(() => undefined), seen.signal ?? assert.fail())
+    }
+    feeds = [silentAfter(), silentAfter(batch(START))]
+    follow.start()
+    await until(async () => counts.requests === 1)
+    follow.listenAnew()
+    await until(async () => replica.head.number > 0)
+    assert.deepEqual([counts.requests, seen.marks.includes(false)], [2, false])
+  })
 
   it('a node that is stopping ignores gossip, and fetches no more entries', async (t) => {
     await follow.close()

@@ -135,12 +135,13 @@ describe('a lane', () => {
       return reason === undefined
     })
     link.onChange(() => assert.fail('The node was cut off'))
+    const onLoss = t.mock.method(link, 'onLoss')
     cut = () => {
       relay.up = false
       relay.up = true
     }
     assert.equal(await (await ask()).body.text(), 'fine')
-    assert.equal(cut, undefined)
+    assert.deepEqual([cut, onLoss.mock.callCount()], [undefined, 1])
   })
 
   it('a lane is not needed with a primary that speaks only HTTP/1.1', async (t) => {
