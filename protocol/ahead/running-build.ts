@@ -30,7 +30,7 @@ interface OpenGuess {
   bytes: number
 }
 
-/** Guesses that may be open at first, and further ones for each later hit: many while the client follows a plan closely, otherwise few. */
+/** Guesses that may be open at first, and further ones for each hit: many while the client follows a plan closely, otherwise few. */
 const [FIRST_WINDOW, CLOSE_GAIN, LOOSE_GAIN] = [32, 4, 0.5]
 /** A client follows a plan closely if it has at least this many hits for each miss. */
 const CLOSE_HITS = 10
@@ -163,10 +163,9 @@ export class RunningBuild {
     if (this.#isOver) return
     const { paths = [] } = this.#plans[0] ?? {}
     const isClose = this.#hits >= CLOSE_HITS * (this.#asked.size - this.#hits)
-    const { planCredit } = this.#parts
-    for (; this.#granted < Math.min(FIRST_WINDOW, paths.length - 1) && planCredit.isLeft; this.#granted++)
-      planCredit.spend()
-    const window = this.#granted + Math.max(0, this.#hits - 1) * (isClose ? CLOSE_GAIN : LOOSE_GAIN)
+    // Without credit, a single hit causes no guess.
+    const hits = this.#payFor(Math.min(FIRST_WINDOW, paths.length - 1)) ? this.#hits : this.#hits - 1
+    const window = this.#granted + hits * (isClose ? CLOSE_GAIN : LOOSE_GAIN)
     const dueMs = this.#parts.nowMs() - RENEW_MS
     let ahead = 0
     // Clients that ask in parallel do not keep their order exactly, so the window begins a little before the latest hit.
@@ -180,6 +179,13 @@ export class RunningBuild {
       else if (open ? ahead <= FIRST_WINDOW && open.bytes === 0 && open.atMs <= dueMs : this.#open.size < window)
         this.#guess(path, open ?? { atMs: 0, bytes: 0 })
     }
+  }
+
+  /** Widens the first window as far as the credit allows. Returns whether it has this size. */
+  #payFor(window: number): boolean {
+    const { planCredit } = this.#parts
+    for (; this.#granted < window && planCredit.isLeft; this.#granted++) planCredit.spend()
+    return this.#granted >= window
   }
 
   #guess(path: string, open: OpenGuess): void {

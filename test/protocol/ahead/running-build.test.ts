@@ -103,7 +103,7 @@ describe('a running build', () => {
     }
     const guesses: number[] = []
     for (let look = 0; look < 10; look++) guesses.push((await run(past.slice(0, 1))).guessed.length)
-    assert.deepEqual(guesses, [32, 32, 32, 32, 32, 32, 32, 32, 0, 0])
+    assert.deepEqual(guesses, [36, 36, 36, 36, 36, 36, 36, 36, 0, 0])
     assert.deepEqual((await run(past)).unguessed, past.slice(0, 2))
     for (let build = 0; build < 10; build++) assert.deepEqual((await run(past)).unguessed, past.slice(0, 1))
   })
