@@ -1,7 +1,8 @@
 /** The signed-in user's own page: the password, the second factor, passkeys and open console sessions. */
-import { RegistryError } from '../protocol/errors.js'
+
 import { empty } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import { browserName } from './browser-name.js'
 import { confirm, confirmationForm } from './confirmation.js'
 import type { ConfirmationWays, LoginStep, NewFactor, PasskeyCard, SessionCard, Visitor } from './console-accounts.js'

@@ -1,6 +1,6 @@
 /** Finds the lines that differ between two texts. */
 import { structuredPatch } from 'diff'
-import { reader } from '../protocol/reading/reader.js'
+import { reader } from '../protocol/runtime/reading/reader.js'
 
 /** `…` stands for lines that are the same in both texts. */
 export interface ChangedLine {

@@ -2,8 +2,9 @@
  * Forms whose effect outlasts the session need a log-in within the last ten minutes. Visitors whose log-in is older are asked for their
  * password or passkey in place of the answer, and the form then goes on with what they typed.
  */
-import { RegistryError } from '../protocol/errors.js'
+
 import type { HttpRequest } from '../protocol/http/request.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import type { ConfirmationWays, ConsoleAccounts, Visitor } from './console-accounts.js'
 import { type Content, type Html, html } from './html.js'
 import { csrfField } from './layout.js'

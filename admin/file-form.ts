@@ -1,5 +1,5 @@
 /** Reads a form that can carry a file (multipart/form-data). The file is a stream, and the fields before it are known when it begins. */
-import { readForm } from '../protocol/api/body.js'
+import { readForm } from '../protocol/http/body.js'
 import { boundaryOf, readParts } from '../protocol/http/multipart.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { collect } from '../protocol/runtime/chunks.js'

@@ -1,5 +1,5 @@
 /** The name of an ecosystem, with a small sign by which people find it in a list. */
-import type { Format } from '../protocol/format.js'
+import type { Format } from '../protocol/format/format.js'
 import { type Html, html } from './html.js'
 
 /** Formats without a sign of their own. */

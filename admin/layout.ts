@@ -1,6 +1,6 @@
 /** The layout that all pages share: document head, search, navigation, visitor information and response headers. */
 import type { Reply } from '../protocol/http/reply.js'
-import { isManualPath, manualPath } from '../protocol/manual.js'
+import { isManualPath, manualPath } from '../protocol/runtime/manual.js'
 import type { Visitor } from './console-accounts.js'
 import { helpPageOf } from './docs/console-help.js'
 import { type Content, type Html, html } from './html.js'

@@ -4,10 +4,10 @@
  * and browsers from closing the connection. The stream ends when nothing changes any more, and when the session ends.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { type ErrorKind, RegistryError } from '../protocol/errors.js'
 import { withPrefixedLinks } from '../protocol/http/path.js'
 import type { Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, withRequestView } from '../protocol/http/request.js'
+import { type ErrorKind, RegistryError } from '../protocol/runtime/errors.js'
 import { KeyCounts } from '../protocol/runtime/key-counts.js'
 import type { Visitor } from './console-accounts.js'
 import { html } from './html.js'

@@ -5,7 +5,7 @@
  */
 import { Parser } from 'htmlparser2'
 import MarkdownIt from 'markdown-it'
-import { reader } from '../protocol/reading/reader.js'
+import { reader } from '../protocol/runtime/reading/reader.js'
 import { colourOf, newHighlighter } from './highlight.js'
 import { Html, html } from './html.js'
 

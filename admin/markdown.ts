@@ -1,5 +1,5 @@
 /** Shows a publisher's README, or its beginning. markdown.reader.ts writes the HTML, and says what that may contain. */
-import type { ReadingClient } from '../protocol/reading/reader.js'
+import type { ReadingClient } from '../protocol/runtime/reading/reader.js'
 import { Html, html } from './html.js'
 
 export interface ReadmeText {

@@ -1,5 +1,5 @@
 /** The areas, their pages and the breadcrumbs. All of them come from the registry of pages, so a new page appears in them by itself. */
-import type { Gate } from '../protocol/access/gate.js'
+import type { Gate } from '../protocol/registry/access/gate.js'
 import type { Visitor } from './console-accounts.js'
 import type { NavigationArea, NavigationLink } from './layout.js'
 import { account, areas, pages } from './pages/index.js'

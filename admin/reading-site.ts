@@ -3,12 +3,13 @@
  * It has no sessions, and no forms that change anything. To see private packages, visitors enter a token in the browser's own dialog (HTTP
  * Basic). Other sites cannot misuse the remembered credentials, since no request changes anything and pages cannot be framed.
  */
-import { RegistryError } from '../protocol/errors.js'
+
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, isBrowser } from '../protocol/http/request.js'
 import { errorHeaders, statusOf } from '../protocol/http/status.js'
-import { isManualPath } from '../protocol/manual.js'
-import type { Principal } from '../protocol/ports.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
+import { isManualPath } from '../protocol/runtime/manual.js'
+import type { Principal } from '../protocol/stores/metadata/metadata.js'
 import { type PageReplies, pageFinder, showPage } from './administration.js'
 import { openAssets } from './assets.js'
 import type { Visitor } from './console-accounts.js'

@@ -4,11 +4,11 @@
  * session.
  */
 import type { z } from 'zod'
-import { type Api, type ApiReply, QUERY } from '../protocol/api/serve.js'
-import { RegistryError } from '../protocol/errors.js'
 import type { Reply } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { kindOf } from '../protocol/http/status.js'
+import { type Api, type ApiReply, QUERY } from '../protocol/rest/api/serve.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import type { ConsoleAccounts, Visitor } from './console-accounts.js'
 
 type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | typeof QUERY

@@ -1,8 +1,9 @@
 /** What the console's pages are made from. */
-import type { Gate } from '../protocol/access/gate.js'
-import type { Api } from '../protocol/api/serve.js'
-import type { Format } from '../protocol/format.js'
-import type { Metadata } from '../protocol/ports.js'
+
+import type { Format } from '../protocol/format/format.js'
+import type { Gate } from '../protocol/registry/access/gate.js'
+import type { Api } from '../protocol/rest/api/serve.js'
+import type { Metadata } from '../protocol/stores/metadata/metadata.js'
 import type { ConsoleAccounts } from './console-accounts.js'
 
 /** The parts that both the primary and a node have. */

@@ -2,13 +2,14 @@
  * Serves `/`, the pages below `/admin/` and the manual. Every change is made by a form that was rendered for the visitor's session and sent from this
  * origin. The content security policy forbids inline scripts and styles, framing and foreign origins. Pages are never cached.
  */
-import { refuseCrossSite } from '../protocol/access/refusal.js'
-import { readForm } from '../protocol/api/body.js'
-import { RegistryError } from '../protocol/errors.js'
+
+import { readForm } from '../protocol/http/body.js'
 import { empty, json, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, isBrowser } from '../protocol/http/request.js'
 import { errorHeaders, statusOf } from '../protocol/http/status.js'
-import { isManualPath } from '../protocol/manual.js'
+import { refuseCrossSite } from '../protocol/registry/access/refusal.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
+import { isManualPath } from '../protocol/runtime/manual.js'
 import { ACCOUNT_TITLE, accountPage, accountView, changeAccount, newFactorPage } from './account.js'
 import {
   isTransfer,

@@ -2,12 +2,13 @@
  * Names that exist, offered while somebody types one. The field works without them: they come when it is used, and with them a note if there
  * is no such name yet.
  */
-import { folderShape } from '../protocol/api/shapes/contents.js'
-import { nameList } from '../protocol/api/shapes/names.js'
-import { nodeList } from '../protocol/api/shapes/nodes.js'
-import { packageList } from '../protocol/api/shapes/packages.js'
-import { RegistryError } from '../protocol/errors.js'
+
 import type { HttpRequest } from '../protocol/http/request.js'
+import { folderShape } from '../protocol/rest/shapes/contents.js'
+import { nameList } from '../protocol/rest/shapes/names.js'
+import { nodeList } from '../protocol/rest/shapes/nodes.js'
+import { packageList } from '../protocol/rest/shapes/packages.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import { type Html, html } from './html.js'
 import { api, queryOf, type RestReader } from './rest.js'
 

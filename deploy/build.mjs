@@ -14,7 +14,7 @@ const files = SOURCES.filter((folder) => existsSync(join(root, folder))).flatMap
     .filter((name) => name.endsWith('.ts'))
     .map((name) => join(folder, name)),
 )
-/** A reading process loads these by their names: see protocol/reading/README.md. */
+/** A reading process loads these by their names: see protocol/runtime/reading/README.md. */
 const readers = files.filter((file) => file.endsWith('.reader.ts') && !file.startsWith('test/'))
 /** What runs as a process or a thread, and what format modules import. Threads lie beside the code that starts them. */
 const PROGRAMS = {
@@ -26,9 +26,9 @@ const PROGRAMS = {
   'program/job-thread': 'primary/backups/job-thread.ts',
   'program/sealing-thread': 'primary/backups/sealing-thread.ts',
   'program/unpacking-worker': 'protocol/runtime/unpacking-worker.ts',
-  'program/hashing-worker': 'protocol/blobs/hashing-worker.ts',
-  'program/patch-worker': 'protocol/deltas/patch-worker.ts',
-  'program/reading-process': 'protocol/reading/reading-process.ts',
+  'program/hashing-worker': 'protocol/stores/blobs/hashing-worker.ts',
+  'program/patch-worker': 'protocol/stores/deltas/patch-worker.ts',
+  'program/reading-process': 'protocol/runtime/reading/reading-process.ts',
   ...Object.fromEntries(readers.map((file) => [`program/${basename(file, '.ts')}`, file])),
   'test/support/part': 'test/support/part.ts',
   'test/support/parts': 'test/support/parts.ts',

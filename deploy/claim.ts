@@ -11,8 +11,8 @@ import { access, constants, mkdir, readdir, readFile, rename, rm, writeFile } fr
 import { dirname, join } from 'node:path'
 import { ownerOf as ownerOfPostgres, readPostmaster } from '../primary/database/postgres/postmaster.js'
 import { commandLine, isAlive } from '../primary/database/postgres/process.js'
-import { RegistryError } from '../protocol/errors.js'
-import type { PrimarySettings } from '../protocol/settings.js'
+import type { PrimarySettings } from '../protocol/process/settings.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 
 export type PartName = 'primary' | 'node'
 

@@ -3,9 +3,9 @@
  * as a `RegistryError` with the server's own message; no reply at all is an error of the kind `unavailable`.
  */
 
-import { type ErrorKind, RegistryError } from '../protocol/errors.js'
 import { deadline } from '../protocol/runtime/deadline.js'
-import { jsonIn } from '../protocol/runtime/json-in.js'
+import { type ErrorKind, RegistryError } from '../protocol/runtime/errors.js'
+import { jsonIn } from '../protocol/runtime/reading/json-in.js'
 
 export interface ClientOptions {
   /** Scheme and authority, without a trailing slash. */

@@ -8,7 +8,7 @@
  */
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { RegistryError } from '../protocol/errors.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import { record } from './client.js'
 
 export interface Credential {

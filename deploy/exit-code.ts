@@ -1,5 +1,5 @@
 /** Exit codes of the program. They are documented in `cairn --help`, and their meaning never changes. */
-import { RegistryError } from '../protocol/errors.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 
 export const EXIT = {
   ok: 0,

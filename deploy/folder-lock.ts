@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { lchown, mkdir, readdir, realpath, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
-import { RegistryError } from '../protocol/errors.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 
 /** The file that LevelDB locks. It is never removed, since two processes could then lock different files. */
 const LOCKED_FILE = 'LOCK'

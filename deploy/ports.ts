@@ -1,9 +1,9 @@
 /** Checks that ports are free before anything starts, so that the error can name the setting that changes the port. */
 
 import { createServer } from 'node:net'
-import { RegistryError } from '../protocol/errors.js'
 import { inheritedSockets } from '../protocol/http/engine/inherited.js'
-import type { NodeSettings, PrimarySettings } from '../protocol/settings.js'
+import type { NodeSettings, PrimarySettings } from '../protocol/process/settings.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import { optionOf, type SettingKey, variableOf } from './config/table.js'
 
 export interface WantedPort {

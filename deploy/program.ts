@@ -1,8 +1,8 @@
 /** The commands of `cairn`, and the handling of their errors. */
 
 import { type AddHelpTextContext, Command, CommanderError } from 'commander'
-import { RegistryError } from '../protocol/errors.js'
-import { manualPath } from '../protocol/manual.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
+import { manualPath } from '../protocol/runtime/manual.js'
 import { pageOfCommand } from './command-pages.js'
 import { loginCommand, logoutCommand, whoamiCommand } from './commands/account.js'
 import { advisoryCommand } from './commands/advisory.js'

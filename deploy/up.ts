@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { stopEmbedded } from '../primary/database/postgres/stop.js'
-import { RegistryError } from '../protocol/errors.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import { claimFolder, runningOn } from './claim.js'
 import type { Client } from './client.js'
 import { requireFreePorts, type WantedPort } from './ports.js'

@@ -3,8 +3,8 @@
  * section, such as v3.22/main. The primary writes a signed APKINDEX.tar.gz beside them. The ADB files of apk 3 are left out.
  */
 
+import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { advisories, purl } from './alpine/advisories.js'
 import { bareFiles } from './alpine/bare-file.js'
 import { clients } from './alpine/clients.js'

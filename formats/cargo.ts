@@ -3,8 +3,8 @@
  * record holds its index line exactly as it is served. The .crate file is stored at /{crate}/{crate}-{version}.crate.
  */
 
+import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { json } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { bareFiles } from './cargo/bare-file.js'

@@ -3,8 +3,9 @@
  * forge, and no entry names a `source`, since Composer would clone that when a download is refused. Composer cannot publish, so packages
  * arrive by PUT. composer/path.ts says where they are stored.
  */
+
+import type { Format } from '../protocol/format/format.js'
 import { ask, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { download, remove } from './composer/archives.js'
 import { audit } from './composer/audit.js'
 import { bareFiles } from './composer/bare-file.js'

@@ -3,11 +3,11 @@
  * revision exists as soon as its conanmanifest.txt arrives.
  */
 
+import type { Format } from '../protocol/format/format.js'
+import { rootRoute } from '../protocol/format/root-route.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { contentTypeOf } from '../protocol/http/mime.js'
 import { text } from '../protocol/http/reply.js'
-import { rootRoute } from '../protocol/serving/root-route.js'
 import { bareFiles } from './conan/bare-file.js'
 import { readBinaryRevisions, readLatestBinary, searchBinaries } from './conan/binaries.js'
 import { clients } from './conan/clients.js'

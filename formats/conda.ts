@@ -4,9 +4,9 @@
  */
 
 import { sendWhole } from '../protocol/format/bare-file.js'
+import type { Format } from '../protocol/format/format.js'
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
-import { pinnedVersion } from '../protocol/rules/requirement.js'
+import { pinnedVersion } from '../protocol/registry/rules/requirement.js'
 import { clients, environment } from './conda/clients.js'
 import { facts, licenceOf, places } from './conda/facts.js'
 import { lock } from './conda/lock.js'

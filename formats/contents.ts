@@ -5,7 +5,6 @@
 
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { RegistryError } from '../protocol/errors.js'
 import type {
   ArchiveEntry,
   ArchiveFile,
@@ -15,6 +14,7 @@ import type {
 } from '../protocol/format/archives.js'
 import { deadline } from '../protocol/runtime/deadline.js'
 import { detached } from '../protocol/runtime/detached.js'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import { FairQueue } from '../protocol/runtime/fair-queue.js'
 import type { EntryVisitor } from './contents/visitor.js'
 import { walkArchive } from './contents/walk.js'

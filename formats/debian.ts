@@ -3,8 +3,8 @@
  * /pool/{package}/{version}/{file}.
  */
 
+import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { advisories } from './debian/advisories.js'
 import { bareFiles } from './debian/bare-file.js'
 import { clients } from './debian/clients.js'

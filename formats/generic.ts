@@ -1,7 +1,7 @@
 /** Plain files of any type under any path: upload (also in several requests), download, removal, directory listings, and digests. */
 
+import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { bareFiles } from './generic/bare-file.js'
 import { clients } from './generic/clients.js'
 import { get } from './generic/get.js'

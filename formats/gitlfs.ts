@@ -2,8 +2,9 @@
  * Git LFS: the large files of Git repositories, and locks on their paths. The repository itself is an LFS server, and so is each folder in
  * it, with objects, locks and rights of its own. Objects are plain files, so they are listed, sent and removed as those are.
  */
+
+import type { Format } from '../protocol/format/format.js'
 import { ask, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { get } from './generic/get.js'
 import { remove } from './generic/remove.js'
 import { bareFiles, imports } from './gitlfs/bare-file.js'

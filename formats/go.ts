@@ -4,8 +4,8 @@
  * checksum databases, if an upstream gives access to any.
  */
 
+import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { text } from '../protocol/http/reply.js'
 import { MODULE } from './go/address.js'
 import { bareFiles } from './go/bare-file.js'

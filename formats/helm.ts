@@ -4,8 +4,8 @@
  * its manifest, and the tag is the version that people know.
  */
 
+import type { Format } from '../protocol/format/format.js'
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { json } from '../protocol/http/reply.js'
 import { describeChart, listCharts, listVersions } from './helm/api.js'
 import { bareFiles } from './helm/bare-file.js'

@@ -3,8 +3,9 @@
  * tags. "Model" stands for data sets and spaces, too. Every reply is made from records, so nothing of an upstream's replies, such as a
  * redirect or a hint at Xet, can lead a client past Cairn.
  */
+
+import type { Format } from '../protocol/format/format.js'
 import { ask, type RouteOptions, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { checkAccess, whoAmI } from './huggingface/account.js'
 import { bareFiles } from './huggingface/bare-file.js'
 import { clients, environment } from './huggingface/clients.js'

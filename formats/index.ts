@@ -9,7 +9,7 @@
  * 4. Write the page `admin/manual/clients/NAME.md` with the marks `client` and `end`. `node dist/test/support/manual-screens.js` writes the lines of the
  *    client between them.
  */
-import type { Format } from '../protocol/format.js'
+import type { Format } from '../protocol/format/format.js'
 import { alpine } from './alpine.js'
 import { cargo } from './cargo.js'
 import { composer } from './composer.js'

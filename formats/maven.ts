@@ -3,8 +3,8 @@
  * is written once; a snapshot version receives any number of builds.
  */
 
+import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { problem } from '../protocol/http/status.js'
 import { bareFiles } from './maven/bare-file.js'
 import { clients } from './maven/clients.js'

@@ -2,10 +2,11 @@
  * npm registries. The manifest of each version is stored as it was published, and joined with others into packuments. Tarballs are stored
  * at /{pkg}/-/{name}-{version}.tgz. The routes are those of npm 11, which pnpm, Yarn and Bun use as well.
  */
+
+import type { Format } from '../protocol/format/format.js'
+import { rootRoute } from '../protocol/format/root-route.js'
 import { ask, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { json } from '../protocol/http/reply.js'
-import { rootRoute } from '../protocol/serving/root-route.js'
 import { readCollaborators, readVisibility, setAccess } from './npm/access.js'
 import {
   changeProfile,

@@ -3,10 +3,10 @@
  * PowerShellGet need. A version's record holds its catalog entry. Packages are stored at /{id}/{version}/{id}.{version}.nupkg.
  */
 
-import { TOKEN_PREFIX } from '../protocol/access/token.js'
+import type { Format } from '../protocol/format/format.js'
 import { type FormatRoute, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import type { HttpRequest } from '../protocol/http/request.js'
+import { TOKEN_PREFIX } from '../protocol/registry/access/token.js'
 import { bareFiles } from './nuget/bare-file.js'
 import { clients } from './nuget/clients.js'
 import { configuration } from './nuget/configuration.js'

@@ -4,9 +4,9 @@
  * first part of the image name: host/{key}/{name}:{tag}.
  */
 
+import type { Format } from '../protocol/format/format.js'
+import { rootRoute } from '../protocol/format/root-route.js'
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
-import { rootRoute } from '../protocol/serving/root-route.js'
 import { bareFiles } from './oci/bare-file.js'
 import { getBlob, removeBlob } from './oci/blob.js'
 import { catalogOfAll, catalogOfOne } from './oci/catalog.js'

@@ -3,10 +3,10 @@
  * distribution is stored at /{project}/{version}/{file}, next to its {file}.metadata and, if it was attested, its {file}.provenance.
  */
 
+import type { Format } from '../protocol/format/format.js'
+import { rootRoute } from '../protocol/format/root-route.js'
 import { ask, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { contentTypeOf } from '../protocol/http/mime.js'
-import { rootRoute } from '../protocol/serving/root-route.js'
 import { mergedByFile } from './generic/version-files.js'
 import { readProvenance } from './pypi/attestations.js'
 import { provenance } from './pypi/attested.js'

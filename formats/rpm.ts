@@ -3,9 +3,9 @@
  * each change.
  */
 
+import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
-import { eachVersion } from '../protocol/retention.js'
+import { eachVersion } from '../protocol/registry/retention/retention.js'
 import { advisories } from './rpm/advisories.js'
 import { bareFiles } from './rpm/bare-file.js'
 import { clients } from './rpm/clients.js'

@@ -3,9 +3,9 @@
  * `gem`. A version for one platform is a version of its own. Its gem is stored at /{gem}/{gem}-{version}.gem, next to its specification.
  */
 
+import type { Format } from '../protocol/format/format.js'
+import { rootRoute } from '../protocol/format/root-route.js'
 import { read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
-import { rootRoute } from '../protocol/serving/root-route.js'
 import { said } from './rubygems/answer.js'
 import { bareFiles } from './rubygems/bare-file.js'
 import { clients } from './rubygems/clients.js'

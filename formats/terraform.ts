@@ -4,8 +4,8 @@
  * to their paths. Clients send their token only for JSON documents, so these name all other files by signed addresses.
  */
 
+import type { Format } from '../protocol/format/format.js'
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
-import type { Format } from '../protocol/format.js'
 import { json } from '../protocol/http/reply.js'
 import { bareFiles } from './terraform/bare-file.js'
 import { clients, environment } from './terraform/clients.js'

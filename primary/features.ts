@@ -1,6 +1,6 @@
 /** The features of a primary, in the order in which they are opened. Each may use the parts of those above it (feature.ts). */
 
-import type { Format } from '../protocol/format.js'
+import type { Format } from '../protocol/format/format.js'
 import { backupsFeature } from './backups/feature.js'
 import { rescueFeature } from './backups/rescue/feature.js'
 import type { DeclaredState } from './database/declared-state.js'

@@ -1,10 +1,10 @@
 /** `cairn rescue` from beginning to end: records first, then blobs, then the report. */
 
 import { join } from 'node:path'
-import { errorFields, logger } from '../protocol/observe/log.js'
-import type { RecoveryKey } from '../protocol/recovery/key.js'
+import type { RecoveryKey } from '../protocol/contract/recovery/key.js'
+import { errorFields, logger } from '../protocol/process/observe/log.js'
+import type { PrimarySettings } from '../protocol/process/settings.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
-import type { PrimarySettings } from '../protocol/settings.js'
 import { type RescueReport, saveReport } from './backups/rescue/report.js'
 import { type Rescued, refuseIfInUse, rescue } from './backups/rescue/rescue.js'
 import { DECLARED } from './features.js'

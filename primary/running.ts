@@ -1,7 +1,7 @@
 /** What a primary is started with, and what its starter gets back. */
 
-import type { DestinationStream } from '../protocol/observe/log.js'
-import type { RunningPart } from '../protocol/settings.js'
+import type { DestinationStream } from '../protocol/process/observe/log.js'
+import type { RunningPart } from '../protocol/process/settings.js'
 import type { BlobRecovery } from './backups/rescue/missing.js'
 import type { MachineClocks } from './database/log/clock.js'
 

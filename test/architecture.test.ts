@@ -101,22 +101,21 @@ it('a page of the console has no way to anything but REST, and describes no repl
     'units',
   ].map((name) => `admin/${name}.ts`)
   const pure = [
-    'access/path',
-    'advisories/coverage-words',
-    'advisories/recipes',
-    'amount',
-    'api/shapes',
-    'errors',
-    'manual',
-    'reading/checked',
-    'reading/json-budget',
-    'rules/platform-mark',
-    'rules/tag-range',
+    'registry/access/path',
+    'registry/advisories/coverage-words',
+    'registry/advisories/recipes',
+    'registry/rules/platform-mark',
+    'registry/rules/tag-range',
+    'runtime/amount',
+    'runtime/errors',
+    'runtime/manual',
+    'runtime/reading/checked',
+    'runtime/reading/json-budget',
     'runtime/shell-command',
   ].map((name) => `protocol/${name}.ts`)
   const allowed = new Set([...own, ...pure])
   const isReply = (target: string) =>
-    /^protocol\/(api\/shapes|resources)\//.test(target) && target !== 'protocol/resources/endpoints.ts'
+    /^protocol\/rest\/(shapes|resources)\//.test(target) && target !== 'protocol/rest/resources/endpoints.ts'
   // This page parses a file of an image, which is no reply of REST.
   const parsesFile = (path: string, target: string) => path.endsWith('/image-configuration.ts') && target === 'zod'
   const wrong = sources

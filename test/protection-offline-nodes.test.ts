@@ -1,8 +1,8 @@
 /** The area Protection does not promise that nobody gets a blocked version while a node has not received the block. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { doctorShape } from '../protocol/api/shapes/doctor.js'
-import { guardList } from '../protocol/api/shapes/protection.js'
+import { doctorShape } from '../protocol/rest/shapes/doctor.js'
+import { guardList } from '../protocol/rest/shapes/protection.js'
 import { affected, imported, osv } from './advisories/osv.js'
 import { StagedFleet } from './releases/staged-fleet.js'
 import { until } from './support/fleet.js'

@@ -1,7 +1,7 @@
 /** Quarantined versions as people use them: by command, by REST, at the console and with webhooks, at a primary with a node. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { reviewQueueShape } from '../protocol/api/shapes/quarantine.js'
+import { reviewQueueShape } from '../protocol/rest/shapes/quarantine.js'
 import { cairn } from './deploy/scripted.js'
 import { consoleSession } from './support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until, untilDespiteErrors } from './support/fleet.js'

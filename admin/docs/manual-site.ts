@@ -3,7 +3,7 @@
  * log-in nor the primary. The files are read and rendered when somebody first asks for a page.
  */
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { MANUAL_PATH, manualPath } from '../../protocol/manual.js'
+import { MANUAL_PATH, manualPath } from '../../protocol/runtime/manual.js'
 import type { PageContent } from '../administration.js'
 import { type Content, type Html, html } from '../html.js'
 import { type ManualChapter, type ManualEntry, readContents, readSource } from './contents.js'

@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path'
 import MarkdownIt, { type MarkdownToken } from 'markdown-it'
-import { manualPath } from '../../protocol/manual.js'
+import { manualPath } from '../../protocol/runtime/manual.js'
 import { colourOf, newHighlighter } from '../highlight.js'
 import { Html, html } from '../html.js'
 

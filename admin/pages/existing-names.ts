@@ -1,7 +1,7 @@
 /** Refuses names that do not exist before they are saved, where REST would accept them. It needs no script, unlike suggestions.ts. */
 import type { z } from 'zod'
-import { type nameKinds, nameList } from '../../protocol/api/shapes/names.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { type nameKinds, nameList } from '../../protocol/rest/shapes/names.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { FieldBuilder } from '../fields.js'
 import type { Html } from '../html.js'
 import { api, type RestReader } from '../rest.js'

@@ -2,7 +2,7 @@
  * Keeps the secret of a refused form for the next attempt, so that a mistake in another field does not make people fetch it again. It stays
  * in this process's memory for ten minutes, for one session and one form, and never goes back to the browser.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Visitor } from '../console-accounts.js'
 import type { FieldBuilder, FieldOptions } from '../fields.js'
 import { type Content, html } from '../html.js'

@@ -1,7 +1,7 @@
 /** An administration page as a value: its path, its content and the handlers of its forms. REST is its only access to data. */
 
 import type { Reply } from '../../protocol/http/reply.js'
-import type { ReadingClient } from '../../protocol/reading/reader.js'
+import type { ReadingClient } from '../../protocol/runtime/reading/reader.js'
 import type { Visitor } from '../console-accounts.js'
 import type { FormFile } from '../file-form.js'
 import type { FormEffects, Forms } from '../form.js'

@@ -1,4 +1,4 @@
-/** The plain form of a resource (protocol/resources/): a control for each field that has a label, and the request that it stands for. */
+/** The plain form of a resource (protocol/rest/resources/): a control for each field that has a label, and the request that it stands for. */
 import {
   defaultOf,
   emptyValueOf,
@@ -8,7 +8,7 @@ import {
   mapFields,
   type ResourceField,
   type ResourceFields,
-} from '../../protocol/resources/field.js'
+} from '../../protocol/rest/resources/field.js'
 import type { FieldBuilder, FieldChoice } from '../fields.js'
 import { filledValue, listOf } from '../form.js'
 import type { Content } from '../html.js'

@@ -1,5 +1,5 @@
 /**
- * The plain pages of a resource (protocol/resources/): its list with the form for a new one, and handlers that send a form to one of its
+ * The plain pages of a resource (protocol/rest/resources/): its list with the form for a new one, and handlers that send a form to one of its
  * operations. The pages have the same paths below /admin as the resource has below /api/v1.
  */
 import {
@@ -7,7 +7,7 @@ import {
   type OperationName,
   operationOf,
   type Resource,
-} from '../../protocol/resources/resource.js'
+} from '../../protocol/rest/resources/resource.js'
 import type { FieldBuilder } from '../fields.js'
 import { type Content, type Html, html } from '../html.js'
 import { api } from '../rest.js'

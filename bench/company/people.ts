@@ -4,10 +4,10 @@
  */
 import { createHash } from 'node:crypto'
 import { withMembers } from '../../primary/packages/repositories/members.js'
-import { newToken } from '../../protocol/access/token.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { GrantRecord, TokenRecord } from '../../protocol/records/people.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { GrantRecord, TokenRecord } from '../../protocol/contract/records/people.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { newToken } from '../../protocol/registry/access/token.js'
 import { type CompanyPlan, EVERYBODY, FOUNDED_AT, type PlannedRepository, teamOf, userName } from './plan.js'
 
 /** The text of token `number`. It has all rights of user `number % sizes.users`, so user 7 has token 7. */

@@ -3,9 +3,9 @@
  * several nodes that are measured in turn, because the speed of two equal processes differs by up to a tenth. A signature policy is not
  * among the guards, since it decides once, when a version arrives; a download then meets its verdict as it meets the quarantine's.
  *
- * npm is read through a virtual repository, as clients usually do. Most replies are repeated (protocol/serving/hot.ts). A request with a
+ * npm is read through a virtual repository, as clients usually do. Most replies are repeated (protocol/registry/serving/hot.ts). A request with a
  * proxy's headers never is, so those rows measure the full way through the rules. There the guards can even gain, because they remember
- * the record of an allowed file (protocol/kinds/allowed-files.ts), which is otherwise looked up each time.
+ * the record of an allowed file (protocol/registry/kinds/screened/allowed-files.ts), which is otherwise looked up each time.
  *
  * Which rows miss their aim differs between runs and machines. For a repeated reply, the rules of each member confirm that nothing has
  * changed, which takes a few per cent of so short a request. Single pairs of measurements differ by much more than that.

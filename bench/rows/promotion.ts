@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { promotionShape } from '../../protocol/resources/release.js'
+import { promotionShape } from '../../protocol/rest/resources/release.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { debOf } from '../../test/support/debian-package.js'
 import { publishDocument } from '../../test/support/npm-package.js'

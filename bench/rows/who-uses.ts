@@ -1,6 +1,6 @@
 /** How soon "who uses this?" is answered: for a version that every package needs and every image contains, and for one that few do. */
 import { join } from 'node:path'
-import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
 import { digestOf, IMAGE } from '../../test/support/oci-registry.js'
 import { type Entry, tgz } from '../../test/support/tar-writer.js'
 import type { Bench, Context, Row } from '../bench.js'

@@ -2,12 +2,12 @@
 
 import type { IncomingBlob, Store } from '../../node/cache/store.js'
 import { geometryOf, spanOf } from '../../node/mesh/fetching/pieces.js'
-import { hashBody } from '../../protocol/blobs/hashing.js'
-import { type BlobPiece, verifyPiece } from '../../protocol/blobs/piece.js'
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { LEAF_BYTES, MerkleTree } from '../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import { LEAF_BYTES, MerkleTree } from '../../protocol/contract/log/merkle.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { hashBody } from '../../protocol/stores/blobs/hashing.js'
+import { type BlobPiece, verifyPiece } from '../../protocol/stores/blobs/piece.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import type { Random } from './random.js'
 
 export const SCOPE = 'simulated'

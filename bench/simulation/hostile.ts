@@ -2,9 +2,9 @@
 
 import { geometryOf } from '../../node/mesh/fetching/pieces.js'
 import type { PeerRequestHandler } from '../../node/mesh/mesh.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import { decodePieceAsk, encodeSwarmNews } from '../../protocol/wire/swarm.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { decodePieceAsk, encodeSwarmNews } from '../../protocol/contract/wire/swarm.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { NodeMesh } from './node-mesh.js'
 
 const KINDS = [flips, withholds, claims]

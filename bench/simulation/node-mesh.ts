@@ -4,8 +4,8 @@ import { type Offence, Reputation } from '../../node/mesh/connections/reputation
 import type { PeerRequestOptions } from '../../node/mesh/connections/request-client.js'
 import type { ConnectedPeer, PeerRequestHandler } from '../../node/mesh/mesh.js'
 import type { Neighbours } from '../../node/mesh/neighbours.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { MAX_PART_BYTES } from '../../protocol/wire/peer.js'
+import { MAX_PART_BYTES } from '../../protocol/contract/wire/peer.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Flow, type Network, type SimulatedHost } from './network.js'
 
 /** Larger parts are bulk data. */

@@ -1,7 +1,7 @@
 /** The simulated primary, which serves ranges of blobs and their leaf hashes. */
 import type { PrimaryBytes } from '../../node/mesh/fetching/primary-bytes.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
 import { type Blob, blobOf } from './blob.js'
 import { Flow, type Network, type SimulatedHost } from './network.js'

@@ -1,6 +1,7 @@
 /** Reads what a CI system says about its run. Only the variables that are named here are read, and none of them holds a secret. */
-import { cleanFacts } from '../../protocol/builds.js'
-import type { BuildFact, BuildFacts } from '../../protocol/records/workload.js'
+
+import type { BuildFact, BuildFacts } from '../../protocol/contract/records/workload.js'
+import { cleanFacts } from '../../protocol/contract/wire/build-step.js'
 
 type Variables = Readonly<Record<string, string | undefined>>
 /** Joins values and text. undefined: one of the values is missing. */

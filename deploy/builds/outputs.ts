@@ -1,5 +1,5 @@
 /** Names the outputs of a build for a release. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, printable, record } from '../client.js'
 
 /** Throws `missing` if the build has no outputs, and `conflict` if one of its files has other bytes now. */

@@ -1,9 +1,9 @@
 /** Records a step of `cairn run`. Whatever goes wrong is said, and changes nothing for the build. */
 import { basename } from 'node:path'
 import type { BuildStepWatch } from '../../node/serving/build-step.js'
-import { cleanFacts } from '../../protocol/builds.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { cleanFacts } from '../../protocol/contract/wire/build-step.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client, printable } from '../client.js'
 import type { Terminal } from '../terminal.js'
 import { ciRunOf } from './ci-variables.js'

@@ -1,6 +1,6 @@
 /** Sends the report of one step of a build, in as many requests as its inputs need. */
 import type { z } from 'zod'
-import type { buildReport, recordedBuildShape } from '../../protocol/api/shapes/builds.js'
+import type { buildReport, recordedBuildShape } from '../../protocol/rest/shapes/builds.js'
 import { type Client, record } from '../client.js'
 
 type Report = z.input<typeof buildReport>

@@ -1,8 +1,8 @@
 /** `cairn login`, `cairn logout` and `cairn whoami`. */
 import { hostname } from 'node:os'
 import { type Command, Option } from 'commander'
-import { tokenHash, tokenId } from '../../protocol/access/token.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { tokenHash, tokenId } from '../../protocol/registry/access/token.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client, record } from '../client.js'
 import { credentialFor, storeCredential } from '../credentials.js'
 import {

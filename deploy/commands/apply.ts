@@ -7,9 +7,9 @@ import {
   type ConfigurationResult,
   configurationResult,
   MOST_CONFIGURATION_BYTES,
-} from '../../protocol/api/shapes/configuration.js'
-import { RegistryError } from '../../protocol/errors.js'
+} from '../../protocol/rest/shapes/configuration.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readText } from '../client.js'
 import { EXIT, usageError } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal } from '../terminal.js'

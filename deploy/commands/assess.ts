@@ -1,9 +1,9 @@
 /** `cairn assess`: says whether advisories or blocks affect a version, what is inside it, or its pinned dependencies. */
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
-import { SEVERITIES } from '../../protocol/advisories/advisory.js'
-import type { assessmentShape } from '../../protocol/api/shapes/assessment.js'
-import { labelOf } from '../../protocol/rules/reason.js'
+import { labelOf } from '../../protocol/format/reason.js'
+import { SEVERITIES } from '../../protocol/registry/advisories/advisory.js'
+import type { assessmentShape } from '../../protocol/rest/shapes/assessment.js'
 import { OUTCOME_EXIT } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
 import { clientCommand } from './options.js'
@@ -30,7 +30,7 @@ export function assessCommand(terminal: Terminal, ended: (code: number) => void)
     )
     .action(async (key: string, name: string, version: string | undefined, flags: AssessFlags) => {
       // Loaded only here, so that other commands start quickly.
-      const { assessmentShape: shape } = await import('../../protocol/api/shapes/assessment.js')
+      const { assessmentShape: shape } = await import('../../protocol/rest/shapes/assessment.js')
       const client = await connect(flags, terminal)
       const asked = { package: name, ...(version && { version }), ...(flags.from && { least: flags.from }) }
       const query = new URLSearchParams({ ...asked, wait: 'true' })

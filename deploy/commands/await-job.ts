@@ -1,6 +1,6 @@
 /** Waits for a job of the primary, and shows its progress. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, record } from '../client.js'
 import type { Terminal } from '../terminal.js'
 

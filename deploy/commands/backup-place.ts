@@ -1,9 +1,9 @@
 /** The place that a command for backups is about: a folder that it names, `CAIRN_BACKUP`, or the place that was saved in the console. */
 import { resolve } from 'node:path'
 import type { Vault, VaultBackup } from '../../primary/backups/vault.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { parseRecoveryKey, type RecoveryKey } from '../../protocol/recovery/key.js'
-import type { BackupSettings, PrimarySettings } from '../../protocol/settings.js'
+import { parseRecoveryKey, type RecoveryKey } from '../../protocol/contract/recovery/key.js'
+import type { BackupSettings, PrimarySettings } from '../../protocol/process/settings.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { primarySettings } from '../config/parts.js'
 import { settingsFor, type Terminal } from '../terminal.js'
 import { readTextFile } from './input-file.js'

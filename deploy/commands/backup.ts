@@ -1,6 +1,6 @@
 /** `cairn backup …`: backs up a primary and restores it. The commands run on its machine, with its settings. */
 import { Command, Option } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { claimUnlessRunning } from '../claim.js'
 import { EXIT } from '../exit-code.js'
 import { counted, print, size, type Terminal, table } from '../terminal.js'
@@ -99,7 +99,7 @@ async function create(
   const { ownKey } = await import('../../primary/backups/contents/folder-key.js')
   const { DECLARED } = await import('../../primary/features.js')
   const { pruneVault } = await import('../../primary/backups/prune.js')
-  const { publicHalves } = await import('../../protocol/recovery/key.js')
+  const { publicHalves } = await import('../../protocol/contract/recovery/key.js')
   const { settings, isOwn } = await settingsOf(folder, flags, terminal)
   await demandPrimary(settings.data)
   const stopped = await claimUnlessRunning(settings)

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { Command } from 'commander'
 import type { DowngradePlan } from '../../primary/backups/downgrade/downgrade.js'
-import { parseRecoveryKey } from '../../protocol/recovery/key.js'
+import { parseRecoveryKey } from '../../protocol/contract/recovery/key.js'
 import { claim, claimUnlessRunning } from '../claim.js'
 import { packageRoot } from '../root.js'
 import { print, type Terminal, table } from '../terminal.js'

@@ -4,12 +4,17 @@ import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type { Command } from 'commander'
-import { LEAST_PATCHED_BYTES } from '../../protocol/deltas/similar-files.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { crossedWith } from '../../protocol/export/crossed-files.js'
-import { MANIFEST_NAME } from '../../protocol/export/manifest.js'
-import { type ExportSummary, type ReadLine, readManifest, summarize } from '../../protocol/export/read-manifest.js'
-import { momentIn } from '../../protocol/moment.js'
+import { LEAST_PATCHED_BYTES } from '../../protocol/registry/similar-files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { momentIn } from '../../protocol/runtime/moment.js'
+import { crossedWith } from '../../protocol/stores/export/crossed-files.js'
+import { MANIFEST_NAME } from '../../protocol/stores/export/manifest.js'
+import {
+  type ExportSummary,
+  type ReadLine,
+  readManifest,
+  summarize,
+} from '../../protocol/stores/export/read-manifest.js'
 import { bodyBytes, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, size, type Terminal } from '../terminal.js'

@@ -1,6 +1,6 @@
 /** `cairn provider` and `cairn trust`: who vouches for people, and for CI jobs. Settings come from files, since they are long or contain secrets. */
 import type { Command } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { record } from '../client.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { readJsonFile, readJsonObject } from './input-file.js'

@@ -1,7 +1,7 @@
 /** `cairn job …`: shows what runs in the background of the primary, and starts, cancels and plans it. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import {

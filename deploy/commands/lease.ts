@@ -1,6 +1,6 @@
 /** `cairn lease …`: manages leases. With a lease, one node alone publishes packages of certain names, even while it is cut off. */
 import type { Command } from 'commander'
-import { leaseResource } from '../../protocol/resources/lease.js'
+import { leaseResource } from '../../protocol/rest/resources/lease.js'
 import type { Fields, Terminal } from '../terminal.js'
 import { operation } from './operation.js'
 import { commandGroup } from './rest.js'

@@ -1,5 +1,5 @@
 /**
- * Makes the command for an operation of a resource (protocol/resources/). The request, the summary, the options and the table follow from
+ * Makes the command for an operation of a resource (protocol/rest/resources/). The request, the summary, the options and the table follow from
  * the description; `details` add what only the command has.
  *
  *     operation(stageResource, 'create', 'create <name> [repositories...]', { says: (stage) => `Created ${stage.name}` })
@@ -12,8 +12,8 @@ import {
   kindOf,
   mapFields,
   type ResourceField,
-} from '../../protocol/resources/field.js'
-import { type ListedResource, type OperationName, operationOf } from '../../protocol/resources/resource.js'
+} from '../../protocol/rest/resources/field.js'
+import { type ListedResource, type OperationName, operationOf } from '../../protocol/rest/resources/resource.js'
 import type { Columns } from '../terminal.js'
 import { wholeNumber } from './options.js'
 import type { RestCommand, RestOption } from './rest.js'

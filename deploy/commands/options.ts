@@ -1,6 +1,6 @@
 /** Options that several commands share, and options for settings. */
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { bytesIn } from '../../protocol/amount.js'
+import { bytesIn } from '../../protocol/runtime/amount.js'
 import { bytes } from '../config/kinds.js'
 import { KEYS, optionOf, type ProgramPart, SETTINGS, type SettingDefinition, variableOf } from '../config/table.js'
 

@@ -1,7 +1,7 @@
 /** `cairn plugin …`: installs and manages the plugins that run inside the primary. */
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
-import { pluginLogList, pluginPreviewShape, pluginShape, pluginTrialShape } from '../../protocol/api/shapes/plugins.js'
+import { pluginLogList, pluginPreviewShape, pluginShape, pluginTrialShape } from '../../protocol/rest/shapes/plugins.js'
 import { printable, record } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { ask, type ClientFlags, connect, type Fields, print, type Terminal, tableOf } from '../terminal.js'

@@ -1,7 +1,7 @@
 /** `cairn release …`: creates releases, promotes them from stage to stage, and takes them back. */
 import type { Command } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
-import { manualPath } from '../../protocol/manual.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { manualPath } from '../../protocol/runtime/manual.js'
 import { outputsOfBuild } from '../builds/outputs.js'
 import { printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'

@@ -1,6 +1,6 @@
 /** `cairn repo mirror`: creates a remote repository for each of several container registries. Running it again changes only what differs. */
 import type { Command } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type ClientFlags, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand } from './options.js'
 

@@ -1,7 +1,7 @@
 /** `cairn repo …`: manages repositories, and the members of virtual ones. */
 
 import { type Command, Option } from 'commander'
-import { FORMER_RULE_NAMES, withCurrentNames, withFormerFields } from '../../protocol/api/former-names.js'
+import { FORMER_RULE_NAMES, withCurrentNames, withFormerFields } from '../../protocol/rest/shapes/former-names.js'
 import { record } from '../client.js'
 import { type ClientFlags, connect, fieldTable, print, type Terminal, tableOf } from '../terminal.js'
 import { readJsonObject, readKeyFile } from './input-file.js'

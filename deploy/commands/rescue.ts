@@ -1,8 +1,8 @@
 /** `cairn rescue`: rebuilds a lost primary from the data that nodes keep. */
 import { Command } from 'commander'
 import { type RescueReport, reportPath } from '../../primary/backups/rescue/report.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { parseRecoveryKey } from '../../protocol/recovery/key.js'
+import { parseRecoveryKey } from '../../protocol/contract/recovery/key.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { claim } from '../claim.js'
 import { primarySettings } from '../config/parts.js'
 import { EXIT } from '../exit-code.js'

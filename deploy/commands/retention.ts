@@ -1,7 +1,7 @@
 /** `cairn retention …`: rules that remove old versions; what they would remove, what they removed, and how it comes back. */
 
 import type { Command } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import {

@@ -4,12 +4,12 @@
  */
 
 import { Command, Option } from 'commander'
-import { namesOne, writtenPath } from '../../protocol/access/path.js'
-import { ACTIONS } from '../../protocol/access/roles.js'
-import { ANONYMOUS_DENY } from '../../protocol/api/shapes/grants.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { groupResource } from '../../protocol/resources/group.js'
-import { roleResource } from '../../protocol/resources/role.js'
+import { namesOne, writtenPath } from '../../protocol/registry/access/path.js'
+import { ACTIONS } from '../../protocol/registry/access/roles.js'
+import { groupResource } from '../../protocol/rest/resources/group.js'
+import { roleResource } from '../../protocol/rest/resources/role.js'
+import { ANONYMOUS_DENY } from '../../protocol/rest/shapes/grants.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, printable, record } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'

@@ -1,9 +1,9 @@
 /** `cairn rule …`: the rules in force, and single rules of the registry, a project or a repository. */
 import type { Command } from 'commander'
-import { BLOCKING_SEVERITIES } from '../../protocol/advisories/records.js'
-import { STOPPED_WORDS } from '../../protocol/api/shapes/refusal-words.js'
-import { originInWords } from '../../protocol/api/shapes/rule-words.js'
-import type { RuleInForce } from '../../protocol/api/shapes/rules.js'
+import { BLOCKING_SEVERITIES } from '../../protocol/contract/records/advisories.js'
+import { STOPPED_WORDS } from '../../protocol/rest/shapes/refusal-words.js'
+import { originInWords } from '../../protocol/rest/shapes/rule-words.js'
+import type { RuleInForce } from '../../protocol/rest/shapes/rules.js'
 import { printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { ask, type ClientFlags, connect, counted, type Fields, print, type Terminal, table } from '../terminal.js'
@@ -114,7 +114,7 @@ export async function confirmEveryVersion(names: readonly string[], where: strin
 
 async function list(key: string | undefined, flags: ClientFlags, terminal: Terminal): Promise<void> {
   // Loaded only here, so that other commands start quickly.
-  const { ruleList } = await import('../../protocol/api/shapes/rules.js')
+  const { ruleList } = await import('../../protocol/rest/shapes/rules.js')
   const client = await connect(flags, terminal)
   const path = key === undefined ? '/rules' : `/repositories/${encodeURIComponent(key)}/rules`
   const { items } = ruleList.parse(await client.json('GET', `/api/v1${path}`))

@@ -1,7 +1,7 @@
 /** `cairn up`, `cairn primary` and the action of `cairn node`: commands that run until they are stopped. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Command } from 'commander'
-import type { RunningPart } from '../../protocol/settings.js'
+import type { RunningPart } from '../../protocol/process/settings.js'
 import { limitHeapGrowth } from '../allocator.js'
 import { claim, type PartName } from '../claim.js'
 import { nodeSettings, primarySettings } from '../config/parts.js'

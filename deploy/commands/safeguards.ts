@@ -1,6 +1,6 @@
 /** `cairn safeguards …`: the rules of the whole registry. */
 import type { Command } from 'commander'
-import { UNDATED_CHOICES } from '../../protocol/records/safeguards.js'
+import { UNDATED_CHOICES } from '../../protocol/contract/records/safeguards.js'
 import { fieldTable, type Terminal } from '../terminal.js'
 import { repeatable, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'

@@ -1,6 +1,6 @@
 /** `cairn stage …`: manages the stages that releases move through. */
 import type { Command } from 'commander'
-import { stageResource } from '../../protocol/resources/stage.js'
+import { stageResource } from '../../protocol/rest/resources/stage.js'
 import { records } from '../client.js'
 import type { Fields, Terminal } from '../terminal.js'
 import { operation } from './operation.js'

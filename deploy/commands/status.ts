@@ -1,9 +1,9 @@
 /** `cairn status`: shows whether a primary or node is ready and, to administrators, the state of its fleet. */
 
 import type { Command } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { type Client, readText, record } from '../client.js'
 import {
   type ClientFlags,

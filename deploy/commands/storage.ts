@@ -1,6 +1,6 @@
 /** `cairn storage …`: checks the stored files of a registry, and moves them to another place. */
 import { Command } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { record, records } from '../client.js'
 import { type ClientFlags, connect, counted, print, size, type Terminal } from '../terminal.js'
 import { awaitJob, endOfJob } from './await-job.js'

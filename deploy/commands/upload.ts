@@ -3,8 +3,8 @@
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import type { Command } from 'commander'
-import type { guideShape as UploadGuideShape } from '../../protocol/api/shapes.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { guideShape as UploadGuideShape } from '../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { printable } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
@@ -27,7 +27,7 @@ export function uploadCommand(terminal: Terminal): Command {
       // Nothing is published if a file is missing.
       for (const file of files) await (await openFile(file)).close()
       // Loaded only here, so that other commands start quickly.
-      const { guideShape } = await import('../../protocol/api/shapes.js')
+      const { guideShape } = await import('../../protocol/rest/shapes/records.js')
       const { uploadFile } = await import('../transfer/upload.js')
       const client = await connect(flags, terminal)
       const guidePath = `/api/v1/repositories/${encodeURIComponent(repository)}/guide`

@@ -1,6 +1,6 @@
 /** `cairn upstream …`: shows whether the upstreams of remote repositories answer. */
 import type { Command } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { record, records } from '../client.js'
 import type { Terminal } from '../terminal.js'
 import { commandGroup, rest } from './rest.js'

@@ -4,8 +4,8 @@
  */
 
 import { resolve } from 'node:path'
-import { RegistryError } from '../../protocol/errors.js'
-import type { ProvedFile } from '../../protocol/log/proof.js'
+import type { ProvedFile } from '../../protocol/contract/log/proof.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, record } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'

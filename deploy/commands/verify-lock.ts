@@ -7,16 +7,16 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { z } from 'zod'
-import { lockProofsShape } from '../../protocol/api/lock-proofs.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { parseVerifierKey } from '../../protocol/contract/log/checkpoint.js'
 import {
   type LockContent,
   type LockedVersion,
   type UncheckedEntry,
   versionKey,
-} from '../../protocol/lock-files/lock-file.js'
-import { sentenceOf } from '../../protocol/lock-files/verdict.js'
-import { parseVerifierKey } from '../../protocol/log/checkpoint.js'
+} from '../../protocol/format/lock-file.js'
+import { sentenceOf } from '../../protocol/registry/lock-files/verdict.js'
+import { lockProofsShape } from '../../protocol/rest/api/lock-proofs.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, record } from '../client.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import { downloadedSum } from '../lock/downloaded-sum.js'

@@ -1,8 +1,8 @@
 /** `cairn webhook …`: manages the receivers of events, and shows what became of the events that they were sent. */
 import type { Command } from 'commander'
-import { RegistryError } from '../../protocol/errors.js'
-import { webhookResource, webhookState } from '../../protocol/resources/webhook.js'
-import { deliveryResource } from '../../protocol/resources/webhook-delivery.js'
+import { webhookResource, webhookState } from '../../protocol/rest/resources/webhook.js'
+import { deliveryResource } from '../../protocol/rest/resources/webhook-delivery.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ask, type Fields, fieldTable, readLine, type Terminal } from '../terminal.js'
 import { operation } from './operation.js'
 import { wholeNumber } from './options.js'

@@ -3,9 +3,9 @@
 import { basename } from 'node:path'
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
-import { REFUSAL_WORDS } from '../../protocol/api/shapes/refusal-words.js'
-import type { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
-import { labelOf } from '../../protocol/rules/reason.js'
+import { labelOf } from '../../protocol/format/reason.js'
+import { REFUSAL_WORDS } from '../../protocol/rest/shapes/refusal-words.js'
+import type { blockedShape, whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
 import { readText, record, records } from '../client.js'
 import { OUTCOME_EXIT, usageError } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
@@ -55,7 +55,7 @@ export function whoUsesCommand(terminal: Terminal, ended: (code: number) => void
     .option('--unblock', 'remove such a block')
     .action(async (q: string, flags: WhoUsesFlags) => {
       // Loaded only here, so that other commands start quickly.
-      const { whoUsesShape: shape, blockedShape: replyShape } = await import('../../protocol/api/shapes/who-uses.js')
+      const { whoUsesShape: shape, blockedShape: replyShape } = await import('../../protocol/rest/shapes/who-uses.js')
       const client = await connect(flags, terminal)
       const query = new URLSearchParams({
         q,

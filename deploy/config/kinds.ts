@@ -3,11 +3,11 @@
 import { isIP, isIPv4 } from 'node:net'
 import { resolve } from 'node:path'
 import { isPlace } from '../../primary/storage/content/place.js'
-import { bytesIn } from '../../protocol/amount.js'
 import type { EngineSetting } from '../../protocol/http/engine/choice.js'
 import { prefixOf } from '../../protocol/http/forwarded.js'
-import { keepIn } from '../../protocol/resources/backup-settings.js'
-import type { Bandwidth, LogLevel, SecondFactorDemand } from '../../protocol/settings.js'
+import type { Bandwidth, LogLevel, SecondFactorDemand } from '../../protocol/process/settings.js'
+import { keepIn } from '../../protocol/rest/resources/backup-settings.js'
+import { bytesIn } from '../../protocol/runtime/amount.js'
 
 export interface Kind<T> {
   /** The accepted values, as in "must be …". */

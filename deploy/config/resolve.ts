@@ -5,7 +5,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve as resolvePath } from 'node:path'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { describeJsonError } from '../../protocol/runtime/json-error.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 import { usageError } from '../exit-code.js'

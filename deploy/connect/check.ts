@@ -3,8 +3,8 @@
  * fleet are never contacted.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { ClientSource } from '../../protocol/format/client-setup.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { Client } from '../client.js'
 import { EXIT } from '../exit-code.js'

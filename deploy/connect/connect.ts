@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { RegistryError } from '../../protocol/errors.js'
 import type { SetupTarget, UserMachine } from '../../protocol/format/client-setup.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client } from '../client.js'
 import { configHome } from '../credentials.js'
 import { EXIT } from '../exit-code.js'

@@ -3,8 +3,8 @@
  * the user has edited the file, or a client has rewritten it. An undefined text is a file that does not exist.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
 import { type SettingsEntry, SYNTAX_NAMES, type SyntaxName } from '../../protocol/format/client-setup.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ini, pythonIni, toml, words } from './syntax/lines.js'
 import { json, yaml } from './syntax/maps.js'
 import { lineEndOf, replaced, type SettingsSyntax, without } from './syntax/syntax.js'

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { configHome, type Home } from '../credentials.js'
 import { fileEditSchema } from './edits.js'
 

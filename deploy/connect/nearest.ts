@@ -2,8 +2,8 @@
  * Chooses the address for a machine's clients among those that the fleet vouches for. All are measured without credentials, and only the
  * best ones are then tried with the token, until one serves.
  */
-import { type FleetMachine, isDowngrade, isForeignLoopback, sharedUrls } from '../../protocol/api/shapes/addresses.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { type FleetMachine, isDowngrade, isForeignLoopback, sharedUrls } from '../../protocol/rest/shapes/addresses.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { table } from '../terminal.js'
 import { PROBE_MS, type ProbedHealth, type ProbeResult } from './probe.js'

@@ -3,8 +3,8 @@
  * never pile up, and one undo is enough after any number of moves.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { RegistryError } from '../../protocol/errors.js'
 import type { SettingsEntry, SettingsFile } from '../../protocol/format/client-setup.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Home } from '../credentials.js'
 import { edited, type FileEdit, reverted } from './edits.js'
 import { type ConnectJournal, type LastConnection, readJournal, withJournalLock, writeJournal } from './journal.js'

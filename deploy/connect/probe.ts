@@ -1,7 +1,7 @@
 /** Measures the round trip to an address, and asks the machine there how it is. No credentials are sent. */
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client } from '../client.js'
 
 const healthSchema = z.object({

@@ -1,8 +1,8 @@
 /** Chooses the repository for each client, and tries repositories at a node. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { z } from 'zod'
-import { scopedPaths } from '../../protocol/access/scope.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { scopedPaths } from '../../protocol/registry/access/scope.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, record } from '../client.js'
 import { usageError } from '../exit-code.js'
 

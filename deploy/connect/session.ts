@@ -1,6 +1,6 @@
 /** Finds a machine of the fleet that answers, logs in there, and asks it for the others. */
-import { clientUrl, type FleetMachine, isDowngrade, machineList } from '../../protocol/api/shapes/addresses.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { clientUrl, type FleetMachine, isDowngrade, machineList } from '../../protocol/rest/shapes/addresses.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client, PRIMARY_TOO_OLD } from '../client.js'
 import { type LoginFlags, logIn } from '../commands/account.js'
 import { credentialFor } from '../credentials.js'

@@ -1,7 +1,7 @@
 /** Warns of settings in a unit's drop-in files. The doctor reads only the service's environment file, so it may examine another setup. */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Diagnosis, warning } from '../../protocol/doctor/examine.js'
+import { type Diagnosis, warning } from '../../protocol/process/doctor/examine.js'
 
 /** `file`: the environment file that was read. */
 export async function checkDropIns(etc: string, unit: string, file: string): Promise<Diagnosis[]> {

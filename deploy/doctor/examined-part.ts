@@ -1,7 +1,7 @@
 /** Finds out what `cairn doctor` is to examine: a registry at a URL, or the primary or node that this machine's settings describe. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { IDENTITY_FILE, type NodeSettings, type PrimarySettings } from '../../protocol/settings.js'
+import { IDENTITY_FILE, type NodeSettings, type PrimarySettings } from '../../protocol/process/settings.js'
 import { ownerOf, type PartName } from '../claim.js'
 import { nodeSettings, primarySettings } from '../config/parts.js'
 import type { ResolvedSettings } from '../config/resolve.js'

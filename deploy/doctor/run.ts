@@ -1,7 +1,7 @@
 /** One run of `cairn doctor`. */
 
-import { type DoctorFinding, examine, failure } from '../../protocol/doctor/examine.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { type DoctorFinding, examine, failure } from '../../protocol/process/doctor/examine.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PartName } from '../claim.js'
 import { printable } from '../client.js'
 import { typedSettings } from '../commands/options.js'

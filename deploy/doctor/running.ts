@@ -1,7 +1,7 @@
 /**
  * Examines a primary or node by REST, and adds what only a client can observe. Without credentials, it still checks the public endpoints.
  */
-import { doctorShape } from '../../protocol/api/shapes/doctor.js'
+
 import {
   type DoctorChecks,
   type DoctorFinding,
@@ -11,10 +11,11 @@ import {
   ok,
   reasonOf,
   warning,
-} from '../../protocol/doctor/examine.js'
-import { checkClock } from '../../protocol/doctor/machine.js'
-import { nodeHealthChecks } from '../../protocol/doctor/node-health.js'
-import { RegistryError } from '../../protocol/errors.js'
+} from '../../protocol/process/doctor/examine.js'
+import { checkClock } from '../../protocol/process/doctor/machine.js'
+import { nodeHealthChecks } from '../../protocol/process/doctor/node-health.js'
+import { doctorShape } from '../../protocol/rest/shapes/doctor.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, record } from '../client.js'
 import { notReady } from '../commands/status.js'
 import { EXIT, exitCodeOf } from '../exit-code.js'

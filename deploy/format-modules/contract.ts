@@ -3,7 +3,7 @@
  * later request. What its functions return is trusted.
  */
 import { z } from 'zod'
-import type { Format } from '../../protocol/format.js'
+import type { Format } from '../../protocol/format/format.js'
 
 /** First segments of the program's own addresses. */
 const RESERVED = ['admin', 'api', 'artifactory', 'browse', 'fleet', 'health', 'metrics', 'ready', 'repository', 'scim']

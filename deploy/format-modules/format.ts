@@ -35,8 +35,16 @@ export { isoTime } from '../../formats/text/time.js'
 export { parseToml, type TomlTable, type TomlValue, tableAt, tablesAt, textAt } from '../../formats/text/toml.js'
 export { child, childText, escapeXml, parseXml, type XmlLimits, type XmlNode } from '../../formats/text/xml.js'
 export { isYamlObject, parseYaml, type YamlObject, type YamlValue } from '../../formats/text/yaml.js'
-export type { Bytes } from '../../protocol/blobs/store.js'
-export { type ErrorDetails, type ErrorKind, RegistryError } from '../../protocol/errors.js'
+export type { Step } from '../../protocol/contract/records/changes.js'
+// `HeldFile` is the earlier name of `RecordedFile`.
+export type {
+  Digest,
+  RecordedFile,
+  RecordedFile as HeldFile,
+  StoredBlob,
+} from '../../protocol/contract/records/files.js'
+export type { FileRecord, Manifest, Package, VersionRecord } from '../../protocol/contract/records/packages.js'
+export type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 export { type BareFile, type BareFileSupport, type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
 export type { ClientEnvironment, ClientTarget } from '../../protocol/format/client-environment.js'
 export {
@@ -51,6 +59,7 @@ export {
   withCredentials,
 } from '../../protocol/format/client-guide.js'
 export type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
+export type { Format, FormatSetting } from '../../protocol/format/format.js'
 export type { Grammar } from '../../protocol/format/grammar.js'
 export type {
   IndexFile,
@@ -60,21 +69,17 @@ export type {
   StoredList,
   UpstreamIndexSupport,
 } from '../../protocol/format/index-set.js'
+export type { LockSupport } from '../../protocol/format/lock-file.js'
 export type { ProvenanceSupport } from '../../protocol/format/provenance.js'
+export type { PublishTarget, Repository } from '../../protocol/format/repository.js'
+export { type RootRoute, rootRoute } from '../../protocol/format/root-route.js'
 export { ask, type FormatRoute, type RenderedIndex, type RouteCall, read, write } from '../../protocol/format/route.js'
 export type { UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
-export type { Format, FormatSetting } from '../../protocol/format.js'
 export { empty, json, type Reply, text } from '../../protocol/http/reply.js'
 export type { HttpRequest } from '../../protocol/http/request.js'
-export { changePackage } from '../../protocol/kinds/change-package.js'
-export type { LockSupport } from '../../protocol/lock-files/lock-file.js'
-export type { Principal } from '../../protocol/ports.js'
-export { Budget } from '../../protocol/reading/budget.js'
-export { pace } from '../../protocol/reading/pace.js'
-export type { Step } from '../../protocol/records/changes.js'
-// `HeldFile` is the earlier name of `RecordedFile`.
-export type { Digest, RecordedFile, RecordedFile as HeldFile, StoredBlob } from '../../protocol/records/files.js'
-export type { FileRecord, Manifest, Package, VersionRecord } from '../../protocol/records/packages.js'
-export type { RepositoryRecord } from '../../protocol/records/repositories.js'
-export type { PublishTarget, Repository } from '../../protocol/repository.js'
-export { type RootRoute, rootRoute } from '../../protocol/serving/root-route.js'
+export { changePackage } from '../../protocol/registry/kinds/change-package.js'
+export { type ErrorDetails, type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
+export { Budget } from '../../protocol/runtime/reading/budget.js'
+export { pace } from '../../protocol/runtime/reading/pace.js'
+export type { Bytes } from '../../protocol/stores/blobs/store.js'
+export type { Principal } from '../../protocol/stores/metadata/metadata.js'

@@ -3,7 +3,7 @@ import { realpath, stat } from 'node:fs/promises'
 import module from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { addFormat, formats } from '../../formats/index.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkFormat } from './contract.js'
 import { ES_MODULE, resolve } from './format-hooks.js'
 

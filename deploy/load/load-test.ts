@@ -1,5 +1,5 @@
 /** `cairn bench --url`: puts a bounded load of reads on a running registry, and says how much it holds. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client } from '../client.js'
 import { type ClientFlags, counted, print, registryFor, size, type Terminal, table } from '../terminal.js'
 import { findAddresses, type LoadAddress } from './addresses.js'

@@ -3,8 +3,8 @@
  * can only read and is revoked afterwards, so that the user's own token is not sent to every address that a node reports.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client, record } from '../client.js'
 
 const KNOWN_MS = 10_000

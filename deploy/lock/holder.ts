@@ -1,8 +1,13 @@
 /** Asks a primary or a node which files of a lock file it holds, in pages that respect its limits. The primary can pass the question on to a node. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { FileAvailability, LockedFileState, LockedVersionState } from '../../protocol/lock-files/holding.js'
-import type { LockedVersion } from '../../protocol/lock-files/lock-file.js'
-import { MAX_NAMED } from '../../protocol/wire/lock-survey.js'
+
+import { MAX_NAMED } from '../../protocol/contract/wire/lock-survey.js'
+import type { LockedVersion } from '../../protocol/format/lock-file.js'
+import type {
+  FileAvailability,
+  LockedFileState,
+  LockedVersionState,
+} from '../../protocol/registry/lock-files/holding.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { bodyBytes, type Client, printable, record } from '../client.js'
 
 /** Sent with each request, besides the versions. */

@@ -3,7 +3,6 @@
 import { open } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { RegistryError } from '../../protocol/errors.js'
 import {
   distinct,
   emptyContent,
@@ -12,7 +11,8 @@ import {
   readersFor,
   uncheckedInclude,
   withoutRepeats,
-} from '../../protocol/lock-files/lock-file.js'
+} from '../../protocol/format/lock-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 import { usageError } from '../exit-code.js'
 

@@ -5,17 +5,17 @@
 
 import type { z } from 'zod'
 import { formats } from '../../formats/index.js'
-import type { lockedProofShape, lockProofsShape } from '../../protocol/api/lock-proofs.js'
+import { type Checkpoint, verifyCheckpoint } from '../../protocol/contract/log/checkpoint.js'
+import { type ProvedFile, provedBy, verifyIncluded } from '../../protocol/contract/log/proof.js'
+import type { Change } from '../../protocol/contract/records/changes.js'
 import {
   type FileSum,
   type LockedFile,
   type LockedVersion,
   matchesHashes,
   versionKey,
-} from '../../protocol/lock-files/lock-file.js'
-import { type Checkpoint, verifyCheckpoint } from '../../protocol/log/checkpoint.js'
-import { type ProvedFile, provedBy, verifyIncluded } from '../../protocol/log/proof.js'
-import type { Change } from '../../protocol/records/changes.js'
+} from '../../protocol/format/lock-file.js'
+import type { lockedProofShape, lockProofsShape } from '../../protocol/rest/api/lock-proofs.js'
 
 export type LockProofs = z.infer<typeof lockProofsShape>
 type Item = z.infer<typeof lockedProofShape>

@@ -7,9 +7,9 @@ import { open } from 'node:fs/promises'
 import { pipeline } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
 import { createGunzip } from 'node:zlib'
-import { REPLAY } from '../../protocol/api/shapes/import-verification.js'
+import { REPLAY } from '../../protocol/rest/shapes/import-verification.js'
 import { Fingerprints } from '../../protocol/runtime/fingerprints.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { record } from '../client.js'
 
 export interface LogCounts {

@@ -6,7 +6,9 @@ import { createHash } from 'node:crypto'
 import { createReadStream, existsSync, mkdirSync, renameSync } from 'node:fs'
 import { copyFile, link, lstat, mkdir, readdir, rename, rm, rmdir, utimes, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import {
   type ExportedFile,
   MANIFEST_NAME,
@@ -14,9 +16,7 @@ import {
   patchPlace,
   placesOf,
   UNFINISHED,
-} from '../../protocol/export/manifest.js'
-import { ParallelQueue } from '../../protocol/runtime/parallel.js'
-import { sha256 } from '../../protocol/runtime/sha256.js'
+} from '../../protocol/stores/export/manifest.js'
 import type { Client } from '../client.js'
 import { getFile } from './get.js'
 

@@ -1,10 +1,10 @@
 /** Writes the patch for one file of an export, and applies it once, because a second trip across an air gap takes days. */
 import { createReadStream } from 'node:fs'
 import { stat, writeFile } from 'node:fs/promises'
-import { makePatch, type PatchInput } from '../../protocol/deltas/patches.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { ExportedFile } from '../../protocol/export/manifest.js'
-import { rebuiltFile } from '../../protocol/export/rebuilt-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { makePatch, type PatchInput } from '../../protocol/stores/deltas/patches.js'
+import type { ExportedFile } from '../../protocol/stores/export/manifest.js'
+import { rebuiltFile } from '../../protocol/stores/export/rebuilt-file.js'
 
 /** A patch above this share of its file is not worth depending on a base. */
 const WORTHWHILE = 0.8

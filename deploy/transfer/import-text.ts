@@ -1,5 +1,5 @@
 /** What `cairn import` prints. */
-import type { ImportReportLine, ImportStatus } from '../../protocol/api/shapes/imports.js'
+import type { ImportReportLine, ImportStatus } from '../../protocol/rest/shapes/imports.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 import { printable } from '../client.js'
 import { counted, size, table } from '../terminal.js'

@@ -11,8 +11,8 @@ import {
   importShape,
   importSummary,
   publishedSince,
-} from '../../protocol/api/shapes/imports.js'
-import { RegistryError } from '../../protocol/errors.js'
+} from '../../protocol/rest/shapes/imports.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { plainYaml } from '../../protocol/runtime/pasted-yaml.js'
 import { type Client, printable, record } from '../client.js'
 import { readJsonObject, readTextFile } from '../commands/input-file.js'

@@ -1,6 +1,6 @@
 /** Parses the target of a file command: `repository/path/in/it`, or the URL of a file. */
 
-import type { RegistryError } from '../../protocol/errors.js'
+import type { RegistryError } from '../../protocol/runtime/errors.js'
 import { usageError } from '../exit-code.js'
 
 export interface FileTarget {

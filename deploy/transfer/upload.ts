@@ -4,8 +4,8 @@
  */
 import { basename } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { publishedShape, uploadShape } from '../../protocol/api/shapes.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { publishedShape, uploadShape } from '../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Client, readText } from '../client.js'
 import { isTransient, openFile, type PutOptions, RETRY_MS, readPart } from './put.js'
 

@@ -1,9 +1,9 @@
 /** Runs `cairn import verify`: one request for the repositories, and then one for each batch of reads from the access logs. */
 import { access, constants } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { REPLAY, type VerifyLine, verifyLine } from '../../protocol/api/shapes/import-verification.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { REPLAY, type VerifyLine, verifyLine } from '../../protocol/rest/shapes/import-verification.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { splitAt } from '../../protocol/runtime/split.js'
 import { bodyBytes } from '../client.js'
 import { usageError } from '../exit-code.js'

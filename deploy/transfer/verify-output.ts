@@ -6,7 +6,7 @@ import {
   type VerifyCounts,
   type VerifyLine,
   type VerifyNote,
-} from '../../protocol/api/shapes/import-verification.js'
+} from '../../protocol/rest/shapes/import-verification.js'
 import { Fingerprints } from '../../protocol/runtime/fingerprints.js'
 import { printable } from '../client.js'
 import type { OUTCOME_EXIT } from '../exit-code.js'

@@ -1,7 +1,8 @@
 /** Alpine's advisories are about the origins that packages are built from. A version does not tell its release, but its folder may. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { AdvisorySupport } from '../../protocol/format/advisories.js'
 import type { PackageUrlRules } from '../../protocol/format/purl.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { firstFields, readEntry } from './entry.js'
 
 const BRANCH = /(?:^|\/)v?(3\.\d{1,3})\//

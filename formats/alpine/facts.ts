@@ -1,6 +1,7 @@
 /** What the stanza of a package says about it. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { distinctDependencies } from '../text/builds.js'
 import { factsOf, KEPT_DEPENDENCIES, linksOf, textOr, textsIn } from '../text/facts.js'
 import { fieldOf, firstFields, readEntry, type StanzaFields } from './entry.js'

@@ -2,11 +2,12 @@
  * Lists another apk repository by its indexes. The protocol tells neither folders nor architectures. The address is therefore a line of
  * /etc/apk/repositories, or the option `folders` names those below it. The option `architectures` replaces Alpine's own.
  */
-import { entriesOfList } from '../../protocol/catalogue/list-entries.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../../protocol/http/path.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { entriesOfList } from '../../protocol/registry/kinds/list-entries.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isGzip } from '../archive/gzip-members.js'
 import { optionList, withFileTimes } from '../text/inventory.js'
 import { fieldOf } from './entry.js'

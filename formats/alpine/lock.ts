@@ -1,5 +1,5 @@
 /** Reads the lock files of apko. They name each package by its URL, and by the checksum that indexes have for it. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import {
   emptyContent,
   type FileSum,
@@ -10,8 +10,9 @@ import {
   type Platform,
   withoutRepeats,
   withoutVersion,
-} from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+} from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBeginning } from '../archive/beginning.js'
 import { isObject, parseJson, stringIn } from '../text/json.js'
 import { readEntry, readStanza } from './entry.js'

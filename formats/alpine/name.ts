@@ -1,6 +1,7 @@
 /** Paths of packages and indexes: {folder}/{architecture}/{file}. Clients compute them, so an index names none. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Manifest, VersionKey } from '../../protocol/records/packages.js'
+
+import type { Manifest, VersionKey } from '../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkPath } from '../generic/path.js'
 import { quoted } from '../text/quoted.js'
 

@@ -1,7 +1,7 @@
 /** Reads a package while it streams. Its own signature is not verified, because clients trust the checksum in the signed index instead. */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
 import { hashed } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { TgzLimits } from '../archive/gunzip.js'
 import { invalidPackage, type PackageInfo, parsePackageInfo } from './pkginfo.js'
 import { SignedArchive } from './signed-archive.js'

@@ -1,5 +1,5 @@
 /** Turns the .PKGINFO of a package into the fields of its stanza, as `apk index` does. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 import { type StanzaFields, writeStanza } from './entry.js'
 import { NOARCH } from './name.js'

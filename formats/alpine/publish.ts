@@ -6,12 +6,13 @@
  *     PUT    /{folder}/{architecture}/{any name}.apk            as for Artifactory
  *     DELETE /{folder}/{architecture}/{name}-{version}.apk
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { receiveBody } from '../generic/receive.js'
 import { addToVersion, removeFromVersion } from '../generic/version-files.js'
 import { readEntry, writeEntry, writeStanza } from './entry.js'

@@ -1,8 +1,9 @@
 /** Serves packages, indexes, keys and listings of folders. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listing } from '../generic/listing.js'
 import { isKeyFile, KEY_NAMES } from './keys.js'
 import { EMPTY_INDEX, isIndexOfBranch } from './name.js'

@@ -1,7 +1,8 @@
 /** Reads other apk repositories as upstreams. Their indexes are passed on unchanged, so that stock images trust them. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { EntryShape, OfferSupport, UpstreamIndexSupport } from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { readBeginning } from '../archive/beginning.js'
 import { isGzip } from '../archive/gzip-members.js'

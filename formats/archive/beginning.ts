@@ -1,5 +1,5 @@
 /** Reads what a package says about itself, from a body that may be something else. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 interface PackageReader<T> {
   /** Throws `invalid`. */

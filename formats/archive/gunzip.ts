@@ -4,7 +4,7 @@
  * inflated in pieces off the main thread, so that it never delays other requests.
  */
 import { createGunzip, type Gunzip, gunzipSync } from 'node:zlib'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Packing, Unpacking } from '../../protocol/runtime/unpacking.js'
 import { type TarLimits, TarReader, type TarVisitor } from './tar.js'
 

@@ -1,7 +1,7 @@
 /** Reads gzip data member by member (RFC 1952), for formats that hash or sign single members. An ordinary gunzip hides their borders. */
 import { finished } from 'node:stream/promises'
 import { crc32, createInflateRaw, type InflateRaw } from 'node:zlib'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type InflateLimits, InflateMeter } from './gunzip.js'
 import { brokenArchive } from './tar-header.js'
 

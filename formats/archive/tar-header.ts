@@ -2,7 +2,7 @@
  * Parses a tar header block, and the extended headers that may precede it (POSIX.1-2001 pax, GNU long names). Anything that two readers
  * could interpret differently is refused: base-256 numbers, sparse files, conflicting names.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 export const BLOCK = 512
 const OWNER_EXECUTES = 0o100

@@ -3,8 +3,8 @@
  * the address of cargo's default registry is not there; it is in the Cargo.lock that cargo packs since version 1.84.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { BareFile, BareFileSupport, ClientRequest } from '../../protocol/format/bare-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { JsonObject } from '../text/json.js'
 import { DOCUMENT_BYTES, readPackedCrate } from './packed-crate.reader.js'

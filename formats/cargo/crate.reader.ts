@@ -1,5 +1,5 @@
-/** Reads the documents of a publish behind the door (protocol/reading): the metadata, and the crate's Cargo.toml. */
-import { reader } from '../../protocol/reading/reader.js'
+/** Reads the documents of a publish behind the door (protocol/runtime/reading): the metadata, and the crate's Cargo.toml. */
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { parseJson } from '../text/json.js'
 import { parseDraft } from './draft.js'
 import { parseManifest } from './manifest.js'

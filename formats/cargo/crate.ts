@@ -4,8 +4,8 @@
  * violation aborts the transfer, so that nothing is stored.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import type { ReadingClient } from '../../protocol/reading/reader.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { ReadingClient } from '../../protocol/runtime/reading/reader.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { TarFile } from '../archive/tar.js'
 import { quoted } from '../text/quoted.js'

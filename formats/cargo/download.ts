@@ -1,7 +1,8 @@
 /** GET /api/v1/crates/{crate}/{version}/download: the .crate file, without a redirect. The file also has a path of its own. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { findVersion, knownVersion } from './known.js'
 import { cratePath } from './name.js'
 

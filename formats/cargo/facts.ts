@@ -1,6 +1,7 @@
 /** What an index line says about a version. The description is that of the newest version, because the registry keeps one for the crate. */
+
+import type { Manifest, Package } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest, Package } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, linksOf, objectsIn, readmeOr, spellingOf, textOr, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { idOf } from './name.js'

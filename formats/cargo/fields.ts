@@ -1,5 +1,5 @@
 /** Reads fields of client requests. A field with the wrong type or length is refused with an error that names it. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { JsonObject } from '../text/json.js'
 
 const MAX_TEXT = 2000

@@ -2,7 +2,7 @@
  * Reads the body of a publish request: the length of the metadata (32 bits, little-endian), the metadata in JSON, the length of the .crate
  * file, and the file. Nothing may follow.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const LENGTH_BYTES = 4
 

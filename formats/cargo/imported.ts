@@ -1,7 +1,7 @@
 /** Imports crates. The line of the source's index counts before Cargo.toml, since it says which registry each dependency comes from. */
 import { type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
 import { encodePath } from '../../protocol/http/path.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { publishCrate } from './bare-file.js'
 

@@ -1,6 +1,7 @@
 /** Lists another registry with a sparse index. An index does not name its crates, so they come from the search, or from the administrator. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { documentSources, eachPackage, fieldsOf, optionList, searchAll, withFileTimes } from '../text/inventory.js'
 import { isObject, stringIn } from '../text/json.js'
 import { readLine } from './line.js'

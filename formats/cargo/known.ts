@@ -1,7 +1,8 @@
 /** Finds a crate or a version, or throws a clear error. Every spelling of a crate's name finds it. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Package, VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { Package, VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type IndexLine, readLine } from './line.js'
 import { keyOf } from './version.js'
 

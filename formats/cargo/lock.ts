@@ -1,7 +1,7 @@
 /**
  * Reads Cargo.lock, and finds the .crate file of each locked version. Crates of the workspace itself have no source there and are skipped.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import {
   emptyContent,
   type LockContent,
@@ -9,8 +9,9 @@ import {
   type LockSupport,
   type NeededFile,
   withoutVersion,
-} from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+} from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { parseToml, tableAt, tablesAt, textAt } from '../text/toml.js'
 import { findVersion } from './known.js'
 

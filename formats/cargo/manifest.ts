@@ -2,7 +2,7 @@
  * The fields of a crate's own Cargo.toml. Cargo normalises the file to plain tables when it packs a crate, so no other notation is
  * supported.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { parseToml, tableAt, textAt } from '../text/toml.js'
 
 export interface CargoManifest {

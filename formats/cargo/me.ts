@@ -1,7 +1,8 @@
 /** The page that `cargo login` sends people to for a token, and the API that tells which user a token belongs to. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply, text } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const NO_STORE = { 'cache-control': 'no-store' }
 

@@ -2,7 +2,7 @@
  * Crate names. Names that differ only in case, or in "-" and "_", mean the same crate. Records use the lowercase name with "-", and clients
  * see the spelling of the first publish. The rules are those of the Cargo book (chapter "Index Format").
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 const NAME = /^[A-Za-z][A-Za-z0-9_-]{0,63}$/

@@ -1,6 +1,7 @@
 /** After the index file of a crate, cargo asks for those of its dependencies: the required ones, and those of its default features. */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { NextRequest, NextRequestReader } from '../../protocol/format/next-requests.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
 import { requestsAfterChoice } from '../text/chosen-version.js'
 import { fieldsIn, objectsIn, textOr, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'

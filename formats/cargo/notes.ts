@@ -1,5 +1,5 @@
 /** Notes on a crate as a whole: the spelling of its name, its owners, and the description from its newest version. */
-import type { Package } from '../../protocol/records/packages.js'
+import type { Package } from '../../protocol/contract/records/packages.js'
 import { isObject, type JsonObject, parseJson, stringIn, stringsIn } from '../text/json.js'
 import type { CrateDescription, CrateDraft } from './draft.js'
 import { isNewer } from './version.js'

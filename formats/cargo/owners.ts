@@ -2,10 +2,11 @@
  * `cargo owner`: the list of people responsible for a crate. The list is informational. An administrator decides through the repository's
  * grants who may publish, and each reply that changes the list says so.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readJson } from '../text/body.js'
 import { isObject } from '../text/json.js'
 import { invalidMetadata, textsOf } from './fields.js'

@@ -1,5 +1,5 @@
-/** Makes the metadata that `cargo publish` would send from the Cargo.toml and Cargo.lock of a crate, behind the door (protocol/reading). */
-import { reader } from '../../protocol/reading/reader.js'
+/** Makes the metadata that `cargo publish` would send from the Cargo.toml and Cargo.lock of a crate, behind the door (protocol/runtime/reading). */
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { type JsonObject, stringsIn } from '../text/json.js'
 import { parseToml, type TomlTable, type TomlValue, tableAt, tablesAt, textAt } from '../text/toml.js'
 

@@ -3,15 +3,15 @@
  * after all checks have passed. Publishing the same bytes again succeeds and changes nothing.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import type { Package, VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import type { Package, VersionRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { CrateReader } from './crate.js'
 import { DRAFT_BYTES, readDraft } from './crate.reader.js'
 import type { CrateDraft } from './draft.js'

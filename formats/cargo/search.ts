@@ -2,7 +2,7 @@
 import { MAX_MATCHES } from '../../protocol/format/client-search.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { countOf, searchFor, type UpstreamMatches } from '../search/client-search.js'
 import { isObject } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'

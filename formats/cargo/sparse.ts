@@ -4,10 +4,10 @@
  */
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import { RegistryError } from '../../protocol/errors.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readLine } from './line.js'
 import { indexPath } from './name.js'
 

@@ -1,8 +1,9 @@
 /** The description of a crate in search results and at GET /api/v1/crates/{crate}. The latter also lists its versions. */
+
+import type { Package, VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { Package, VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
 import { knownCrate } from './known.js'
 import { type IndexLine, readLine } from './line.js'
 import { type CrateNotes, readNotes } from './notes.js'

@@ -3,10 +3,10 @@
  * upstream's config.json gives the download URLs, and the index lines give the checksums.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { factsOf, fieldsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'

@@ -1,6 +1,6 @@
 /** Crate versions. Two versions that differ only in build metadata (1.0.0+a and 1.0.0+b) are the same version, so records leave it out. */
 import semver from 'semver'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 const MAX_VERSION = 150

@@ -1,7 +1,7 @@
 /** `cargo yank [--undo]`: a yanked version stays available to projects that have it in their lock file, and is never chosen for others. */
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { knownVersion } from './known.js'
 import { yankedLine } from './line.js'
 import { idOf } from './name.js'

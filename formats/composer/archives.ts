@@ -1,7 +1,8 @@
 /** GET and DELETE of an archive. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { currentVersions } from './metadata.js'
 import { isCommit, parseArchivePath } from './path.js'
 

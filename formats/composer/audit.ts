@@ -4,15 +4,16 @@
  * refused, even if it has entries. That fails `composer audit`. An update gets what is known with a warning, here if it says that it is one
  * (purpose.ts), and otherwise in the documents of its packages (package-notes.ts).
  */
-import type { Advisory, AffectedPackage, VersionSpan } from '../../protocol/advisories/advisory.js'
-import type { AuditFinding } from '../../protocol/advisories/audit.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { decodeForm } from '../../protocol/reading/form-fields.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+import type { Advisory, AffectedPackage, VersionSpan } from '../../protocol/registry/advisories/advisory.js'
+import type { AuditFinding } from '../../protocol/registry/advisories/audit.js'
+import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { decodeForm } from '../../protocol/runtime/reading/form-fields.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { AuditAnswers, advisoryUrl, clientSeverity, someOf } from '../text/audit.js'
 import { readBody } from '../text/body.js'
 import { objectsIn } from '../text/facts.js'

@@ -1,9 +1,10 @@
-/** Reads an upstream's packages.json, and the versions of one package, behind the door (protocol/reading). */
-import { RegistryError } from '../../protocol/errors.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { Budget, pastLimit } from '../../protocol/reading/budget.js'
-import { reader } from '../../protocol/reading/reader.js'
-import type { UpstreamFile } from '../../protocol/records/files.js'
+/** Reads an upstream's packages.json, and the versions of one package, behind the door (protocol/runtime/reading). */
+
+import type { UpstreamFile } from '../../protocol/contract/records/files.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Budget, pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { isObject, type JsonObject, own, parseJson, stringIn } from '../text/json.js'
 import { isoTime, plausibleTime } from '../text/time.js'

@@ -3,7 +3,7 @@
  * archive against the project's folder, so `../KEY/…` is right both from packages.json and from a project beside the repository's folder.
  */
 import type { ExportLayout } from '../../protocol/format/layout.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import type { JsonObject } from '../text/json.js'
 import { currentAmong, listedEntry } from './metadata.js'
 import { ROOT } from './upstream.js'

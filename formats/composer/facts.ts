@@ -1,7 +1,8 @@
 /** What the entry or the archive of a version says about it. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { ArrivedUpstreamFile } from '../../protocol/format/arrived-file.js'
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, linksOf, objectsIn, personOf, textOr, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject, parseLongJson, stringIn } from '../text/json.js'
 

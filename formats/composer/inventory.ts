@@ -1,7 +1,8 @@
 /** Lists another Composer repository, such as one of Satis or Gitea: by its list of names, or by the documents that have all packages. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { fieldsIn } from '../text/facts.js'
 import { eachPackage, fieldsOf, requireDocument, withoutIndex } from '../text/inventory.js'
 import { isObject, type JsonObject, stringIn, stringsIn } from '../text/json.js'

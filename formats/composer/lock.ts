@@ -1,5 +1,5 @@
 /** Reads composer.lock. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import {
   emptyContent,
   type LockContent,
@@ -7,8 +7,9 @@ import {
   type LockSupport,
   type NeededFile,
   withoutVersion,
-} from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+} from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 import { distOf } from './entry.js'

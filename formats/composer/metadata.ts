@@ -1,11 +1,12 @@
 /** The documents that Composer resolves with: packages.json, and for each package one with its releases and one with its branches. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { fieldsIn } from '../text/facts.js'
 import { type JsonObject, stringIn } from '../text/json.js'

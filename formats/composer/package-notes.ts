@@ -2,9 +2,10 @@
  * What the document of a package says beside its versions. An update takes the advisories from there, and asks the audit service (audit.ts)
  * only about packages whose documents have none. A document therefore leaves them out only if that service will answer.
  */
+
+import type { Repository, SingleRepository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { ignoreOutage } from '../../protocol/kinds/checks.js'
-import type { Repository, SingleRepository } from '../../protocol/repository.js'
+import { ignoreOutage } from '../../protocol/registry/kinds/checks.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'
 import type { JsonObject } from '../text/json.js'
 import { withOwnAdvisories } from './audit.js'
@@ -55,7 +56,7 @@ export async function advisoryNotes(
   }
 }
 
-/** Follows the rules by which upstreams are told names (protocol/serving/upstream-questions.ts), from what this machine has recorded. */
+/** Follows the rules by which upstreams are told names (protocol/registry/serving/upstream-questions.ts), from what this machine has recorded. */
 async function willAuditAnswer(
   call: RouteCall<unknown>,
   name: string,

@@ -2,12 +2,13 @@
  * PUT of a zip archive. A composer.json seldom has a version, so the request gives one: in its query, in its path as for Nexus, or as
  * Artifactory's property. Publishing the same bytes again succeeds and changes nothing.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import { propertiesInPath } from '../../protocol/serving/url-forms.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { propertiesInPath } from '../../protocol/registry/serving/url-forms.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { receiveBody } from '../generic/receive.js'
 import { quoted } from '../text/quoted.js'
 import { writeEntry } from './entry.js'

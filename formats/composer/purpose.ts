@@ -3,8 +3,9 @@
  * Composer forgets all advisories of the repository and installs vulnerable versions; 2.9.0 and 2.9.1 give up instead. Only the User-Agent
  * tells the two apart, from version 2.10.2 on. It chooses the form of an answer, and gives no access to anything.
  */
+
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { Repository } from '../../protocol/repository.js'
 
 /** `strict`: an incomplete answer must fail. `update`: it must not. `unknown`: the request may be either. */
 export type AdvisoryPurpose = 'strict' | 'update' | 'unknown'

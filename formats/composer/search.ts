@@ -1,11 +1,12 @@
 /** `composer search`, and the list of names for `--only-name`, `composer show --all` and imports. */
-import { newestOf } from '../../protocol/catalogue/newest.js'
+
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Repository } from '../../protocol/repository.js'
+import { newestOf } from '../../protocol/registry/catalogue/newest.js'
+import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { matches } from '../../protocol/runtime/glob.js'
-import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { searchFor, type UpstreamMatches } from '../search/client-search.js'
 import { packagesWithin } from '../search/packages.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'

@@ -2,8 +2,9 @@
  * Composer compares numbers, so it could install 1.00.0 in place of 1.0.0. A release therefore keeps its first spelling, also after it was
  * removed or withheld. Such versions cannot be listed, so the likely spellings are looked up one by one.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { plainPath } from './path.js'
 import { canonicalVersion, compareVersions } from './version.js'
 

@@ -2,15 +2,16 @@
  * Reads other Composer repositories as upstreams. Their packages.json tells where the documents of a package are, or has all packages
  * itself. The hashed provider files of Composer 1 are not read.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type {
   DocumentRequest,
   DocumentSource,
   UpstreamListing,
   UpstreamProtocol,
 } from '../../protocol/format/upstream.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
-import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, type JsonObject, stringIn, stringsIn } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'

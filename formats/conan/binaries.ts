@@ -2,11 +2,12 @@
  * The binaries of a recipe. Those published here are versions of the reference; those of an upstream are in its own documents. Members of a
  * virtual repository that share a name are merged.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { plausibleTime } from '../text/time.js'
 import { jsonIndex, upstreamDocument } from './document.js'

@@ -1,12 +1,13 @@
 /** The arrival of a manifest: checks that the revision is complete, and publishes it with all files that were sent before. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { checkDigests, type Digests, digestsOf } from '../../protocol/http/digests.js'
-import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { Repository } from '../../protocol/repository.js'
-import { recordedFiles } from '../../protocol/retention.js'
+import { changePackage, type PackageChange } from '../../protocol/registry/kinds/change-package.js'
+import { recordedFiles } from '../../protocol/registry/retention/retention.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { encodeFacts } from '../text/facts.js'
 import { kindOf } from './archive.js'
 import { EMPTY_ENTRY, writeBinary } from './entry.js'

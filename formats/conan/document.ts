@@ -2,9 +2,10 @@
  * The JSON documents that the client reads. Those about recipes are rendered from the records. For binaries of an upstream there is no
  * listing, so the upstream's own documents are kept as files under their paths.
  */
+
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { type Reference, textOf } from './reference.js'

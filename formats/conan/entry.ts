@@ -2,7 +2,7 @@
  * The entries of records. That of a binary has the text of conaninfo.txt, from which the client chooses a binary. That of an upstream's
  * revision has its time as the upstream wrote it, because the client compares times of its cache with it.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 
 export const EMPTY_ENTRY = '{}'

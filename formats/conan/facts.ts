@@ -2,9 +2,10 @@
  * What a recipe says about its package. Recipes are Python programs, and only the attributes that they set to plain texts are read. The
  * record of a version keeps the attributes of the revision that arrived last.
  */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { ArrivedUpstreamFile } from '../../protocol/format/arrived-file.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import { parsePath } from './path.js'
 import { filePath, parseReference } from './reference.js'

@@ -1,10 +1,10 @@
 /** The files of a revision: their list, and each of them. */
 
-import { RegistryError } from '../../protocol/errors.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject } from '../text/json.js'
 import { jsonIndex, upstreamDocument } from './document.js'
 import { isMetadata } from './path.js'

@@ -3,9 +3,9 @@
  * let a client copy a file that it may not read.
  */
 
+import type { PackageFile, RecordedFile } from '../../protocol/contract/records/files.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { type Digests, digestsOf } from '../../protocol/http/digests.js'
-import type { PackageFile, RecordedFile } from '../../protocol/records/files.js'
-import type { Repository } from '../../protocol/repository.js'
 import { type Reference, textOf, uploadsOf } from './reference.js'
 
 export async function fileWithDigests(

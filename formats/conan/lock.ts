@@ -2,15 +2,10 @@
  * Reads conan.lock. It names the revisions of recipes, and no binaries, so that an installation may need the newest revision of any binary
  * that suits the platform.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type {
-  LockContent,
-  LockedVersion,
-  LockSupport,
-  NeededFile,
-  Platform,
-} from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { LockContent, LockedVersion, LockSupport, NeededFile, Platform } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { quoted } from '../text/quoted.js'
 import { binariesOf, binaryRevisions } from './binaries.js'

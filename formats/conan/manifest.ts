@@ -5,9 +5,9 @@
  *     conanfile.py: 0123456789abcdef0123456789abcdef
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isPlainPath } from '../archive/tar.js'
 import { quoted } from '../text/quoted.js'
 

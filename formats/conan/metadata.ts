@@ -1,8 +1,9 @@
 /** Adds a file below metadata/ to a revision that exists, or replaces one. */
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { filePath, type Revision, textOf, versionOf } from './reference.js'
 
 export async function putMetadata(

@@ -2,8 +2,9 @@
  * The paths of an upstream, which are also those of this registry. Besides files there are documents: lists of revisions, binaries and
  * files, which may change at any time.
  */
+
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { VersionFolder } from '../../protocol/format/growth.js'
-import type { VersionKey } from '../../protocol/records/packages.js'
 import {
   folderOf,
   parseRecipe,

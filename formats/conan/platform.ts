@@ -1,5 +1,5 @@
 /** Tells on which platforms a binary runs, by its settings `os` and `arch`. */
-import type { Platform } from '../../protocol/lock-files/lock-file.js'
+import type { Platform } from '../../protocol/format/lock-file.js'
 import { isObject, type JsonObject } from '../text/json.js'
 
 const SYSTEMS: Readonly<Record<string, string>> = { Linux: 'linux', Macos: 'darwin', Windows: 'windows' }

@@ -2,13 +2,14 @@
  * PUT of one file of a revision. The client sends the archives first, then conanfile.py or conaninfo.txt, and conanmanifest.txt last: only
  * then does the revision exist. Before each file it asks with X-Checksum-Deploy whether the bytes are here already.
  */
-import { bounded } from '../../protocol/blobs/bounded.js'
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { checkDigests, digestsOf, fileDigests } from '../../protocol/http/digests.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import { bounded } from '../../protocol/runtime/bounded.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { FILE_LIMIT, inspected } from './archive.js'
 import { complete } from './complete.js'
 import { fileWithDigests } from './known-file.js'

@@ -11,8 +11,9 @@
  *
  * A reference with a user is a package of its own: `zlib/corp/stable` lists the versions of `zlib/*@corp/stable`.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { VersionKey } from '../../protocol/records/packages.js'
+
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** `user` and `channel` are '_' if the reference has none, as in URLs. */
 export interface Reference {

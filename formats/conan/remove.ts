@@ -2,13 +2,14 @@
  * Removes revisions of a recipe with their binaries, or binaries alone. What was removed can be restored; only the same recipe may be
  * published under its revision again.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { PackageRecords } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { PackageRecords } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { EMPTY_ENTRY } from './entry.js'
 import {
   type BinaryParams,

@@ -3,14 +3,15 @@
  * stored: archives may have been packed anew, with other bytes, and everything else must be as it is. Only a file whose bytes the content
  * store has lost is stored again, and for that it must have the same bytes.
  */
-import { bounded } from '../../protocol/blobs/bounded.js'
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { checkDigests, Digesting, type Digests } from '../../protocol/http/digests.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { bounded } from '../../protocol/runtime/bounded.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { storeAgain } from '../generic/repeated.js'
 import { FILE_LIMIT, kindOf } from './archive.js'
 import { haveSameFiles, MANIFEST, MANIFEST_LIMIT, parseManifest } from './manifest.js'

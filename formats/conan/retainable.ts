@@ -1,9 +1,9 @@
 /** What retention rules choose from: revisions of a recipe, which go with all their binaries. A download of a binary counts for its recipe. */
 
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { PackageRecords } from '../../protocol/format/repository.js'
 import type { KeepRecord, RetainablePackage, RetainableVersion } from '../../protocol/format/retainable.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { PackageRecords } from '../../protocol/repository.js'
-import { keepWhole } from '../../protocol/retention.js'
+import { keepWhole } from '../../protocol/registry/retention/retention.js'
 import { parseReference, parseVersion } from './reference.js'
 import { removal } from './remove.js'
 

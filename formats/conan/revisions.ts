@@ -1,9 +1,10 @@
 /** The revisions of a recipe, newest first. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { jsonIndex } from './document.js'
 import { readTime } from './entry.js'
 import { checkReference, labelOf, parseVersion, type Reference, type ReferenceParams, textOf } from './reference.js'

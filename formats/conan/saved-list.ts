@@ -1,5 +1,5 @@
 /** The list in an archive of `conan cache save`: which folder holds which part of which revision. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { quoted } from '../text/quoted.js'
 import { checkRevision, parseReference, type Reference, type Revision } from './reference.js'

@@ -4,13 +4,13 @@
  * across names are passed to upstreams.
  */
 
-import { withoutNestedPrefixes } from '../../protocol/access/path.js'
-import { ignoreRefusal } from '../../protocol/catalogue/view.js'
-import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { withoutNestedPrefixes } from '../../protocol/registry/access/path.js'
+import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { namesIn } from '../search/names.js'
 import { packagesWithin } from '../search/packages.js'
 import { literalStart, matcherFor, widened } from './pattern.js'

@@ -2,12 +2,13 @@
  * Files that wait for the manifest of their revision. They are recorded, so that they survive a restart, but nobody is offered them. Those
  * whose manifest does not come are removed after a day (upkeep.ts).
  */
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { kindOf } from './archive.js'
 import { EMPTY_ENTRY } from './entry.js'
 import { type Revision, revisionFolder, uploadsOf, versionOf } from './reference.js'

@@ -1,8 +1,9 @@
 /** Removes the files of interrupted uploads a day after their first file arrived. */
-import { removeSurplus } from '../../protocol/kinds/surplus.js'
-import type { Principal } from '../../protocol/ports.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { removeSurplus } from '../../protocol/registry/kinds/surplus.js'
+import type { Principal } from '../../protocol/stores/metadata/metadata.js'
 import { uploadedTo } from './reference.js'
 
 const DAY_MS = 86_400_000

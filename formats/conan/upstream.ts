@@ -2,9 +2,10 @@
  * Reads other Conan registries as upstreams. A name's versions come from a search, and a reference's revisions from their list; both become
  * listings. Everything below a revision is requested by its path and kept: files, and the documents that list files and binaries.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isoTime, plausibleTime } from '../text/time.js'
 import { EMPTY_ENTRY, writeTime } from './entry.js'

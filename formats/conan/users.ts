@@ -2,11 +2,12 @@
  * The version check and the log-in. The client first sends its user name and password, or a token as the password, and then the text that it
  * received as a Bearer token.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RootCall } from '../../protocol/format/root-route.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply, text } from '../../protocol/http/reply.js'
-import { bearerFor } from '../../protocol/serving/bearer.js'
-import type { RootCall } from '../../protocol/serving/root-route.js'
+import { bearerFor } from '../../protocol/registry/serving/bearer.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const NO_STORE = { 'cache-control': 'no-store' }
 

@@ -1,10 +1,11 @@
 /** One subdir as a client may see it. Its packages are rendered in groups, so a change makes only one piece of each index out of date. */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import { ageHeaders } from '../../protocol/format/age-headers.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Outline, OutlinedPackage } from '../../protocol/format/sections.js'
-import { ageHeaders } from '../../protocol/http/age.js'
-import { SHELVES, shelfOf } from '../../protocol/kinds/outlines/stored-section.js'
-import { FEW_ROWS, pace } from '../../protocol/reading/pace.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { SHELVES, shelfOf } from '../../protocol/registry/kinds/remote/stored-section.js'
+import { FEW_ROWS, pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 
 export type SubdirCall<P = unknown> = RouteCall<{ subdir: string } & P>

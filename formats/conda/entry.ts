@@ -5,7 +5,7 @@
  *
  * An imported build that its channel had removed from the index has its record under `removed/SUBDIR/FILE`, so it is served but not listed.
  */
-import type { Manifest } from '../../protocol/records/packages.js'
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { JsonObject } from '../text/json.js'
 import { channelPath } from './name.js'
 

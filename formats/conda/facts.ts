@@ -1,6 +1,7 @@
 /** What the builds of a version say about it, taken together. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, KEPT_DEPENDENCIES, textsIn } from '../text/facts.js'
 import { isObject } from '../text/json.js'
 import { parsePath } from './name.js'

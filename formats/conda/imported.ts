@@ -1,10 +1,10 @@
 /** Imports from other registries, and from any channel by its indexes. A package stays in the subdir in which the source has it. */
 
-import { RegistryError } from '../../protocol/errors.js'
 import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../../protocol/http/path.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { indexReader, keyOf, readBuild } from './index-reader.js'
 import { parseEnding, SUBDIRS } from './name.js'
 import { entryOf, withSourceRecord } from './source-records.js'

@@ -2,11 +2,12 @@
  * Reads the repodata.json of another channel. Channels correct dependencies there after publication, so records are passed on as they are,
  * except for what clients must not get (upstream-record.ts).
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { PromisedHashes, UpstreamFile } from '../../protocol/contract/records/files.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { SectionReader } from '../../protocol/format/sections.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { PromisedHashes, UpstreamFile } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { rowsOf } from '../text/json-tables.js'

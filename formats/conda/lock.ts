@@ -2,14 +2,15 @@
  * Reads explicit lists, conda-lock.yml and pixi.lock. All three name each package by its URL, of which the channel is ignored. The YAML
  * files have megabytes, so they are read by the layout in which their tools write them, and any other layout is refused.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import {
   emptyContent,
   type LockContent,
   type LockSupport,
   type Platform,
   withoutRepeats,
-} from '../../protocol/lock-files/lock-file.js'
+} from '../../protocol/format/lock-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { channelPath, parseEnding } from './name.js'
 
 interface LockedUrl {

@@ -1,5 +1,5 @@
 /** Names of files and platforms. Clients ask for `SUBDIR/FILE`, which is recorded as `NAME/SUBDIR/FILE`, so that rights can name a package. */
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 
 const ARCHITECTURES = {
   linux: '32 64 aarch64 armv6l armv7l loongarch64 ppc ppc64 ppc64le riscv32 riscv64 s390x',

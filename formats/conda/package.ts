@@ -3,12 +3,12 @@
  * `.tar.bz2` has the folder `info/` among its files. Fields are checked strictly, because one bad record makes clients refuse a whole index.
  */
 import { z } from 'zod'
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { unpackStream } from '../../protocol/catalogue/unpack-list.js'
-import { RegistryError } from '../../protocol/errors.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import { checked } from '../../protocol/reading/checked.js'
+import { unpackStream } from '../../protocol/registry/kinds/unpack-list.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { checked } from '../../protocol/runtime/reading/checked.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { type TarFile, TarReader } from '../archive/tar.js'
 import { brokenArchive } from '../archive/tar-header.js'
 import { readDirectory } from '../archive/zip.js'

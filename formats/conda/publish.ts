@@ -1,11 +1,12 @@
 /** PUT and DELETE of one build. The first build publishes its version, and the version goes with the last. The same bytes may be sent again. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { receiveBody } from '../generic/receive.js'
 import { addToVersion, removeFromVersion } from '../generic/version-files.js'
 import { encodeFacts } from '../text/facts.js'

@@ -1,7 +1,8 @@
 /** Many conda packages are Python packages that were packed anew. The folder with their metadata tells which one, as it does for pip. */
+
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { Repackaging } from '../../protocol/format/repackaging.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import type { VersionKey } from '../../protocol/records/packages.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { parsePath } from './name.js'
 
 /** Vendored packages lie deeper, and are not installed under their own names. */

@@ -3,11 +3,11 @@
  * requested. The digests of an upstream's shards were computed when its index was read, so only filtered and own packages cost anything.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { Outline } from '../../protocol/format/sections.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { lru } from '../../protocol/runtime/lru.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import {
   groupsOf,

@@ -1,6 +1,6 @@
 /** A shard (CEP 16): the builds of one package in one subdir, as compressed MessagePack. Equal builds give equal bytes. */
 import { decodeMulti, Encoder } from '@msgpack/msgpack'
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { packZstd } from '../archive/pack-zstd.js'
 import { type CondaBuild, type CondaTable, TABLES, tableOf } from './entry.js'
 

@@ -3,7 +3,7 @@
  * without deleting their files. The source's record therefore counts before the one in the package.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { rowsOf } from '../text/json-tables.js'
 import { readEntry, removedPlace, TABLES } from './entry.js'

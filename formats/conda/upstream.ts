@@ -1,6 +1,7 @@
 /** Reads other channels as upstreams, by the full index of each subdir. Every channel has that, and rules need the dates and licences in it. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { channelPath, parsePath, SUBDIRS } from './name.js'
 
 export const upstream: UpstreamProtocol = {

@@ -1,5 +1,5 @@
 /** The order of conda's versions, as its class `VersionOrder` documents it: `1.1dev1 < 1.1_ < 1.1a1 < 1.1 = 1.1.0 < 1.1.post1 < 1!0.4`. */
-import { admits } from '../../protocol/rules/requirement.js'
+import { admits } from '../../protocol/registry/rules/requirement.js'
 
 /** Words come before numbers. `post` is infinite. */
 type VersionRun = string | bigint | number

@@ -2,11 +2,12 @@
  * Keeps clients waiting while a large channel is read for the first time, which takes minutes. conda and mamba give up on a silent server
  * after a minute. After a 503, conda and pixi ignore Retry-After, and no client shows the message. But all of them follow redirects.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { type Reply, text } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { AWAY, unlessLate } from '../../protocol/kinds/checks.js'
-import { isUnanswered } from '../../protocol/kinds/silence.js'
+import { AWAY, unlessLate } from '../../protocol/registry/kinds/checks.js'
+import { isUnanswered } from '../../protocol/registry/kinds/silence.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const WAIT_MS = 25_000
 /** pixi has the lowest limit. */

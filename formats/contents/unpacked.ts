@@ -3,7 +3,7 @@
  * compression ratio are limited, and everything runs off the main thread or in small pieces.
  */
 
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { type Packing, Unpacking } from '../../protocol/runtime/unpacking.js'
 import { type InflateLimits, InflateMeter, Inflater } from '../archive/gunzip.js'
 import { type TarFile, TarReader } from '../archive/tar.js'

@@ -1,5 +1,5 @@
-/** Reads a .changes file behind the door (protocol/reading). */
-import { reader } from '../../protocol/reading/reader.js'
+/** Reads a .changes file behind the door (protocol/runtime/reading). */
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { parseChanges } from './changes.js'
 
 export const CHANGES_LIMIT = 8 * 1024 * 1024

@@ -1,8 +1,8 @@
 /** Parses the .changes file of an upload (deb-changes(5)). Only a signature policy checks its signature. */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { unsigned } from '../text/clear-signed.js'
 import { Paragraph } from './paragraph.js'
 import { type Place, placeOf } from './place.js'

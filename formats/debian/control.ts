@@ -1,5 +1,5 @@
 /** The control file of a binary package (deb-control(5)). */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 import { checkName, checkVersion } from './name.js'
 import { Paragraph } from './paragraph.js'

@@ -3,8 +3,8 @@
  *
  *     {"artifacts":{"hello_2.10-3_amd64.deb":{"text":"Package: hello\n…","places":["stable/main"]}}}
  */
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { Manifest, VersionRecord } from '../../protocol/records/packages.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { Manifest, VersionRecord } from '../../protocol/contract/records/packages.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import type { Place } from './place.js'

@@ -1,6 +1,7 @@
 /** What the control file of a package says about it. A version may have packages for several architectures, which mostly agree. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { distinctDependencies } from '../text/builds.js'
 import { factsOf, fieldsIn, KEPT_DEPENDENCIES, linksOf, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'

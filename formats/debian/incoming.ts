@@ -4,13 +4,13 @@
  */
 
 import { createHash } from 'node:crypto'
-import { accountKey } from '../../protocol/access/ownership.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import { accountKey } from '../../protocol/registry/access/ownership.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { signedText } from '../text/clear-signed.js'
 import type { ListedFile } from './changes.js'
 import { CHANGES_LIMIT, readChanges } from './changes.reader.js'

@@ -2,11 +2,12 @@
  * Lists another APT repository by its Packages and Sources files. The protocol has no list of suites, so they come from the administrator,
  * from the address, or from the server's page of the folder dists/.
  */
-import { entriesIn } from '../../protocol/catalogue/list-entries.js'
-import { easiestForm } from '../../protocol/catalogue/unpack-list.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../../protocol/http/path.js'
+import { entriesIn } from '../../protocol/registry/kinds/list-entries.js'
+import { easiestForm } from '../../protocol/registry/kinds/unpack-list.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { htmlTags } from '../text/html-tags.js'
 import { listText, optionList, withFileTimes } from '../text/inventory.js'
 import { filesInStanza } from './listed-files.js'

@@ -1,7 +1,8 @@
 /** The lists of packages and sources, by component and architecture, and what each package adds to them. */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { ListEntry } from '../../protocol/format/index-set.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { listArtifacts } from './entry.js'
 import { FLAT, type Place } from './place.js'
 

@@ -1,5 +1,5 @@
 /** Names of packages, and the paths of their files: pool/{package}/{version}/{file}. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 import { isVersion } from './version.js'
 

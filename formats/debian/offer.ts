@@ -1,5 +1,5 @@
 /** What a Packages file of an upstream says about a package, in the form of a package that is published here. */
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import { writeEntry } from './entry.js'
 import { canonicalName } from './name.js'
 

@@ -3,8 +3,8 @@
  * because it is later copied into the index of a whole repository.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { quoted } from '../text/quoted.js'
 
 export interface Field {

@@ -1,5 +1,5 @@
 /** Where a package is listed: in a component of a suite, or in the flat index of the repository. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 /** 'suite/component', or FLAT. */

@@ -2,13 +2,14 @@
  * Records a binary or source package. Packages of several architectures, and the sources, can belong to one version. Each is visible at
  * once: the first one publishes the version, and the others are added to it.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type DebianEntry, readEntry, writeEntry } from './entry.js'
 import { canonicalName } from './name.js'
 import type { Place } from './place.js'

@@ -1,7 +1,8 @@
 /** Serves the files of indexes. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isChanging } from './upstream.js'
 
 export async function readIndex(call: RouteCall<{ index: string }>): Promise<Reply> {

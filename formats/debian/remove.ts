@@ -5,13 +5,13 @@
  *     DELETE /pool/{package}/{version}/{file}                                    everywhere
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { fileName } from './control.js'
 import { type DebianEntry, readEntry, writeEntry } from './entry.js'
 import { canonicalName, filePath } from './name.js'

@@ -2,13 +2,14 @@
  * A package is signed by the .changes file of its upload, which lists its digest. A source package may also be signed itself; its .dsc file
  * names its archives, which were compared with it when they arrived.
  */
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import {
   type SignatureDocument,
   type SignatureSource,
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
 import { clearSignatures } from '../text/clear-signed.js'
 import { parseSums } from './changes.js'
 import { Paragraph } from './paragraph.js'

@@ -1,8 +1,9 @@
 /** A source package: its .dsc file (dsc(5)), and the archives that this file names. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { unsigned } from '../text/clear-signed.js'
 import { type ListedFile, parseSums } from './changes.js'
 import { canonicalName, checkName, checkVersion, filePath } from './name.js'

@@ -8,11 +8,12 @@
  *
  * The control file names the package, so access is checked as soon as that has arrived. Uploading the same bytes again succeeds.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { parsePath } from '../../protocol/http/path.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type DebControl, fileName } from './control.js'
 import { DebReader } from './deb.js'
 import { filePath } from './name.js'

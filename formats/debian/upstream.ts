@@ -3,7 +3,7 @@
  * its own versions there, and may have any path, so its name and version are read from the package itself.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { Digest, HashName } from '../../protocol/contract/records/files.js'
 import type {
   ListAudience,
   MergedPart,
@@ -12,8 +12,8 @@ import type {
   UpstreamIndexSupport,
 } from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import type { Digest, HashName } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { readBeginning } from '../archive/beginning.js'
 import { filesBeside } from '../text/beside.js'
 import { signedText } from '../text/clear-signed.js'

@@ -1,9 +1,10 @@
 /** GET /{path}: the file itself; otherwise the checksum of a file (`{path}.sha256`); otherwise a redirect to the folder of that name. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { digestHeaders } from '../../protocol/http/digests.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listing } from './listing.js'
 import { sidecar } from './sidecar.js'
 

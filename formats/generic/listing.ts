@@ -4,12 +4,12 @@
  * follows.
  */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import { readFolder } from '../../protocol/serving/folder.js'
+import { readFolder } from '../../protocol/registry/serving/folder.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { escapeHtml } from '../text/html.js'
 
 type FileCall = RouteCall<{ path: string }>

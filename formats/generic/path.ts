@@ -2,7 +2,7 @@
  * Rules for file names. A name is accepted only if all common systems and tools can hold it, so that every stored file can also be
  * downloaded, mirrored and unpacked. Names that differ only in case are different files. Names must be in Unicode normalisation form C.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** In bytes. A database index cannot hold longer keys. */
 const MAX_PATH = 1024

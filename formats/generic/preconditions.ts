@@ -2,8 +2,9 @@
  * Preconditions of requests that change something (RFC 9110 section 13.1): If-Match or, without it, If-Unmodified-Since; then
  * If-None-Match. An ETag is the quoted SHA-256 of the file.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 type Headers = ReadonlyMap<string, string>
 

@@ -2,7 +2,9 @@
  * PUT /{path}: stores the request body as a file, sent in one request or in several (upload.ts). The status is 201 for a new file, 200 when
  * the same bytes are already stored, and 409 when other bytes are and the repository does not allow files to be replaced.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import {
   bodyDigests,
@@ -14,8 +16,7 @@ import {
   mergeDigests,
 } from '../../protocol/http/digests.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkPath } from './path.js'
 import { checkPreconditions } from './preconditions.js'
 import { recordFile, refuseOtherBytes, storedReply } from './record.js'

@@ -1,4 +1,6 @@
 /** Stores the body of an upload, and checks it against the digests in the request's headers. */
+
+import type { HashName, StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import {
   bodyDigests,
@@ -8,7 +10,6 @@ import {
   hashesFor,
   mergeDigests,
 } from '../../protocol/http/digests.js'
-import type { HashName, StoredBlob } from '../../protocol/records/files.js'
 
 export interface ReceiveOptions {
   /** In bytes. An operator can set a lower limit (`CAIRN_MAX_UPLOAD_BYTES`). */

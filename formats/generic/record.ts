@@ -2,14 +2,15 @@
  * Records received bytes under their path and builds the reply. Each file is a package of its own: its name is the path, and its only
  * version is ''.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { digestHeaders } from '../../protocol/http/digests.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isConditional, preconditionFailed } from './preconditions.js'
 
 type FileCall = RouteCall<{ path: string }>

@@ -1,7 +1,8 @@
 /** DELETE /{path}: removes a file. It can be restored, and only the same bytes may be stored under its path again. Honours If-Match. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkPreconditions, isConditional, preconditionFailed } from './preconditions.js'
 
 export async function remove(call: RouteCall<{ path: string }>): Promise<Reply> {

@@ -2,9 +2,10 @@
  * An upload to a path that is taken, where files are never replaced. The same bytes are stored again before they are acknowledged, because
  * the content store may have lost or damaged them. Other bytes are refused, and are not stored.
  */
+
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { checkDigests, Digesting, type Digests, hashesFor } from '../../protocol/http/digests.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
 import { refuseOtherBytes } from './record.js'
 
 /** `refusal`: makes the error for other bytes. */

@@ -3,13 +3,13 @@
  * digest that was not computed at upload is computed on the first request, and cached.
  */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type Algorithm, digestsOf } from '../../protocol/http/digests.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** In bytes. Hashing larger files for such a small reply would let any client keep the disk busy. */
 const HASHED_ON_DEMAND = 8 * 1024 ** 3

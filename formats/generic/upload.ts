@@ -10,9 +10,8 @@
 // with every part.
 
 import { createHash } from 'node:crypto'
-import { accountKey } from '../../protocol/access/ownership.js'
-import type { Upload } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import {
   bodyDigests,
@@ -24,8 +23,9 @@ import {
   hashesFor,
 } from '../../protocol/http/digests.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { accountKey } from '../../protocol/registry/access/ownership.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Upload } from '../../protocol/stores/blobs/store.js'
 import { recordFile, refuseOtherBytes } from './record.js'
 
 type FileCall = RouteCall<{ path: string }>

@@ -2,14 +2,15 @@
  * Changes versions that grow file by file, such as one for each platform, and whose entry describes all their files. The first file
  * publishes the version, and the version goes with the last. A file and the entry always change in one commit.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { VersionKey, VersionRecord } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
 import type { MergeSupport } from '../../protocol/format/growth.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { VersionKey, VersionRecord } from '../../protocol/records/packages.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { refuseOtherBytes } from './record.js'

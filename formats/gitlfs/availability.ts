@@ -2,11 +2,12 @@
  * Finds out which objects of a batch can be downloaded. `git lfs prune --verify-remote` deletes its own copy of every object that is offered,
  * so an object is offered only if it is stored here, or if an upstream has just offered it.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { ignoreOutage, isOutage } from '../../protocol/kinds/checks.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { ignoreOutage, isOutage } from '../../protocol/registry/kinds/checks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { objectPath, type PlacedObject } from './paths.js'
 import { askForObjects } from './upstream.js'
 

@@ -1,8 +1,9 @@
 /** Any file can become an object. An imported one must have the id that its path names. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { type BareFile, type BareFileSupport, type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
 import { encodePath } from '../../protocol/http/path.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { folderFrom, objectAt, objectPath, ownPath, type PlacedObject } from './paths.js'
 
 export const bareFiles: BareFileSupport = {

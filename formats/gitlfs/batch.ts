@@ -2,16 +2,17 @@
  * POST objects/batch: tells the client where to get or send each object. The addresses are not signed, because git-lfs sends them the same
  * credentials as this request. A refusal of one object is a part of the reply, so that the others are still transferred.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { statusOf } from '../../protocol/http/status.js'
-import { isOutage } from '../../protocol/kinds/checks.js'
-import { pace } from '../../protocol/reading/pace.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { isOutage } from '../../protocol/registry/kinds/checks.js'
+import { asIncomplete } from '../../protocol/registry/serving/upstream-questions.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
-import { asIncomplete } from '../../protocol/serving/upstream-questions.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { checkPath } from '../generic/path.js'
 import { isObject } from '../text/json.js'
 import { batchReply, type LfsAnswer, readBatch } from '../text/lfs-batch.js'

@@ -3,8 +3,8 @@
  * server, so users add the field `folder` if theirs is a folder of the repository.
  */
 import { z } from 'zod'
-import { validate } from '../../protocol/api/body.js'
-import type { LockContent, LockSupport } from '../../protocol/lock-files/lock-file.js'
+import type { LockContent, LockSupport } from '../../protocol/format/lock-file.js'
+import { validate } from '../../protocol/http/body.js'
 import { parseJson } from '../text/json.js'
 import { lfsObject } from '../text/lfs-batch.js'
 import { folderFrom, objectPath } from './paths.js'

@@ -1,7 +1,8 @@
 /** Receives objects, and finds those that are requested at the address of another registry. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkPath } from '../generic/path.js'
 import { recordFile, storedReply } from '../generic/record.js'
 import { storeAgain } from '../generic/repeated.js'

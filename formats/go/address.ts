@@ -1,5 +1,5 @@
 /** The path of a module's version: {module}/@v/{version}.{zip, mod or info}, with both names escaped. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 import { escapeCase, unescapeCase } from './escape.js'
 import { faultOfMajor, faultOfModule } from './path.js'

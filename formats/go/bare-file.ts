@@ -3,8 +3,8 @@
  * tag, go.mod names the module, and the publisher has to enter the version.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { BareFile, BareFileSupport, ClientRequest } from '../../protocol/format/bare-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntry } from '../archive/zip-content.js'
 import { copyEntries } from '../archive/zip-copy.js'

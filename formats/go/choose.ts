@@ -2,7 +2,7 @@
  * Chooses which versions of a module are listed and which one is the latest, by the rules that the go command applies to a version control
  * system.
  */
-import type { Manifest } from '../../protocol/records/packages.js'
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import { readEntry } from './entry.js'
 import { compareVersions, type GoVersion, parseVersion, pseudoOf } from './version.js'
 

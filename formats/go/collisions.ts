@@ -1,5 +1,5 @@
 /** Finds files that would be the same file, or a file and a folder at once, on a file system that ignores case (golang.org/x/mod/zip). */
-import { Budget } from '../../protocol/reading/budget.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { quoted } from '../text/quoted.js'
 
 export class Collisions {

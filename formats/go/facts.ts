@@ -1,6 +1,7 @@
 /** What a go.mod says about its module. It is read when the module is published, and kept in the record. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf } from '../text/facts.js'
 import { readEntry } from './entry.js'
 import type { GoMod } from './go-mod.js'

@@ -1,5 +1,5 @@
-/** Reads a go.mod behind the door (protocol/reading). */
-import { reader } from '../../protocol/reading/reader.js'
+/** Reads a go.mod behind the door (protocol/runtime/reading). */
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { type GoMod, parseGoMod } from './go-mod.js'
 
 /** In bytes. The go command has the same limit. */

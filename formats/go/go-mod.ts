@@ -3,8 +3,8 @@
  * the go command is with the files of other modules: unknown lines and invalid retractions are ignored.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { parseVersion } from './version.js'
 
 export interface GoMod {

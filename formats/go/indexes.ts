@@ -3,12 +3,12 @@
  * unchanged for modules of an upstream, and rendered for modules that are published here.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { VersionRecord as Published } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord as Published } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { parseModuleFile, pathOf } from './address.js'
 import { findRevision, type KnownVersion, latestVersion, listedVersions } from './choose.js'

@@ -3,11 +3,11 @@
  * the contents of a zip file, so they can only be compared where the bytes are available.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../protocol/lock-files/lock-file.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { inZipTurn } from '../archive/zip-turns.js'
 import { type ModuleFile, parseModuleFile, pathOf } from './address.js'
 import { isPublishedHere, readEntry } from './entry.js'

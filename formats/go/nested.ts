@@ -2,8 +2,9 @@
  * Paths within the path of a module. To find the module of a package, the go command asks for every beginning of the package's path, so the
  * paths within a private module are private, too. A proxy cannot tell them from nested modules, such as example.com/a/v2 in example.com/a.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { escapeCase, unescapeCase } from './escape.js'
 
 /** Each beginning costs a look-up in every local member. Real module paths have far fewer elements. */

@@ -1,7 +1,8 @@
 /** DELETE /{module}/@v/{version}.zip: removes a version. It can be restored, and only the same bytes may be published again. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { zipOf } from './publish.js'
 
 export async function removeVersion(call: RouteCall<{ module: string; file: string }>): Promise<Reply> {

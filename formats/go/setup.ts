@@ -1,5 +1,5 @@
 /** Sets up the go command, in the file that `go env -w` writes. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type {
   AskClient,
   ClientSetup,
@@ -8,6 +8,7 @@ import type {
   SetupTarget,
   UserMachine,
 } from '../../protocol/format/client-setup.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 export const setups: ClientSetup[] = [{ programs: ['go'], files, sources }]
 

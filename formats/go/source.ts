@@ -4,11 +4,11 @@
  * module can be in a folder of the archive, as in its repository.
  */
 
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
 import { isRefusedInput } from '../../protocol/format/imported-file.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { checkTotals, readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntry } from '../archive/zip-content.js'
 import type { ZipCopy } from '../archive/zip-copy.js'

@@ -4,11 +4,11 @@
  * gives access to checksum databases (golang.org/design/25530-sumdb): the go command verifies their contents, whatever the source.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { OfferedVersion, PackageListing } from '../../protocol/contract/records/listing.js'
 import type { DocumentSource, UpstreamProtocol } from '../../protocol/format/upstream.js'
-import type { OfferedVersion, PackageListing } from '../../protocol/kinds/listing.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isObject, parseJson } from '../text/json.js'
 import { plausibleTime } from '../text/time.js'
 import { parseModuleFile, pathOf } from './address.js'

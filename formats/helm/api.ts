@@ -1,7 +1,8 @@
 /** GET /api/charts: the charts of a repository as ChartMuseum lists them, for CI tools. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { packagesWithin } from '../search/packages.js'
 import { longJson } from '../text/long-json.js'
 import type { ListedChart } from './entry.js'

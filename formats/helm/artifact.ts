@@ -2,7 +2,7 @@
  * The config and the manifest that `helm push` makes for a chart, byte for byte, so that a chart has the same digests however it was
  * uploaded.
  */
-import type { StoredBlob } from '../../protocol/records/files.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { ReadChart } from './archive.js'
 import { type ChartMetadata, goJson } from './metadata.js'
 

@@ -1,6 +1,6 @@
-/** Reads the YAML documents of a chart behind the door (protocol/reading). */
+/** Reads the YAML documents of a chart behind the door (protocol/runtime/reading). */
 
-import { reader } from '../../protocol/reading/reader.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { parseYaml } from '../text/yaml.js'
 import { YAML_IN_PLACE_BYTES } from '../text/yaml-document.js'
 import { parseChartYaml } from './metadata.js'

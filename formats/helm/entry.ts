@@ -4,7 +4,7 @@
  *
  *     {"mediaType": "…", "size": 1234, "references": ["sha256:…"], "chart": {"name": "…", "version": "…", …}}
  */
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { entryOf } from '../oci/entry.js'
 import type { ParsedManifest } from '../oci/manifest.js'
 import type { ChartMetadata } from './metadata.js'

@@ -1,6 +1,7 @@
 /** What a chart's metadata says about it. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, linksOf, objectsIn, personOf, textOr, textsIn } from '../text/facts.js'
 import { isObject } from '../text/json.js'
 

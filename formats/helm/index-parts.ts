@@ -3,9 +3,9 @@
  * YAML parser manages two a second, so the text is cut by its indentation: YAML demands that the inside of a value is indented more deeply
  * than its beginning. The cuts are looked for in Latin-1, which needs no decoding and has one character for each byte.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { isOverBudget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { isOverBudget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isObject, parseLongJson } from '../text/json.js'
 import type { YamlValue } from '../text/yaml.js'
 import { readListedVersion } from './chart.reader.js'

@@ -2,9 +2,10 @@
  * index.yaml, which lists all charts of a repository. It is written as JSON, which is YAML, too: Helm parses JSON many times faster, and
  * ignores unknown fields there.
  */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { IndexSetSupport } from '../../protocol/format/index-set.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { type ListedChart, listedChart } from './entry.js'
 import { newestFirst } from './version.js'
 

@@ -1,7 +1,7 @@
 /** Lists another chart repository, such as ChartMuseum, by its index.yaml. The index does not name provenance files, so each is asked for. */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { eachOf, requireDocument, withFileTimes } from '../text/inventory.js'
 import { stringIn } from '../text/json.js'

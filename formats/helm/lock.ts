@@ -1,7 +1,8 @@
 /** Reads Chart.lock, and finds the archive of each locked chart, together with what a pull from the OCI registry needs. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isDigest } from '../oci/digest.js'
 import { lock as images } from '../oci/lock.js'
 import { isYamlObject, parseYaml } from '../text/yaml.js'

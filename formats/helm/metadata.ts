@@ -2,7 +2,7 @@
  * The metadata of a chart, as Helm reads it from Chart.yaml and writes it as JSON: into the config of a chart's manifest, and into
  * index.yaml. Fields that Helm does not know are left out. Texts stay as they were written, also where YAML would see a number.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 import { isYamlObject, parseYaml, type YamlObject, type YamlValue } from '../text/yaml.js'
 import { isVersion } from './version.js'

@@ -2,7 +2,7 @@
  * Provenance files (`helm package --sign`): the text of Chart.yaml and the digest of the archive, with an OpenPGP signature around them.
  * A signature policy and clients verify the signature; here the file only has to be about the chart that it is stored with.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { signedText } from '../text/clear-signed.js'
 import { isYamlObject, parseYaml } from '../text/yaml.js'
 import { type ChartMetadata, metadataOf } from './metadata.js'

@@ -3,10 +3,10 @@
  * claim others. Manifests about charts, such as signatures, are stored as in any OCI repository.
  */
 
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { failure } from '../oci/failure.js'
 import type { Descriptor } from '../oci/manifest.js'
 import { blobPath } from '../oci/name.js'

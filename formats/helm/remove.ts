@@ -2,12 +2,13 @@
  * Removes a chart: DELETE /api/charts/{name}/{version}, or `DELETE /v2/{name}/manifests/{version}`. In other OCI repositories the latter only
  * removes a tag; here it would leave the chart in index.yaml.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { VERSION_HEADER } from '../oci/failure.js'
 import { manifestPath } from '../oci/name.js'
 import { removeManifest, removeVersion } from '../oci/remove-manifest.js'

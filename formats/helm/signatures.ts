@@ -1,13 +1,14 @@
 /** A chart is signed by its provenance file. In a local repository, a signature of its OCI manifest counts, too. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import {
   documentAt,
   type SignatureSource,
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { Manifest } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readEntry } from '../oci/entry.js'
 import { signatures as ofImages } from '../oci/signatures.js'
 import { clearSignatures } from '../text/clear-signed.js'

@@ -3,14 +3,15 @@
  * overwriting. The same archive may get another manifest, when a client packs it anew for OCI or adds a provenance file; the classic files
  * then move to the newer manifest.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import type { Repository } from '../../protocol/repository.js'
+import { changePackage, type PackageChange } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { blobsOf } from '../oci/name.js'
 import { checkReferences, type PushedManifest, storeManifest, tagSteps } from '../oci/put-manifest.js'
 import { chartEntryOf } from './entry.js'

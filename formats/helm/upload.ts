@@ -4,14 +4,14 @@
  * it.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+import { hasLostFiles } from '../../protocol/registry/kinds/lost-files.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { digestOf } from '../oci/digest.js'
 import { parseManifest } from '../oci/manifest.js'
 import { blobPath } from '../oci/name.js'

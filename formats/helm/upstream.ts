@@ -1,8 +1,8 @@
 /** Reads classic chart repositories as upstreams. All charts are in index.yaml, with URLs that may lead to other hosts. */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { plausibleTime } from '../text/time.js'
 import { isYamlObject, type YamlValue } from '../text/yaml.js'
 import { upstreamEntryOf } from './entry.js'

@@ -1,7 +1,8 @@
 /** The questions with which clients check their token. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { ModelCall } from './name.js'
 import { requireCommit } from './revision.js'
 

@@ -1,6 +1,7 @@
 /** A file from a browser becomes a commit of its own. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { type BareFileSupport, sendWhole } from '../../protocol/format/bare-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkNewName, MAIN } from './name.js'
 
 export const bareFiles: BareFileSupport = {

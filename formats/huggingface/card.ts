@@ -1,5 +1,5 @@
 /** Reads a model card: a README.md that begins with YAML. That may have megabytes of test results, so only a few of its keys are parsed. */
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { encodeFacts, factsOf, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { parseYaml } from '../text/yaml.js'

@@ -2,14 +2,15 @@
  * Makes a commit on a branch. Commits that arrive together are applied one after the other, so none loses the files of another. Changes
  * that leave the tree as it is make no commit, so a client may repeat its request.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import { waivable } from '../../protocol/format/imported-file.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import { errorOf } from '../../protocol/kinds/screened.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import type { Manifest } from '../../protocol/records/packages.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { errorOf } from '../../protocol/registry/kinds/screened/screened.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { receiveBytes, receiveFile, requireBlob } from './blobs.js'
 import { aboutOf, CARD, infoIn, MOST_CARD_BYTES, splitCard } from './card.js'
 import { applyChanges, type CommitDraft, receiveDraft } from './changes.js'

@@ -2,10 +2,11 @@
  * Branches that were created before their model had a commit. A tag needs a version, so their names are noted on the blob that stands for the
  * empty commit, and go with it. The first commit on such a branch records it like any other.
  */
+
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import type { Repository } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { fieldsIn } from '../text/facts.js'
 import { stringsIn } from '../text/json.js'
 import { blobsOf } from './name.js'

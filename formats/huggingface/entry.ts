@@ -1,9 +1,9 @@
 /** The entry of a commit. It lists all files, so that every machine can answer for them without having any of their bytes. */
 import { createHash } from 'node:crypto'
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { Memo } from '../../protocol/runtime/memo.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { storedLicence } from '../text/facts.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 

@@ -1,7 +1,7 @@
 /** What the page of a commit shows, with a warning about files that can run code. These are recognised by their names alone. */
 
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { someOf } from '../../protocol/runtime/some-of.js'
 import { decodeFacts, factsOf, readmeOr, spellingOf } from '../text/facts.js'
 import { entryIn } from './entry.js'

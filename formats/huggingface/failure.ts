@@ -1,7 +1,8 @@
 /** Errors and warnings. Clients read them from headers, since they ask for each file by HEAD first. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { reasonPhrase } from '../../protocol/http/reason.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 /** Clients choose the class of their exception by these. */

@@ -1,7 +1,8 @@
 /** The hub grants gated and private models to one account. A mirror would pass them to all its readers, so an administrator must choose that. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { FormatSetting } from '../../protocol/format.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { FormatSetting } from '../../protocol/format/format.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { JsonObject } from '../text/json.js'
 
 export const SETTINGS: Readonly<Record<string, FormatSetting>> = {

@@ -1,6 +1,6 @@
 /** Clients leave it to the server to apply a folder's .gitignore, which often names files with secrets. */
-import { Budget, pastLimit } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { Budget, pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { foldersOf } from './name.js'
 
 export const MOST_GITIGNORE_BYTES = 32 * 1024

@@ -2,11 +2,12 @@
  * Chooses the commit that the next one on a branch builds on. A commit inherits the files of its parent, so the parent is never one that
  * an administrator has refused. A branch that has no other commit starts again without files.
  */
-import { ignoreRefusal } from '../../protocol/catalogue/view.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
-import { hasReviews, withholds } from '../../protocol/rules/review.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
+import { hasReviews, withholds } from '../../protocol/registry/rules/review.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { EMPTY_COMMIT, emptyBranchesOf } from './empty-branches.js'
 import { blobIds, type CommitEntry, entryOf } from './entry.js'
 import { noRevision } from './failure.js'

@@ -2,9 +2,10 @@
  * Files from another registry arrive as blobs, and one commit then names those of a revision. Sources name a file by its download address,
  * with `~` for each slash in the branch.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { blobId, fileAt } from './entry.js'
 import { apiPath, blobPath, checkFilePath, checkNewRef, PARAMS } from './name.js'
 import { commitOf } from './revision.js'

@@ -2,7 +2,7 @@
 
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { siteUrl } from '../../protocol/http/request.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { longJson } from '../text/long-json.js'
 import { type CommitEntry, decodeEntry, lfsPointer, type TreeFile } from './entry.js'
 import { type ModelCall, nameIn, splitName } from './name.js'

@@ -1,10 +1,11 @@
 /** The ecosystem has no lock files, so a list takes their place. Each line is `NAME[@REVISION] [GLOB …]`; globs choose among the files. */
-import { RegistryError } from '../../protocol/errors.js'
-import { ignoreMissing } from '../../protocol/kinds/checks.js'
-import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../protocol/lock-files/lock-file.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { ignoreMissing } from '../../protocol/registry/kinds/checks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { matches } from '../../protocol/runtime/glob.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { blobId } from './entry.js'
 import { blobPath, isName, isRevision, MAIN } from './name.js'
 import { commitOf, isRenamed } from './revision.js'

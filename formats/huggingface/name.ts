@@ -7,9 +7,10 @@
  * A name is `owner/model`, `datasets/owner/set` or `spaces/owner/app`. The hub ignores case, so names are recorded in lowercase. Its oldest
  * names have no owner. Blobs have a package of their own because commits share them.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 export const MAIN = 'main'

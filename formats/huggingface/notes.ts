@@ -1,6 +1,6 @@
 /** The notes on a model that is published here name the tags that clients know as tags. All others are branches. */
-import type { Step } from '../../protocol/records/changes.js'
-import type { Package } from '../../protocol/records/packages.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Package } from '../../protocol/contract/records/packages.js'
 import { fieldsIn } from '../text/facts.js'
 import { stringsIn } from '../text/json.js'
 

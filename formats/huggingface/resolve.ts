@@ -1,7 +1,8 @@
 /** GET and HEAD /{name}/resolve/{revision}/{path}. Clients give HEAD ten seconds, so it is answered from the commit, and fetches nothing. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { Reply } from '../../protocol/http/reply.js'
-import { unread } from '../../protocol/serving/file-reply.js'
+import { unread } from '../../protocol/registry/serving/file-reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { blobId, entryOf, fileAt, type TreeFile } from './entry.js'
 import { canRunCode } from './facts.js'
 import { errorReply, noEntry, withWarning } from './failure.js'

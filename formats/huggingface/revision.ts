@@ -1,9 +1,10 @@
 /** Finds the commit that a client means by a model and a revision. */
-import { ignoreRefusal } from '../../protocol/catalogue/view.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { ageHeaders } from '../../protocol/http/age.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import { ageHeaders } from '../../protocol/format/age-headers.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { EMPTY_COMMIT, emptyBranchesOf } from './empty-branches.js'
 import { type CommitEntry, entryOf } from './entry.js'
 import { noModel, noRevision } from './failure.js'

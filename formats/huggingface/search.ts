@@ -1,7 +1,7 @@
 /** GET /api/models and /api/datasets: the models that are published or mirrored here, and then the results of the upstreams. */
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { ignoreOutage } from '../../protocol/kinds/checks.js'
+import { ignoreOutage } from '../../protocol/registry/kinds/checks.js'
 import { countOf, searchFor } from '../search/client-search.js'
 import { objectsIn } from '../text/facts.js'
 import { stringIn } from '../text/json.js'

@@ -1,9 +1,9 @@
 /** Lists the files and folders of a commit, always on one page. */
 import { z } from 'zod'
-import { readForm, readJson } from '../../protocol/api/body.js'
+import { readForm, readJson } from '../../protocol/http/body.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { longJson } from '../text/long-json.js'
 import { gitId, lfsPointer, MOST_FILES, type TreeFile } from './entry.js'
 import { noEntry } from './failure.js'

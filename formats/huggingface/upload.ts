@@ -1,10 +1,10 @@
 /** The requests before a commit: the client has its card checked, asks how to send each file, and sends the large ones by Git LFS. */
 import { z } from 'zod'
-import { readJson } from '../../protocol/api/body.js'
-import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { readJson } from '../../protocol/http/body.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { batchReply, type LfsAnswer, readBatch } from '../text/lfs-batch.js'
 import { isStored, MOST_FILE_BYTES, receiveFile } from './blobs.js'
 import { infoIn, MOST_CARD_BYTES, splitCard } from './card.js'

@@ -3,11 +3,11 @@
  * file is recorded under its hash, so a new commit fetches only the files that have changed. The listing only names branches and tags.
  */
 import { z } from 'zod'
-import { validate } from '../../protocol/api/body.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { FileSource, LookupResult, LookupSource, UpstreamProtocol } from '../../protocol/format/upstream.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import type { Manifest } from '../../protocol/records/packages.js'
+import { validate } from '../../protocol/http/body.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { type JsonObject, parseLongJson } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { aboutOf, CARD, splitCard } from './card.js'

@@ -5,9 +5,9 @@
  * wait either, because it shows every POM that was acknowledged.
  */
 
+import type { PackageFile } from '../../protocol/contract/records/files.js'
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
-import type { PackageFile } from '../../protocol/records/files.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import type { MavenEntry } from './entry.js'
 import { artifactAt, isSnapshot, splitRest } from './layout.js'
 

@@ -1,7 +1,8 @@
 /** The facts about a file of an upstream, from the POM beside it. A POM without licences has those of its nearest parent that names any. */
+
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { ArrivedUpstreamFile } from '../../protocol/format/arrived-file.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { VersionKey } from '../../protocol/records/packages.js'
 import { factsOf } from '../text/facts.js'
 import { artifactAt, folderOf } from './layout.js'
 import type { Pom } from './pom.js'

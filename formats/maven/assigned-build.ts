@@ -6,10 +6,11 @@
  * The entry notes when each file was last sent, and the first long pause tells where the publish began. Without a clear pause, all files are
  * taken over. That costs further builds if they turn out to have changed too, but never hides a file.
  */
+
+import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
-import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { isMainFile, SIGNATURE } from './announced.js'
 import { readSendTimes, type SendTimes } from './entry.js'
 import { type ArtifactPath, artifactAt, buildVersion, isSnapshot, pathInBuild } from './layout.js'

@@ -3,11 +3,11 @@
  * that Maven packs into each jar, or from the publisher. A bundle is a zip file of a whole repository layout, as other registries take it.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
 import { type BareFile, type BareFileSupport, type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
 import { isRefusedInput } from '../../protocol/format/imported-file.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { readEntry, unpackOne } from '../archive/zip-content.js'
 import { inZipTurn } from '../archive/zip-turns.js'

@@ -3,12 +3,12 @@
  * checksum is compared with the file that arrived, so that a corrupted transfer is noticed.
  */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import { digestsOf } from '../../protocol/http/digests.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { computeDigest } from '../generic/sidecar.js'
 import { readBody } from '../text/body.js'
 import { artifactAt, type Checksum, isMoving } from './layout.js'

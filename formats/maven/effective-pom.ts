@@ -1,5 +1,5 @@
 /** A POM with what it inherits from its parents, and with its properties filled in. */
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { withValues } from './facts.js'
 import type { PomDependency, PomModel } from './pom-model.js'
 

@@ -10,9 +10,9 @@
  *     {"versioning":{"latest":"…","release":"…"}}       for a package as a whole: the newest versions according to an upstream
  */
 
+import type { Manifest, VersionKey } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest, VersionKey } from '../../protocol/records/packages.js'
 import { decodeFacts, encodeFacts } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 

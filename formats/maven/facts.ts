@@ -1,7 +1,8 @@
 /** What a POM says about its artifact. It is read when the POM is deployed, and kept in the record. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import { normalLicence } from '../../protocol/licences/normal.js'
-import type { Manifest } from '../../protocol/records/packages.js'
+import { normalLicence } from '../../protocol/runtime/licences/normal.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import type { XmlNode } from '../text/xml.js'
 import { childrenNamed } from '../text/xml.js'

@@ -4,12 +4,12 @@
  * not get any, so indexes offer it from then on. sbt and scripts send no metadata, so the wait for a main file also ends after an hour.
  */
 
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { awaitsMainFile, SIGNATURE } from './announced.js'
 import { completeLonePom } from './assigned-build.js'
 import { readEntry, withSendTimes, writeEntry } from './entry.js'

@@ -2,10 +2,11 @@
  * GET: a stored file. Otherwise something generated from the records: metadata, the newest build of a snapshot, or a checksum of any of
  * these. A path with a trailing slash gives the listing of the folder.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listing } from '../generic/listing.js'
 import { checksumOfChecksum, checksumOfFile, checksumOfText } from './checksum.js'
 import { artifactAt, checksumOf, isMoving, metadataFolder, PREFIXES } from './layout.js'

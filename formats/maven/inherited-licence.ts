@@ -2,11 +2,12 @@
  * A POM without licences has those of its parent, whichever of the two is deployed first. A parent in another repository, or one that the
  * publisher may not read, is not known.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { VersionKey } from '../../protocol/records/packages.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { storedLicence } from '../text/facts.js'
 import { readEntry, withLicence } from './entry.js'
 import { folderOf } from './layout.js'

@@ -8,7 +8,7 @@
 //     {any of these}.{md5,sha1,sha256,sha512}
 //
 // A package is named group:artifact. Its versions are releases, and builds of snapshots (1.1-20261120.042440-1).
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkPath } from '../generic/path.js'
 
 export interface Build {

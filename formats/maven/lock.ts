@@ -4,10 +4,10 @@
  */
 
 import { LRUCache } from 'lru-cache'
-import { RegistryError } from '../../protocol/errors.js'
-import type { LockedVersion, LockSupport, NeededFile } from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { LockedVersion, LockSupport, NeededFile } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { childText } from '../text/xml.js'
 import { effectivePom, filledIn } from './effective-pom.js'
 import { artifactAt, isSnapshot } from './layout.js'

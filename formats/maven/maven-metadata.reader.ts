@@ -1,7 +1,8 @@
-/** Turns an upstream's maven-metadata.xml into a listing, behind the door (protocol/reading). */
-import { RegistryError } from '../../protocol/errors.js'
-import type { OfferedVersion, PackageListing } from '../../protocol/kinds/listing.js'
-import { reader } from '../../protocol/reading/reader.js'
+/** Turns an upstream's maven-metadata.xml into a listing, behind the door (protocol/runtime/reading). */
+
+import type { OfferedVersion, PackageListing } from '../../protocol/contract/records/listing.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { isoTime } from '../text/time.js'
 import { child, childrenNamed, childText, parseXml, type XmlNode } from '../text/xml.js'
 import { pluginVersion, writeListed, writeVersioning } from './entry.js'

@@ -2,9 +2,10 @@
  * The metadata of a snapshot that several upstreams of a virtual repository have. It is merged as Maven merges that of several repositories:
  * each combination of classifier and extension gets its newest build.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { isOutage } from '../../protocol/kinds/checks.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { Repository } from '../../protocol/format/repository.js'
+import { isOutage } from '../../protocol/registry/kinds/checks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { metadataFolder, packageAt, snapshotAt } from './layout.js'
 import { coordinates, element, type MetadataDocument, optional, renderDocument } from './metadata.js'
 import { readSnapshotMetadata, type SnapshotFile, type SnapshotMetadata } from './snapshot-metadata.reader.js'

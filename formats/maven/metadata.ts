@@ -2,10 +2,11 @@
  * Generates maven-metadata.xml from the records, so that concurrent deploys lose nothing. The metadata describes an artifact (its
  * versions), a snapshot version (its builds), or a group (its plugins). An artifact and a group with the same folder share one file.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Package } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex } from '../../protocol/format/route.js'
-import type { Package } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { escapeXml } from '../text/xml.js'
 import { announced, announcedBases, type DescribedVersion } from './announced.js'
 import { isPluginVersion, type PluginEntry, readEntry, readPlugin, readVersioning, type Versioning } from './entry.js'

@@ -3,7 +3,7 @@
  * imported BOMs manage. A POM that is not stored here is a gap. Exclusions are not applied.
  */
 import { LRUCache } from 'lru-cache'
-import { ignoreRefusal } from '../../protocol/catalogue/view.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import type {
   DependencyGap,
   DependencyReader,
@@ -11,8 +11,8 @@ import type {
   FoundFile,
 } from '../../protocol/format/dependencies.js'
 import type { VersionDependency } from '../../protocol/format/facts.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { type EffectivePom, effectivePom, filledIn } from './effective-pom.js'
 import { kindOf } from './facts.js'

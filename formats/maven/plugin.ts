@@ -3,10 +3,10 @@
  * the plugin's group, where Maven looks it up.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readDirectory, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
 import { quoted } from '../text/quoted.js'

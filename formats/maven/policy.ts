@@ -1,7 +1,8 @@
 /** The settings of a Maven repository: which versions it accepts, and which builds of snapshots it keeps. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { FormatSetting } from '../../protocol/format.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { FormatSetting } from '../../protocol/format/format.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isSnapshot } from './layout.js'
 
 const DAY_MS = 86_400_000

@@ -1,5 +1,5 @@
 /** The parts of one POM that decide about dependencies, as they are written: placeholders are not filled in, and nothing is inherited. */
-import { Budget } from '../../protocol/reading/budget.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { child, childrenNamed, childText, type XmlNode } from '../text/xml.js'
 
 export interface PomDependency {

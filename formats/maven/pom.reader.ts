@@ -1,6 +1,6 @@
-/** Reads the XML documents of a deploy behind the door (protocol/reading): POMs, descriptors of plugins, and maven-metadata.xml. */
-import { RegistryError } from '../../protocol/errors.js'
-import { reader } from '../../protocol/reading/reader.js'
+/** Reads the XML documents of a deploy behind the door (protocol/runtime/reading): POMs, descriptors of plugins, and maven-metadata.xml. */
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import type { ArtifactPath } from './layout.js'
 import { MAVEN_XML, POM_LIMIT, parsePom, readProject } from './pom.js'

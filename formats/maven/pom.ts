@@ -1,7 +1,8 @@
 /** Parses a POM. It must be valid and match the path that it is sent to. Facts about the artifact are kept (facts.ts). */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { VersionKey } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { child, childrenNamed, childText, parseXml, type XmlLimits, type XmlNode } from '../text/xml.js'
 import { factsOfPom } from './facts.js'
 import { type ArtifactPath, isSnapshot } from './layout.js'

@@ -4,9 +4,9 @@
  * deploy has ended.
  */
 
-import { bounded } from '../../protocol/blobs/bounded.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import { waivable, waivableReading } from '../../protocol/format/imported-file.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import {
   bodyDigests,
@@ -17,9 +17,9 @@ import {
   mergeDigests,
 } from '../../protocol/http/digests.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { bounded } from '../../protocol/runtime/bounded.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { storeAgain } from '../generic/repeated.js'
 import { putChecksum } from './checksum.js'
 import { showFinishedVersions } from './finished.js'

@@ -3,14 +3,15 @@
  * it. Indexes list the version once its POM has arrived (but see announced.ts). A snapshot file that was sent without a build gets one
  * (assigned-build.ts).
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { PackageFile, RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { PublishTarget, Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { PackageFile, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget, Repository } from '../../protocol/repository.js'
+import { changePackage, type PackageChange } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { refuseOtherBytes } from '../generic/record.js'
 import { lacksMainFile, SIGNATURE } from './announced.js'
 import { type AssignedBuild, assignBuild, needsBuild } from './assigned-build.js'

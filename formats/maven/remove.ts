@@ -3,14 +3,15 @@
  * of a version's folder removes the whole version, which can be restored. Only the same bytes may be stored under a removed path again. A
  * group stops listing a plugin when its last version is removed.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
+import type { PackageRecords, Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { PackageRecords, Repository } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pluginVersion, readEntry, withoutPom } from './entry.js'
 import { artifactAt, packageAt, packageOfGroup } from './layout.js'
 import { pluginSteps, readDescriptor } from './plugin.js'

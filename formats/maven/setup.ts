@@ -1,5 +1,5 @@
 /** Sets up Maven with mirrors in its settings, and Gradle with an init script. Neither changes where a build publishes. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import {
   type AskClient,
   type ClientSetup,
@@ -10,6 +10,7 @@ import {
   section,
   type UserMachine,
 } from '../../protocol/format/client-setup.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** Maven prefers a mirror that names a repository to any pattern, so the pattern alone would lose to an existing mirror of `central`. */
 const MIRRORS = { 'cairn-connect': 'external:*', 'cairn-connect-central': 'central' }

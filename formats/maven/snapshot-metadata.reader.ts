@@ -1,6 +1,6 @@
-/** Reads the maven-metadata.xml that an upstream has for a snapshot version, behind the door (protocol/reading). */
-import { RegistryError } from '../../protocol/errors.js'
-import { reader } from '../../protocol/reading/reader.js'
+/** Reads the maven-metadata.xml that an upstream has for a snapshot version, behind the door (protocol/runtime/reading). */
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { child, childrenNamed, childText, parseXml } from '../text/xml.js'
 
 export interface SnapshotFile {

@@ -1,7 +1,8 @@
 /** The builds of a snapshot version, in order, and the newest build that has a given file. */
+
+import type { Manifest, VersionRecord } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
-import type { Manifest, VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { announced } from './announced.js'
 import { type MavenEntry, readEntry } from './entry.js'
 import { type ArtifactPath, artifactAt, type Build, buildOf, isSnapshot, pathInBuild } from './layout.js'

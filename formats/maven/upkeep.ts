@@ -4,11 +4,12 @@
  * whose deploy has not ended does not count as one of the newest, and is kept for a day because more files may arrive. Upkeep also ends
  * deploys whose main file has not come (finished.ts).
  */
+
+import type { Step } from '../../protocol/contract/records/changes.js'
 import type { LastFileTimes } from '../../protocol/format/growth.js'
-import { removeSurplus } from '../../protocol/kinds/surplus.js'
-import type { Principal } from '../../protocol/ports.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { PublishTarget, Repository } from '../../protocol/repository.js'
+import type { PublishTarget, Repository } from '../../protocol/format/repository.js'
+import { removeSurplus } from '../../protocol/registry/kinds/surplus.js'
+import type { Principal } from '../../protocol/stores/metadata/metadata.js'
 import { announced } from './announced.js'
 import { showOverdueSteps } from './finished.js'
 import { type Retention, retentionOf } from './policy.js'

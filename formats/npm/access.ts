@@ -1,8 +1,8 @@
 /** `npm access`: the visibility and the collaborators of a package. Both are those of the repository, and are changed there. */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readJson } from '../text/body.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { knownPackage } from './known.js'

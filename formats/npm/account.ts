@@ -3,11 +3,11 @@
  * asks for the user name and password.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { UserRecord } from '../../protocol/contract/records/people.js'
+import type { RootCall } from '../../protocol/format/root-route.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { UserRecord } from '../../protocol/records/people.js'
-import type { RootCall } from '../../protocol/serving/root-route.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readJson } from '../text/body.js'
 import { isObject } from '../text/json.js'
 

@@ -1,11 +1,11 @@
 /** The advisories that the registry knows, in the two forms in which npm's clients read them. */
 
-import type { AuditFinding, RepositoryAudit } from '../../protocol/advisories/audit.js'
-import { rangeText } from '../../protocol/advisories/json.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import type { AuditFinding, RepositoryAudit } from '../../protocol/registry/advisories/audit.js'
+import { rangeText } from '../../protocol/registry/advisories/json.js'
 import { hash32 } from '../../protocol/runtime/hash32.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { advisoryUrl, clientSeverity, isAmong } from '../text/audit.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import type { AuditedPackage } from './audit.reader.js'

@@ -1,7 +1,7 @@
 /** Reads the bodies of npm's audits: the versions by name, or a whole tree of dependencies, which becomes a flat list. */
-import { RegistryError } from '../../protocol/errors.js'
-import { Budget, pastLimit } from '../../protocol/reading/budget.js'
-import { reader } from '../../protocol/reading/reader.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Budget, pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { isObject, type JsonObject, own, parseJson } from '../text/json.js'
 import { quoted } from '../text/quoted.js'
 

@@ -2,11 +2,12 @@
  * An upstream's report is worth nothing for a package that an earlier member provides. Which member that is becomes known only when a
  * client asks for the package, so an audit asks for the names that nobody has requested yet, as an installation would.
  */
-import { ignoreRefusal } from '../../protocol/catalogue/view.js'
-import { UNKNOWN } from '../../protocol/kinds/recorded.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { Repository } from '../../protocol/format/repository.js'
+import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
+import { UNKNOWN } from '../../protocol/registry/kinds/recorded.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isName } from './upstream.js'
 
 const MOST_LOOKED_UP = 3000

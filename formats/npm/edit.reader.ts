@@ -1,7 +1,7 @@
 /** Reads a whole packument that a client sends back, and keeps only the parts that it can change (edit.ts). */
-import { RegistryError } from '../../protocol/errors.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import { reader } from '../../protocol/reading/reader.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { isObject, own, parseJson } from '../text/json.js'
 import { type PackageNotes, parseMaintainers } from './notes.js'
 

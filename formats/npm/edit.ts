@@ -2,13 +2,14 @@
  * Handles a packument that a client read with ?write=true, changed and sent back. It can change deprecations, maintainers and the user's
  * own star, and on PUT /{pkg}/-rev/{rev} also remove versions. All other changes in the document are ignored.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Package, VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { pace } from '../../protocol/reading/pace.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { Package, VersionRecord } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { readEdit, type SentEdit } from './edit.reader.js'
 import { orderEntry, readEntry } from './entry.js'
 import { allVersions, knownPackage } from './known.js'

@@ -8,7 +8,7 @@
  *      "_id":"name@1.0.0",                                 <- the abbreviated form ends before this field
  *      …}                                                  <- all other fields, as published
  */
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 
 /** Fields that the registry sets itself, replacing those of the client. */

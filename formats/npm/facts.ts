@@ -1,6 +1,7 @@
 /** What a manifest says about a version. The README is that of the newest version, because the registry keeps one for the package. */
+
+import type { Manifest, Package } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest, Package } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, linksOf, objectsIn, personOf, readmeOr, textOr, textsIn } from '../text/facts.js'
 import { isObject } from '../text/json.js'
 import { licenceIn } from './grammar.js'

@@ -2,7 +2,7 @@
 import semver from 'semver'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import { type ImportedFile, type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { identify, inspect, publishTarball } from './bare-file.js'
 import { checkTag, highest, tarballPath } from './name.js'

@@ -1,5 +1,5 @@
 /** Parses the hashes that npm's metadata promises for a tarball. Downloads are compared with them. */
-import type { PromisedHashes } from '../../protocol/records/files.js'
+import type { PromisedHashes } from '../../protocol/contract/records/files.js'
 import type { JsonObject } from '../text/json.js'
 import { text } from './notes.js'
 

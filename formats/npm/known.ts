@@ -1,7 +1,8 @@
 /** Looks up a package that must exist. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Package, VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { Package, VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** Throws `missing` for a package without versions. */
 export async function knownPackage(repository: Repository, name: string): Promise<Package> {

@@ -1,6 +1,6 @@
 /** Lock files of npm, pnpm and Yarn. To install a version that one of them names, a client needs its tarball. */
-import type { LockedVersion, LockSupport, NeededFile } from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { LockedVersion, LockSupport, NeededFile } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { readPackageLock } from './lock/package-lock.js'
 import { readPnpmLock } from './lock/pnpm-lock.js'
 import { readYarnLock } from './lock/yarn-lock.js'

@@ -1,6 +1,6 @@
 /** Reads the two documents of a publish that describe a version. Of a very large one, it keeps what an entry can hold (entry.ts). */
-import { RegistryError } from '../../protocol/errors.js'
-import { reader } from '../../protocol/reading/reader.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { DOCUMENT_LIMIT } from './edit.reader.js'
 import { checkFields, ENTRY_BYTES, withoutBulk } from './entry.js'

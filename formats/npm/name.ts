@@ -4,8 +4,8 @@
  */
 
 import semver from 'semver'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Package } from '../../protocol/records/packages.js'
+import type { Package } from '../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /**
  * Matches the name of a package in a route: one segment, or two when the first begins with '@'. Names cannot begin with '-', which is

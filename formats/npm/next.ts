@@ -1,8 +1,9 @@
 /** After the list of a package, a resolver asks for those of the dependencies of the version that it has chosen. */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
 import type { NextRequest, NextRequestReader } from '../../protocol/format/next-requests.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import { admits } from '../../protocol/rules/requirement.js'
+import { admits } from '../../protocol/registry/rules/requirement.js'
 import { requestsAfterChoice } from '../text/chosen-version.js'
 import { isObject } from '../text/json.js'
 import { readEntry } from './entry.js'

@@ -2,8 +2,9 @@
  * Notes on a package as a whole: the parts of a packument that belong to no version. All other top-level fields come from the version
  * tagged `latest`.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Package } from '../../protocol/records/packages.js'
+
+import type { Package } from '../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 
 export interface Person {

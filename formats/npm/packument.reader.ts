@@ -1,11 +1,11 @@
-/** Turns an upstream's packument into a listing: behind the door (protocol/reading), or a version at a time if it is very large. */
+/** Turns an upstream's packument into a listing: behind the door (protocol/runtime/reading), or a version at a time if it is very large. */
 
 import semver from 'semver'
-import { RegistryError } from '../../protocol/errors.js'
+import type { OfferedVersion, PackageListing } from '../../protocol/contract/records/listing.js'
 import type { LargeUpstreamListing } from '../../protocol/format/upstream.js'
-import type { OfferedVersion, PackageListing } from '../../protocol/kinds/listing.js'
-import { pace } from '../../protocol/reading/pace.js'
-import { reader } from '../../protocol/reading/reader.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { membersOf } from '../text/json-members.js'
 import { isoTime, plausibleTime } from '../text/time.js'

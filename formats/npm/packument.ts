@@ -1,8 +1,8 @@
 /** The metadata that installers read: GET /{pkg} in its forms, and GET /{pkg}/{version or tag}. */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { own } from '../text/json.js'
 import { entriesAt } from './entry.js'
 import { noPackage } from './known.js'

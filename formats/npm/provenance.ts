@@ -4,11 +4,11 @@
  * clients to verify. For packages of an upstream, the upstream is asked.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
 import { noPackage } from './known.js'

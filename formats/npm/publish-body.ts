@@ -3,8 +3,8 @@
  * a message that npm shows.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { checkFields } from './entry.js'
 import { checkTag, versionOfFile } from './name.js'

@@ -6,9 +6,9 @@
 
 import { posix } from 'node:path'
 import semver from 'semver'
-import { RegistryError } from '../../protocol/errors.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { extended } from '../../protocol/runtime/extended.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { unscoped } from './name.js'
 import type { Inspected } from './tarball.js'

@@ -1,6 +1,7 @@
 /** Routes of the public npm registry that this registry does not offer. Each reply says what to use instead. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { type FormatRoute, read, write } from '../../protocol/format/route.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { NAME } from './name.js'
 
 const STAGING =

@@ -1,5 +1,5 @@
 /** The steps that remove versions. Tags of removed versions are deleted, except that `latest` moves to the highest remaining version. */
-import type { Step } from '../../protocol/records/changes.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
 import { own } from '../text/json.js'
 import { highest } from './name.js'
 

@@ -3,9 +3,9 @@
  * than one with ten. There are three forms: full, short (which installers request) and write (which clients change and send back).
  */
 import { setImmediate } from 'node:timers/promises'
+import type { Package, VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex } from '../../protocol/format/route.js'
-import type { Package, VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
 import { isObject, own } from '../text/json.js'
 import { entriesAt, readEntry } from './entry.js'
 import { revisionOf } from './name.js'

@@ -3,10 +3,11 @@
  * broke repeats the request by itself, and npm 9 even rewrites the document around the tarball. Anything else is refused with npm's own
  * message.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { readEntry } from './entry.js'
 import { bundlePath, tarballPath } from './name.js'

@@ -1,8 +1,9 @@
 /** GET /-/v1/search?text&size&from: searches names, descriptions and keywords. */
-import { fold } from '../../protocol/catalogue/match.js'
+
 import { type ClientMatch, type ClientSearch, MAX_MATCHES } from '../../protocol/format/client-search.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { fold } from '../../protocol/registry/catalogue/match.js'
 import { countOf, searchFor, type UpstreamMatches } from '../search/client-search.js'
 import { isObject, own } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'

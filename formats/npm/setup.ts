@@ -1,7 +1,6 @@
 /** Sets up npm, pnpm, Yarn and Bun. The token is always bound to the repository's URL, since a project may choose another registry. */
 import { parse } from 'yaml'
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
 import {
   type AskClient,
   type ClientSetup,
@@ -11,6 +10,7 @@ import {
   section,
   type UserMachine,
 } from '../../protocol/format/client-setup.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** Corepack would download a missing client, and write its version into the project. */
 const QUIET = {

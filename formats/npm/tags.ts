@@ -1,10 +1,11 @@
 /** dist-tags: GET|PUT|POST|DELETE /-/package/{pkg}/dist-tags[/{tag}]. `latest` always names an existing version. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { Repository } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readJson } from '../text/body.js'
 import { isObject, own } from '../text/json.js'
 import { knownPackage } from './known.js'

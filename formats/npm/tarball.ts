@@ -3,8 +3,8 @@
  * stored.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import type { ReadingClient } from '../../protocol/reading/reader.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { ReadingClient } from '../../protocol/runtime/reading/reader.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { TarFile } from '../archive/tar.js'
 import type { JsonObject } from '../text/json.js'

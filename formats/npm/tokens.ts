@@ -2,11 +2,12 @@
  * `npm token`: GET|POST /-/npm/v1/tokens, DELETE /-/npm/v1/tokens/token/{key}. A new token never has more rights than the one that creates
  * it. An unsupported restriction is refused, never ignored.
  */
-import { TOKEN_PREFIX } from '../../protocol/access/token.js'
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { TokenRecord } from '../../protocol/contract/records/people.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import type { TokenRecord } from '../../protocol/records/people.js'
+import { TOKEN_PREFIX } from '../../protocol/registry/access/token.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readJson } from '../text/body.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { userOf } from './account.js'

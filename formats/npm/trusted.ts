@@ -4,9 +4,10 @@
  *
  *     POST /-/npm/v1/oidc/token/exchange/package/{package}   Authorization: Bearer {id token}   → {token}
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RootCall } from '../../protocol/format/root-route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { RootCall } from '../../protocol/serving/root-route.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const BEARER = /^Bearer +([\w.-]+) *$/i
 

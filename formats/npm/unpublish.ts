@@ -4,9 +4,9 @@
  * bytes may be published again.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBody } from '../text/body.js'
 import { edit } from './edit.js'
 import { DOCUMENT_LIMIT } from './edit.reader.js'

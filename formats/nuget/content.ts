@@ -2,9 +2,10 @@
  * PackageBaseAddress: the list of a package's versions, and the files of each. `dotnet restore` needs nothing else. The list contains
  * unlisted versions too, because projects may have locked them.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readEntry as unpackEntry } from '../archive/zip-content.js'
 import { findPart, readArchive } from './archive.js'
 import { knownVersion, knownVersions, noPackage } from './known.js'

@@ -1,6 +1,7 @@
 /** What a catalog entry says about a version. */
+
+import type { Manifest, Package } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest, Package } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, linksOf, spellingOf, textOr, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { licenceIn, readFields } from './entry.js'

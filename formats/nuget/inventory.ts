@@ -1,7 +1,8 @@
 /** Lists another NuGet registry of version 3, such as BaGet. The search names the packages; their registrations have unlisted versions, too. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { fieldsIn } from '../text/facts.js'
 import {
   documentSources,

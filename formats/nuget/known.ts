@@ -1,8 +1,9 @@
 /** Finds the versions of a package. Every spelling of its id and of a version's number finds them. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type PackageEntry, readEntry } from './entry.js'
 import { idOf } from './name.js'
 import { compareParsed, keyOf, type ParsedVersion, parseVersion } from './version.js'

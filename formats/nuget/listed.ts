@@ -4,7 +4,7 @@
  */
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { readEntry, writeEntry } from './entry.js'
 import { knownVersion } from './known.js'
 import { idOf } from './name.js'

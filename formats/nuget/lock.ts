@@ -4,8 +4,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import {
   type LockContent,
   type LockedVersion,
@@ -13,9 +12,10 @@ import {
   type NeededFile,
   type UncheckedEntry,
   withoutVersion,
-} from '../../protocol/lock-files/lock-file.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import type { Repository } from '../../protocol/repository.js'
+} from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { findEnd } from '../archive/zip-end.js'
 import { readRange } from '../archive/zip-range.js'

@@ -1,5 +1,5 @@
 /** Package ids, and the paths of a version's files. Ids that differ only in case mean the same package; records have them in lowercase. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 const MAX_ID = 100

@@ -1,8 +1,8 @@
 /** Notes on a package as a whole, for searches: what its newest listed version says, and which clients can use any of its versions. */
 
-import type { Step } from '../../protocol/records/changes.js'
-import type { Package, VersionRecord } from '../../protocol/records/packages.js'
-import type { PackageRecords } from '../../protocol/repository.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Package, VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { PackageRecords } from '../../protocol/format/repository.js'
 import { isObject, parseJson, stringIn, stringsIn } from '../text/json.js'
 import { isKind, kindOf, type PackageEntry, readEntry, type VersionKind } from './entry.js'
 import { compareVersions } from './version.js'

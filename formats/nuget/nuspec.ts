@@ -2,7 +2,7 @@
  * Reads the .nuspec in a package: the identity, the dependencies, and what people read. The result has the fields of a catalog entry in the
  * registration documents, so that it can be shown as it is.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import type { DependencyGroup, PackageEntry } from './entry.js'

@@ -2,9 +2,10 @@
  * RegistrationsBaseUrl: what each version is and needs, in order of versions. Long lists are divided into pages by ranges of versions, so
  * that a new version changes only the last page, and clients read only the pages that they need.
  */
+
+import type { Package } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { Package } from '../../protocol/records/packages.js'
 import { AT, contentUrl, registrationUrl } from './address.js'
 import { kindOf, readEntry, sees } from './entry.js'
 import { type KnownVersion, knownVersion, knownVersions, noPackage } from './known.js'

@@ -1,8 +1,8 @@
 /** Keeps the notes on a package right when an administrator removes or restores one of its versions. */
 
-import type { Step } from '../../protocol/records/changes.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { PackageRecords, Repository } from '../../protocol/repository.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { PackageRecords, Repository } from '../../protocol/format/repository.js'
 import { readArchive } from './archive.js'
 import { packagePath } from './name.js'
 import { notesAfter, notesSteps, readNotes, writeNotes } from './notes.js'

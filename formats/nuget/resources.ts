@@ -1,6 +1,7 @@
 /** Reads the service index of an upstream: where its resources are. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+
+import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { parseAnswer } from '../text/upstream-answer.js'

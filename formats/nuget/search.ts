@@ -2,9 +2,10 @@
  * Searches for packages. A package matches when it contains all words; `packageid:`, `id:`, `title:`, `tags:`, `author:` and `description:`
  * search in one field, as in the public gallery. The search services of version 3 and 2 show the results, each in its form.
  */
-import { fold, hasLabel } from '../../protocol/catalogue/match.js'
+
 import { MAX_MATCHES, type SearchedTexts } from '../../protocol/format/client-search.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { fold, hasLabel } from '../../protocol/registry/catalogue/match.js'
 import { countOf, searchFor, type UpstreamMatches } from '../search/client-search.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'

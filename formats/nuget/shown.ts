@@ -1,6 +1,7 @@
 /** The fields of a version as clients see them: those of its record, with the URLs and the hash that the record does not have. */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
 import { contentUrl } from './address.js'
 import type { PackageEntry } from './entry.js'
 

@@ -3,11 +3,11 @@
  * becomes its listing; packages are fetched from where the client itself would fetch them.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { UpstreamFile } from '../../protocol/contract/records/files.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { UpstreamFile } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isObject, type JsonObject, parseLongJson, stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { plausibleTime } from '../text/time.js'

@@ -4,14 +4,14 @@
  * search the list themselves, so one that may lack vulnerabilities comes with a warning, which they print.
  */
 
-import type { VersionSpan } from '../../protocol/advisories/advisory.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { VersionSpan } from '../../protocol/registry/advisories/advisory.js'
+import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { AuditAnswers, advisoryUrl, CLIENT_SEVERITIES, clientSeverity, isAmong } from '../text/audit.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { longJson } from '../text/long-json.js'

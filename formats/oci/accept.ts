@@ -1,7 +1,8 @@
 /** The last step of every blob upload: compares the digest, records the blob, and replies with its location. */
+
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
 import { checkStored } from './digest.js'
 import { VERSION_HEADER } from './failure.js'
 import { recordBlob } from './record-blob.js'

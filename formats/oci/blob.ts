@@ -2,7 +2,7 @@
 import type { RouteCall } from '../../protocol/format/route.js'
 import { isBackwardsRange } from '../../protocol/http/range.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { checkDigest } from './digest.js'
 import { failure, VERSION_HEADER } from './failure.js'
 import { blobPath, checkName } from './name.js'

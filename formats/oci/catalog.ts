@@ -2,10 +2,11 @@
  * GET /v2/_catalog: the names of all images that the client may read. The route comes from Docker, not from the OCI specification; skopeo
  * and others use it.
  */
+
+import type { Repository } from '../../protocol/format/repository.js'
+import type { RootCall } from '../../protocol/format/root-route.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { Repository } from '../../protocol/repository.js'
-import type { RootCall } from '../../protocol/serving/root-route.js'
 import { packagesWithin } from '../search/packages.js'
 import { VERSION_HEADER } from './failure.js'
 import { isBlobs } from './name.js'

@@ -1,7 +1,7 @@
 /** What an image consists of, and which manifests only describe another one, so that rules can judge an image as a whole. */
 
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { Composition, VersionLinks } from '../../protocol/format/composition.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { suitsPlatform } from '../text/platform.js'
 import { withoutAnnotations } from './annotations.js'
 import { type OciEntry, readEntry } from './entry.js'

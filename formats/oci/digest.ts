@@ -1,6 +1,6 @@
 /** Digests in OCI notation: sha256:… and sha512:… with lowercase hexadecimal digits. */
 import { createHash } from 'node:crypto'
-import type { Digest, HashName, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, HashName, StoredBlob } from '../../protocol/contract/records/files.js'
 import { failure } from './failure.js'
 
 type Algorithm = 'sha256' | 'sha512'

@@ -2,8 +2,9 @@
  * What a manifest and its config say about an image: platforms, layers, and the standard annotations of OCI. It is read when the
  * manifest arrives, and kept in the record.
  */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { withoutAnnotations } from './annotations.js'

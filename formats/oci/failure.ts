@@ -1,7 +1,8 @@
 /** Errors in the format of the distribution specification: {"errors": [{code, message, detail}]}. A 401 also tells where to get a token. */
-import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
+
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
 import { challenge } from './challenge.js'
 
 /** The codes in the section "Error Codes" of the specification. */

@@ -1,9 +1,9 @@
 /** GET and HEAD /{name}/manifests/{reference}: the manifest exactly as it was pushed, whatever the Accept header says. */
 
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { checkDigest } from './digest.js'
 import { readEntry } from './entry.js'

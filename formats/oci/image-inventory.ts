@@ -1,7 +1,8 @@
 /** Lists the manifests and blobs of one image at another registry. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { PromisedHashes } from '../../protocol/contract/records/files.js'
 import type { InventoryFile, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
-import type { PromisedHashes } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { eachOf, fieldsOf, pagesFrom, unreadFile } from '../text/inventory.js'
 import { stringsIn } from '../text/json.js'
 import { isoTime } from '../text/time.js'

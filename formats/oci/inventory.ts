@@ -2,8 +2,9 @@
  * Lists another OCI registry: the images of its catalogue, their tags, the manifests in their indexes, and their referrers. The signatures
  * of cosign are tags like others. An address with a path means the images whose names begin with it.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { eachOf, fieldsOf, pagesFrom } from '../text/inventory.js'
 import { stringsIn } from '../text/json.js'
 import { type ImageAtSource, imageFiles, MANIFEST_REQUEST } from './image-inventory.js'

@@ -4,16 +4,10 @@
  * them.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import type {
-  LockContent,
-  LockedVersion,
-  LockSupport,
-  NeededFile,
-  Platform,
-} from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { LockContent, LockedVersion, LockSupport, NeededFile, Platform } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { isDigest } from './digest.js'
 import { MANIFEST_LIMIT, parseManifest } from './manifest.js'

@@ -3,8 +3,8 @@
  * manifest lists. All other content is ignored, and the bytes are stored as they arrived.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { isOverBudget, pastLimit } from '../../protocol/reading/budget.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { isOverBudget, pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isDigest } from './digest.js'
 import { failure } from './failure.js'

@@ -2,9 +2,10 @@
  * A client that pushes to a virtual repository skips the blobs and manifests that any member has. The member that takes the push must hold
  * the whole image, so it gets copies of them, as far as the client may read them.
  */
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { checkStored, hashesFor } from './digest.js'
 import type { Descriptor } from './manifest.js'
 import { blobPath } from './name.js'

@@ -2,11 +2,12 @@
  * GET /v2/: tells clients that this is a registry and that it requires a token. It always requires one, even where anybody may read: Docker
  * only learns here how to get a token, and would otherwise push without one. A client without an account gets a token for anonymous access.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RootCall } from '../../protocol/format/root-route.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { Principal } from '../../protocol/ports.js'
-import type { RootCall } from '../../protocol/serving/root-route.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Principal } from '../../protocol/stores/metadata/metadata.js'
 import { VERSION_HEADER } from './failure.js'
 
 export async function ping(call: RootCall): Promise<Reply> {

@@ -1,7 +1,8 @@
 /** Records a blob of an image under its digest. When clients push the same blob at the same time, all of them succeed. */
+
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { blobPath, blobsOf } from './name.js'
 
 export async function recordBlob(

@@ -1,5 +1,5 @@
 /** The entries of a list of referrers (section "Listing Referrers" of the distribution specification). */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { digestOf, isDigest } from './digest.js'
 import type { OciEntry } from './entry.js'

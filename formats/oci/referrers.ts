@@ -1,10 +1,10 @@
 /** GET /{name}/referrers/{digest}: an index of the manifests that have this digest as their subject. It may be empty. */
 
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { checkDigest } from './digest.js'
 import { readEntry } from './entry.js'
 import { VERSION_HEADER } from './failure.js'

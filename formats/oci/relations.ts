@@ -3,7 +3,7 @@
  * refer to them as their subject (signatures, SBOMs), and blobs that no remaining manifest refers to. Everything that a tag, another index
  * or another subject needs stays.
  */
-import type { PackageRecords } from '../../protocol/repository.js'
+import type { PackageRecords } from '../../protocol/format/repository.js'
 import { withoutAnnotations } from './annotations.js'
 import { readEntry } from './entry.js'
 import { INDEXES } from './manifest.js'

@@ -3,13 +3,14 @@
  * image for one platform that an index contains only loses its tags. Removed content can be restored for as long as a push may last whose
  * client was told that the content exists (put-manifest.ts).
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { PackageRecords } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { PackageRecords } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkDigest } from './digest.js'
 import { failure, VERSION_HEADER } from './failure.js'
 import { unknownManifest } from './get-manifest.js'

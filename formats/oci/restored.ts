@@ -3,9 +3,9 @@
  * them after it was told that they exist.
  */
 
-import type { Step } from '../../protocol/records/changes.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget, Repository } from '../../protocol/repository.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { PublishTarget, Repository } from '../../protocol/format/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { entryOf } from './entry.js'
 import { MANIFEST_LIMIT, type ParsedManifest, parseManifest } from './manifest.js'

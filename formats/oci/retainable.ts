@@ -3,12 +3,12 @@
  * removed together with them, unless something else still needs these.
  */
 
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Format } from '../../protocol/format/format.js'
+import type { PackageRecords } from '../../protocol/format/repository.js'
 import type { KeepRecord, RetainablePackage, RetainableVersion } from '../../protocol/format/retainable.js'
-import type { Format } from '../../protocol/format.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { PackageRecords } from '../../protocol/repository.js'
-import { keepWhole } from '../../protocol/retention.js'
+import { keepWhole } from '../../protocol/registry/retention/retention.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { withoutAnnotations } from './annotations.js'
 import { composition } from './composition.js'
 import { readEntry } from './entry.js'

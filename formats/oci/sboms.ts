@@ -3,16 +3,16 @@
  * a tag that is made of the image's digest (cosign before version 3), and a further manifest in the index (BuildKit).
  */
 
-import { ignoreRefusal } from '../../protocol/catalogue/view.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { SbomKind } from '../../protocol/format/attachment.js'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import type { ImageParts, ImageSupport, ReferringSbom } from '../../protocol/format/images.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { isEvidence, isFileSystem } from '../text/layer-types.js'

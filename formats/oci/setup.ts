@@ -1,6 +1,5 @@
 /** Logs Docker and Podman in at the node, and makes the node Podman's mirror. Buildah and skopeo read Podman's files. */
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
 import {
   type AskClient,
   type ClientSetup,
@@ -10,7 +9,8 @@ import {
   section,
   type UserMachine,
 } from '../../protocol/format/client-setup.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 
 const helpersSchema = z.object({
   credsStore: z.string().optional(),

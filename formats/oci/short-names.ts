@@ -2,7 +2,7 @@
  * Docker's clients turn `base` into `library/base` only for their default registry. Behind the name of another host they ask for `base`,
  * which that registry does not have. The path is completed before access and rules are checked, so both spellings are one image.
  */
-import type { Format, FormatSetting } from '../../protocol/format.js'
+import type { Format, FormatSetting } from '../../protocol/format/format.js'
 
 export const SHORT_NAMES: Readonly<Record<string, FormatSetting>> = {
   short_names: {

@@ -4,7 +4,7 @@
  * have a tag of their own.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import {
   type SignatureDocument,
   type SignatureSource,
@@ -12,10 +12,10 @@ import {
   type SignedSubject,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 import { digestOf, isDigest } from './digest.js'
 import { readEntry } from './entry.js'

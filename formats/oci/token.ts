@@ -5,11 +5,12 @@
  *     GET  /v2/_token?service=…&scope=…           Authorization: Basic
  *     POST /v2/_token   grant_type=password&username=…&password=…, or grant_type=refresh_token&refresh_token=…
  */
-import { ANONYMOUS_TOKEN } from '../../protocol/access/token.js'
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RootCall } from '../../protocol/format/root-route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { type BearerToken, bearerFor } from '../../protocol/serving/bearer.js'
-import type { RootCall } from '../../protocol/serving/root-route.js'
+import { ANONYMOUS_TOKEN } from '../../protocol/registry/access/token.js'
+import { type BearerToken, bearerFor } from '../../protocol/registry/serving/bearer.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBody } from '../text/body.js'
 import { VERSION_HEADER } from './failure.js'
 

@@ -4,12 +4,12 @@
  * refers to (put-manifest.ts).
  */
 
-import type { FormatSetting } from '../../protocol/format.js'
-import { removeSurplus } from '../../protocol/kinds/surplus.js'
-import type { Principal } from '../../protocol/ports.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { PublishTarget, Repository } from '../../protocol/repository.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { FormatSetting } from '../../protocol/format/format.js'
+import type { PublishTarget, Repository } from '../../protocol/format/repository.js'
+import { removeSurplus } from '../../protocol/registry/kinds/surplus.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import type { Principal } from '../../protocol/stores/metadata/metadata.js'
 import { MANIFEST_LIMIT } from './manifest.js'
 import { imageOf, manifestPath } from './name.js'
 import { Relations } from './relations.js'

@@ -4,10 +4,10 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { acceptBlob, BLOB_LIMIT, blobReply } from './accept.js'
 import { blobName, checkDigest, hashesFor } from './digest.js'
 import { blobPath, checkName, imageOf } from './name.js'

@@ -2,8 +2,9 @@
  * Reads other OCI registries as upstreams: manifests by tag or digest, referrers by their subject (the list is recorded as a version that
  * may change), tags as a listing, and blobs as files whose path contains their digest.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { DocumentRequest, DocumentSource, LookupResult, UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { digestOf, isDigest } from './digest.js'
 import { entryOf } from './entry.js'

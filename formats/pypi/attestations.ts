@@ -4,10 +4,10 @@
  * clients check the certificate's owner and the transparency log.
  */
 import { type KeyObject, verify, X509Certificate } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { parseFilename } from './filename.js'
 import { filePath, normalName, provenancePath } from './name.js'

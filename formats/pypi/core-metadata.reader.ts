@@ -1,5 +1,5 @@
-/** Reads the core metadata of a distribution behind the door (protocol/reading). */
-import { reader } from '../../protocol/reading/reader.js'
+/** Reads the core metadata of a distribution behind the door (protocol/runtime/reading). */
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { METADATA_LIMIT, parseMetadata } from './metadata.js'
 
 export const readCoreMetadata = reader({

@@ -1,7 +1,7 @@
 /** Checks the digests that come with an upload: md5_digest, sha256_digest and blake2_256_digest. */
 import { createBLAKE2b, type IHasher } from 'hash-wasm'
-import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type FormFields, single } from '../text/form.js'
 
 /**

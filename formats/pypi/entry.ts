@@ -4,9 +4,10 @@
  *     {"files":{"a-1.0-py3-none-any.whl":{"uploaded":"2026-…Z","requiresPython":">=3.9","blake2":"…"}},"yanked":"broken",
  *      "about":{"description":"…",…}}
  */
+
+import type { PackageFile, PromisedHashes } from '../../protocol/contract/records/files.js'
+import type { FileRecord, Manifest, VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { PackageFile, PromisedHashes } from '../../protocol/records/files.js'
-import type { FileRecord, Manifest, VersionRecord } from '../../protocol/records/packages.js'
 import { isObject, own, parseJson } from '../text/json.js'
 import { isDistribution, metadataPath, provenancePath } from './name.js'
 
@@ -28,7 +29,7 @@ export interface PythonEntry {
   yanked?: string
   /** Facts from the core metadata (facts.ts). Records from older versions of Cairn lack it. */
   about?: VersionFacts
-  /** The version's properties (protocol/api/properties.ts). */
+  /** The version's properties (protocol/contract/records/properties.ts). */
   _cairn?: unknown
 }
 

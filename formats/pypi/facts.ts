@@ -1,6 +1,7 @@
 /** What the core metadata of a distribution says. It is read when the first file of a version is published, and kept in the record. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, readmeOr, spellingOf, textOr } from '../text/facts.js'
 import { licenceIn } from './licence.js'
 import type { CoreMetadata } from './metadata.js'

@@ -1,5 +1,5 @@
 /** Parses the file names of distributions (PEP 427 and 625, and the older conventions that installers still accept). */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Packing } from '../../protocol/runtime/unpacking.js'
 import { quoted } from '../text/quoted.js'
 import { checkName, filePath, normalName } from './name.js'

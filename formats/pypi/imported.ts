@@ -1,7 +1,7 @@
 /** Imports distributions with their attestations. Indexes and metadata files are made here. */
 import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
 import { encodePath } from '../../protocol/http/path.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { isObject } from '../text/json.js'
 import { uploadForm } from './bare-file.js'
 import { normalName } from './name.js'

@@ -1,5 +1,5 @@
 /** What pip and uv tell about their Python in the User-Agent, and which wheels and requirements probably apply to it. */
-import { admits } from '../../protocol/rules/requirement.js'
+import { admits } from '../../protocol/registry/rules/requirement.js'
 import { fieldsIn, textOr } from '../text/facts.js'
 import { isObject } from '../text/json.js'
 import { compareTexts } from './version.js'

@@ -1,7 +1,7 @@
 /** Lists another Python index, such as pypiserver, by its simple pages (PEP 503, 691). devpi is asked in its own way (devpi.ts). */
 
 import type { Inventory, InventoryFile, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { htmlTags } from '../text/html-tags.js'
 import { eachPackage, fieldsOf, requireDocument, withFileTimes, withoutIndex } from '../text/inventory.js'
 import { isObject, stringIn } from '../text/json.js'

@@ -3,12 +3,12 @@
  * metadata stored next to its files.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { readCoreMetadata } from './core-metadata.reader.js'
 import { type ListedDistribution, listDistributions, readEntry } from './entry.js'
 import { type CoreMetadata, first, METADATA_LIMIT } from './metadata.js'

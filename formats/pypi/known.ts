@@ -1,6 +1,7 @@
 /** Looks up a version that must exist. */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
 import { noProject } from './simple.js'
 
 /** `name` and `version` must be normalised. Throws `missing`. */

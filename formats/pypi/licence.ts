@@ -1,5 +1,5 @@
 /** Chooses the licence of a distribution among the three places where core metadata can name it. */
-import { normalLicence } from '../../protocol/licences/normal.js'
+import { normalLicence } from '../../protocol/runtime/licences/normal.js'
 import { textOr } from '../text/facts.js'
 import type { CoreMetadata } from './metadata.js'
 

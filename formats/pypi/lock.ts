@@ -3,15 +3,10 @@
  * the given platform: wheels for it, wheels for any platform, and source archives. Each wheel also needs the metadata file next to it (PEP
  * 658).
  */
-import type {
-  LockedFile,
-  LockedVersion,
-  LockSupport,
-  NeededFile,
-  Platform,
-} from '../../protocol/lock-files/lock-file.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { LockedFile, LockedVersion, LockSupport, NeededFile, Platform } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { readRequirements } from './lock/requirements.js'
 import { readTomlLock } from './lock/toml-lock.js'
 import { isDistribution, metadataPath } from './name.js'

@@ -2,8 +2,8 @@
  * Parses core metadata: METADATA in a wheel, PKG-INFO in a source archive. The format is that of mail headers followed by a description.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { quoted } from '../text/quoted.js'
 import type { PythonDistribution } from './filename.js'
 import { normalName } from './name.js'

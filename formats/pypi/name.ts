@@ -1,7 +1,7 @@
 /** Project names (PEP 503, PEP 508) and the paths of their files. Records always use the normalised name. */
 
-import { RegistryError } from '../../protocol/errors.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 /** 'Zope.Interface' and 'zope_interface' become 'zope-interface'. */

@@ -2,6 +2,8 @@
  * The requirements in the core metadata of a version's stored distributions. A wheel always tells them, and each wheel may have other ones.
  * A source archive may compute them when it is built, and its PKG-INFO rules that out only from version 2.2 of the metadata on (PEP 643).
  */
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import type {
   DeclaredDependencies,
   DependencyGap,
@@ -9,7 +11,6 @@ import type {
   DependencySource,
 } from '../../protocol/format/dependencies.js'
 import type { VersionDependency } from '../../protocol/format/facts.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { readCoreMetadata } from './core-metadata.reader.js'
 import { facts, factsOfMetadata } from './facts.js'

@@ -1,6 +1,7 @@
 /** After the page of a project, an installer reads the metadata of one wheel, and then asks for the pages of its requirements. */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { NextRequest, NextRequestReader, NextRequestSource } from '../../protocol/format/next-requests.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
 import { requestsAfterChoice } from '../text/chosen-version.js'
 import { readCoreMetadata } from './core-metadata.reader.js'
 import { type ListedDistribution, listDistributions } from './entry.js'

@@ -7,13 +7,13 @@
  *     GET  /v1/vulns/{id}                                                    → document
  */
 
-import type { Advisory, VersionSpan } from '../../protocol/advisories/advisory.js'
-import type { RepositoryAudit } from '../../protocol/advisories/audit.js'
-import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { pace } from '../../protocol/reading/pace.js'
+import type { Advisory, VersionSpan } from '../../protocol/registry/advisories/advisory.js'
+import type { RepositoryAudit } from '../../protocol/registry/advisories/audit.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { advisoryUrl, notAuditedError } from '../text/audit.js'
 import { readJson } from '../text/body.js'
 import { isObject, type JsonObject } from '../text/json.js'

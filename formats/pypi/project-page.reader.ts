@@ -1,8 +1,9 @@
-/** Turns an upstream's page about a project into a listing, behind the door (protocol/reading). */
+/** Turns an upstream's page about a project into a listing, behind the door (protocol/runtime/reading). */
+
+import type { PromisedHashes, UpstreamFile } from '../../protocol/contract/records/files.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { DocumentSource, UpstreamListing } from '../../protocol/format/upstream.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { reader } from '../../protocol/reading/reader.js'
-import type { PromisedHashes, UpstreamFile } from '../../protocol/records/files.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { type FileNote, writeEntry } from './entry.js'
 import { metadataPath, provenancePath } from './name.js'
 import { type OfferedFile, readOfferedName } from './offered-name.js'

@@ -2,15 +2,16 @@
  * Records an upload. A version consists of several files, and each is visible at once: the first file publishes the version, and the others
  * are added to it.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
 import { waivableReading } from '../../protocol/format/imported-file.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { encodeFacts } from '../text/facts.js'
 import { type FileNote, readEntry, writeEntry } from './entry.js'
 import type { PythonDistribution } from './filename.js'

@@ -1,10 +1,11 @@
 /** DELETE /{project}/{version}/{file} and DELETE /pypi/{project}/{version}. Only the same bytes may be published under the path again. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listDistributions, pathsOf, readEntry, writeEntry } from './entry.js'
 import { knownVersion } from './known.js'
 import { filePath, normalName } from './name.js'

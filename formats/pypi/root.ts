@@ -1,7 +1,8 @@
 /** GET /simple/: the list of all projects, read and written page by page, so that memory use does not grow with their number. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { packagesWithin } from '../search/packages.js'
 import { escapeHtml } from '../text/html.js'
 import { API_VERSION, formFor, isJson, META, redirectTo } from './simple-form.js'

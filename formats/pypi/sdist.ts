@@ -1,7 +1,7 @@
 /**
  * Extracts the PKG-INFO from a packed tar archive while it streams into the store. A broken or dangerous archive aborts the transfer.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Packing } from '../../protocol/runtime/unpacking.js'
 import { type TgzLimits, watchTar } from '../archive/gunzip.js'
 import type { TarFile } from '../archive/tar.js'

@@ -1,5 +1,6 @@
 /** The attestations beside each distribution (PEP 740), as Sigstore bundles. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import {
   documentAt,
   SIGNATURE_VALUES,
@@ -7,7 +8,7 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isSameFile, PAYLOAD_TYPE } from './attestations.js'
 import { isDistribution, provenancePath } from './name.js'

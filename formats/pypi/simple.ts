@@ -3,12 +3,12 @@
  * metadata (PEP 658, 714), provenance (PEP 740) and the status of the project (PEP 792). Files are streamed in order of publication.
  */
 import { setImmediate } from 'node:timers/promises'
-import { RegistryError } from '../../protocol/errors.js'
+import type { Package } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { Package } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { escapeHtml } from '../text/html.js'
 import { type ListedDistribution, listDistributions } from './entry.js'
 import { normalName } from './name.js'

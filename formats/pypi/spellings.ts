@@ -2,9 +2,10 @@
  * Installers take 1.0 and 1.0.0 for one version, but each has its own record and folder here. A release therefore keeps its first spelling.
  * Files under another one would escape its yank, its removal and its denies, and could stand in for files that must not change.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
-import { otherSpellings } from '../../protocol/rules/range.js'
+import { otherSpellings } from '../../protocol/registry/rules/range.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PythonDistribution } from './filename.js'
 import { filePath } from './name.js'
 import { compareTexts } from './version.js'

@@ -5,10 +5,11 @@
  *     GET  /_/oidc/audience                → {audience}
  *     POST /_/oidc/mint-token   {token}    → {success, token}, or {message, errors}
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RootCall } from '../../protocol/format/root-route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { statusOf } from '../../protocol/http/status.js'
-import type { RootCall } from '../../protocol/serving/root-route.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readJson } from '../text/body.js'
 import { isObject } from '../text/json.js'
 

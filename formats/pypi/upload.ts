@@ -3,15 +3,15 @@
  * while it arrives, wherever it is in the form. It is published after all checks have passed.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
 import { waivable, waivableReading } from '../../protocol/format/imported-file.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { FormPart } from '../../protocol/http/multipart.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import type { PublishTarget } from '../../protocol/repository.js'
 import { hashed, singleChunk } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { inZipTurn } from '../archive/zip-turns.js'
 import { type FormFields, readForm, single } from '../text/form.js'
 import { quoted } from '../text/quoted.js'

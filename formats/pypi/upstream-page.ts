@@ -2,8 +2,9 @@
  * Parses a project's page from another index, JSON (PEP 691, 700) or HTML (PEP 503), into a list of links with their attributes: yanks (PEP
  * 592), core metadata (PEP 658, 714) and provenance (PEP 740), and the status of the project (PEP 792).
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { PromisedHashes } from '../../protocol/records/files.js'
+
+import type { PromisedHashes } from '../../protocol/contract/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type HtmlTag, htmlTags } from '../text/html-tags.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'

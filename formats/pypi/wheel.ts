@@ -1,9 +1,9 @@
 /** Extracts the core metadata from a stored zip archive: a wheel, or an old source archive. */
 
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
 import { waivable } from '../../protocol/format/imported-file.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
 import { quoted } from '../text/quoted.js'

@@ -2,10 +2,11 @@
  * PUT and DELETE /pypi/{project}/{version}/yank (PEP 592): installers choose a yanked version only when it is pinned exactly. No client has
  * a command for this. The body of the PUT is the reason, as plain text.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBody } from '../text/body.js'
 import { type PythonEntry, readEntry, writeEntry } from './entry.js'
 import { knownVersion } from './known.js'

@@ -1,5 +1,5 @@
 /** What a package provides and needs, as its header says. */
-import { Budget } from '../../protocol/reading/budget.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { type FileList, isCommonlyRequired, PATH_KINDS, pathsOf } from './files.js'
 import { invalidRpm, type RpmHeader } from './header.js'
 

@@ -2,13 +2,14 @@
  * Files that only people can write: groups of packages (comps.xml), module streams (modules.yaml) and advisories (updateinfo.xml). Each is
  * uploaded to repodata/ under this name, and listed in repomd.xml under a name with its digest. A new upload replaces the one before.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { INDEXES } from './name.js'
 import type { RepomdFile } from './repomd.js'
 

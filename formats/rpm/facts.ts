@@ -1,7 +1,7 @@
 /** What the header of a package says about it. */
 
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { factsOf, KEPT_DEPENDENCIES, linksOf, objectsIn, textOr } from '../text/facts.js'
 import type { JsonObject } from '../text/json.js'
 import { firstDependencies, firstFields } from './entry.js'

@@ -1,6 +1,6 @@
 /** The paths that a package installs, grouped by folder, since most of a long list are the folders' names. */
 
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { quoted } from '../text/quoted.js'
 import { invalidRpm, type RpmHeader } from './header.js'
 

@@ -3,7 +3,7 @@
  * the store before anything is read, and a tag that appears twice is refused, because programs disagree about which one counts.
  */
 import { isUtf8 } from 'node:buffer'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** Bytes of the part that says how long the others are. */
 export const INTRO_BYTES = 16

@@ -1,8 +1,8 @@
-/** Reads the two headers at the beginning of an RPM package behind the door (protocol/reading). */
+/** Reads the two headers at the beginning of an RPM package behind the door (protocol/runtime/reading). */
 import { createHash } from 'node:crypto'
-import { MAX_BODY_BYTES } from '../../protocol/log/entry.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import { reader } from '../../protocol/reading/reader.js'
+import { MAX_BODY_BYTES } from '../../protocol/contract/log/entry.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { headerSize, INTRO_BYTES, invalidRpm, RpmHeader } from './header.js'
 import { describePackage, type RpmPackage } from './package.js'
 

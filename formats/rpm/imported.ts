@@ -1,9 +1,10 @@
 /** An imported package keeps its path if clients can request that. Of the indexes, only those that people write come along. */
-import { easiestForm, unpackList } from '../../protocol/catalogue/unpack-list.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportedFile, type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
 import { encodePath } from '../../protocol/http/path.js'
+import { easiestForm, unpackList } from '../../protocol/registry/kinds/unpack-list.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkPackagePath, INDEXES } from './name.js'
 
 const WRITTEN = /(?:^|\/)repodata\/(?:[0-9a-f]+-)?(comps\.xml|modules\.yaml|updateinfo\.xml)(\.(?:gz|xz|zst|bz2))?$/

@@ -1,9 +1,10 @@
 /** Lists another RPM repository by its primary list, together with the groups, modules and errata that people have written for it. */
-import { entriesIn } from '../../protocol/catalogue/list-entries.js'
-import { easiestForm } from '../../protocol/catalogue/unpack-list.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../../protocol/http/path.js'
+import { entriesIn } from '../../protocol/registry/kinds/list-entries.js'
+import { easiestForm } from '../../protocol/registry/kinds/unpack-list.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listText, requireDocument } from '../text/inventory.js'
 import { readOffer } from './offer.js'
 import { type NamedFile, namedFiles } from './upstream.js'

@@ -2,13 +2,14 @@
  * Joins the advisories and the module streams of a virtual repository's members. Clients read one file of each type, and would take the
  * packages of the other members for free of advisories. A file that cannot be read is left out and reported.
  */
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { unpackStream } from '../../protocol/catalogue/unpack-list.js'
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { IndexSetParts } from '../../protocol/format/index-set.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import { unpackStream } from '../../protocol/registry/kinds/unpack-list.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import type { RepomdFile } from './repomd.js'
 
 export interface MemberExtra extends RepomdFile {

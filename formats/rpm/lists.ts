@@ -1,7 +1,8 @@
 /** The entries of one package in the three lists of a repository: primary, filelists and other. */
-import { parseInSlices } from '../../protocol/reading/json-slices.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import { parseInSlices } from '../../protocol/runtime/reading/json-slices.js'
 import { DEPENDENCY_KINDS, type Dependency } from './dependencies.js'
 import { type FileList, isCommonlyRequired, PATH_KINDS, pathsOf } from './files.js'
 import type { RpmPackage } from './package.js'

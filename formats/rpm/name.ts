@@ -1,6 +1,7 @@
 /** Names of packages and files. Only what rpmbuild accepts gets in, and paths that clients request without encoding anything. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Manifest } from '../../protocol/records/packages.js'
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkPath } from '../generic/path.js'
 
 /** The folder of the indexes. */

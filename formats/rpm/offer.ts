@@ -1,5 +1,5 @@
 /** What the primary list of an upstream says about a package, in the form of a package that is published here. */
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import { plausibleTime } from '../text/time.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import { versionOf } from './version.js'

@@ -3,7 +3,10 @@
  * decide. Its header is read while it streams into the store. Uploading the same bytes again succeeds and changes nothing.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import {
   bodyDigests,
@@ -17,12 +20,9 @@ import type { FormPart } from '../../protocol/http/multipart.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import { clientOf } from '../../protocol/reading/reader.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { refuseOtherBytes } from '../generic/record.js'
 import { readForm } from '../text/form.js'
 import type { ReadPackage } from './headers.reader.js'

@@ -5,9 +5,9 @@
  */
 
 import { createHash, type Hash } from 'node:crypto'
-import { pastLimit } from '../../protocol/reading/budget.js'
-import type { ReadingClient } from '../../protocol/reading/reader.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
+import type { ReadingClient } from '../../protocol/runtime/reading/reader.js'
 import { headerSize, INTRO_BYTES, invalidRpm } from './header.js'
 import { HEADERS_BYTES, type Promised, type ReadPackage, readHeaders } from './headers.reader.js'
 

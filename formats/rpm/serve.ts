@@ -1,7 +1,8 @@
 /** GET: packages, indexes and listings of folders. DELETE: removes a package. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listing } from '../generic/listing.js'
 import { extraPath } from './extras.js'
 import { INDEXES, isMutable } from './name.js'

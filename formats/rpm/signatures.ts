@@ -4,13 +4,13 @@
  */
 
 import { createHash } from 'node:crypto'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import {
   type OpenPgpSignature,
   type SignatureSource,
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { headerSize, INTRO_BYTES, invalidRpm, RpmHeader } from './header.js'
 import { payloadDigest } from './headers.reader.js'

@@ -3,10 +3,10 @@
  * its own versions there, and may have any path, so its name and version are read from the package itself.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
+import type { Digest, HashName } from '../../protocol/contract/records/files.js'
 import type { MergedPart, NamedList, UpstreamIndexSupport, UpstreamSet } from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
-import type { Digest, HashName } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBeginning } from '../archive/beginning.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import { withoutClaims } from './claims.js'

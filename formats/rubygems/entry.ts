@@ -3,8 +3,9 @@
  *
  *     {"line":"1.0.0 leaf:~> 1.2|checksum:…,ruby:>= 3.0,created_at:2026-…Z","summary":"…","licenses":["MIT"]}
  */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
 import { encodeFacts } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import { factsOfSpec } from './facts.js'

@@ -1,6 +1,7 @@
 /** What the record of a gem says about it: its line in the compact index, and what was read from its specification. */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr, textsIn } from '../text/facts.js'
 import type { GemSpec } from './gemspec.js'
 import { ANY_PLATFORM, parseVersionKey } from './name.js'

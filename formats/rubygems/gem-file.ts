@@ -4,8 +4,8 @@
  */
 
 import { createHash, type Hash } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
-import type { ReadingClient } from '../../protocol/reading/reader.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { ReadingClient } from '../../protocol/runtime/reading/reader.js'
 import { type InflateLimits, Inflater } from '../archive/gunzip.js'
 import { type TarFile, TarReader } from '../archive/tar.js'
 import { quoted } from '../text/quoted.js'

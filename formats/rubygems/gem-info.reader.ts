@@ -1,8 +1,9 @@
-/** Turns a gem's page in an upstream's compact index into a listing, behind the door (protocol/reading). */
-import { RegistryError } from '../../protocol/errors.js'
+/** Turns a gem's page in an upstream's compact index into a listing, behind the door (protocol/runtime/reading). */
+
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { UpstreamListing } from '../../protocol/format/upstream.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { reader } from '../../protocol/reading/reader.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { plausibleTime } from '../text/time.js'
 import type { GemEntry } from './entry.js'
 import { gemPath, parseVersionKey, specPath } from './name.js'

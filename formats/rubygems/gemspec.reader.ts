@@ -1,6 +1,6 @@
-/** Reads the specification of a gem behind the door (protocol/reading). */
-import { Budget } from '../../protocol/reading/budget.js'
-import { reader } from '../../protocol/reading/reader.js'
+/** Reads the specification of a gem behind the door (protocol/runtime/reading). */
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { YAML_IN_PLACE_BYTES } from '../text/yaml-document.js'
 import { readSpec } from './gemspec.js'
 import { parseSpecYaml } from './yaml.js'

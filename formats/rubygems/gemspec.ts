@@ -1,5 +1,5 @@
 /** The specification of a gem: what the indexes, Ruby's specification files and people need to know of it. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { ANY_PLATFORM, checkFileName, checkName, type GemId } from './name.js'
 import { checkVersion, isVersion } from './version.js'

@@ -1,9 +1,9 @@
 /** Pages and files of one gem: its page in the compact index, the gems themselves, and their specifications in Ruby's own format. */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { renderInfo } from './entry.js'
 import { nameInFile } from './name.js'
 

@@ -1,8 +1,9 @@
 /** Lists another gem server: by its compact index, which has checksums, or else by the lists that geminabox and `gem generate_index` write. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { eachOf, listText, withFileTimes, withoutIndex } from '../text/inventory.js'
 import { parseInfo, urlOf } from './gem-info.reader.js'
 import { gemPath } from './name.js'

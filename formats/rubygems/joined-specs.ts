@@ -2,7 +2,7 @@
  * Joins lists of gems in Ruby's own format, which may have a million entries, while they stream. Parts of such a list refer to earlier ones
  * by number, so these numbers grow by what comes before. An entry cannot be left out for that reason: a hidden name is overwritten.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listHead, number } from './marshal.js'
 
 export interface SpecList {

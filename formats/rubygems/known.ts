@@ -1,7 +1,8 @@
 /** Finds a gem, or throws an error that says what is missing. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Package } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { Package } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** Throws `missing` for a gem without versions. */
 export async function knownGem(repository: Repository, name: string): Promise<Package> {

@@ -3,8 +3,8 @@
  * old clients read (`specs` and its variants).
  */
 import { createHash } from 'node:crypto'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { IndexSetSupport, ListEntry } from '../../protocol/format/index-set.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
 import { isOffered, renderInfo } from './entry.js'
 import { listHead } from './marshal.js'
 import { type GemId, parseVersionKey } from './name.js'

@@ -2,15 +2,10 @@
  * Reads Gemfile.lock, and finds the gem of each locked version, with its specification. The lock file lists a gem once for each of its platforms. Those that do not
  * suit a given platform are left out.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type {
-  LockContent,
-  LockedVersion,
-  LockSupport,
-  NeededFile,
-  Platform,
-} from '../../protocol/lock-files/lock-file.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { LockContent, LockedVersion, LockSupport, NeededFile, Platform } from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ANY_PLATFORM, gemPath, parseVersionKey, specPath } from './name.js'
 
 export const lock: LockSupport = {

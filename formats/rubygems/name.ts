@@ -2,7 +2,7 @@
  * Names of gems and of their files. Clients ask for a gem by a file name such as 'nokogiri-1.16.0-x86_64-linux.gem', and both names and
  * platforms may contain dashes. A file name is read in one way only, and a gem that would be found under another name is not accepted.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 /** A version of a gem for one platform. Records name it 'VERSION' or 'VERSION-PLATFORM', as the compact index does. */

@@ -1,5 +1,5 @@
 /** Notes on a gem as a whole: its owners. They are a list for display; grants decide who may publish. */
-import type { Package } from '../../protocol/records/packages.js'
+import type { Package } from '../../protocol/contract/records/packages.js'
 import { isObject, parseJson } from '../text/json.js'
 
 export interface GemNotes {

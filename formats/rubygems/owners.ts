@@ -1,8 +1,9 @@
 /** `gem owner`: lists, adds and removes owners. They are a list for display; grants decide who may publish. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBody } from '../text/body.js'
 import { said } from './answer.js'
 import { knownGem } from './known.js'

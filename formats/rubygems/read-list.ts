@@ -4,12 +4,12 @@
  * off makes a list that it lacks from its records.
  */
 import { createHash } from 'node:crypto'
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type Reply, slice } from '../../protocol/http/reply.js'
-import type { Repository } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { lru } from '../../protocol/runtime/lru.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { type FoundList, joinedSpecs } from './all-specs.js'
 import { digestHeaders } from './info.js'
 import { isText } from './lists.js'

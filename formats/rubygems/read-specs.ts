@@ -1,5 +1,5 @@
 /** Reads a list of gems in Ruby's Marshal format 4.8: `[[name, Gem::Version, platform], …]`. Nothing in it is ever run. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { GemId } from './name.js'
 
 const MAX_DEPTH = 10

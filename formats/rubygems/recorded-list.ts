@@ -1,8 +1,8 @@
 /** Makes a list of all gems from the records of a repository, without the primary. */
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { usableVersions } from '../../protocol/kinds/usable.js'
-import type { Repository } from '../../protocol/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { usableVersions } from '../../protocol/registry/kinds/usable.js'
 import { entriesOf, headOf } from './lists.js'
 
 const PAGE = 1000

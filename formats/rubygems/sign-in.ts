@@ -2,10 +2,11 @@
  * POST /api/v1/api_key: `gem signin` sends a user name and password, and stores the token that it gets as its API key. A token in place of
  * the password becomes the key itself.
  */
-import { parseCredentials } from '../../protocol/access/credentials.js'
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RootCall } from '../../protocol/format/root-route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { RootCall } from '../../protocol/serving/root-route.js'
+import { parseCredentials } from '../../protocol/registry/access/credentials.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { said } from './answer.js'
 
 export async function signIn(call: RootCall): Promise<Reply> {

@@ -1,5 +1,5 @@
 /** Versions of gems, in the order of RubyGems' own Gem::Version: 1.0.0.rc1 < 1.0 = 1.0.0 < 1.0.1. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { quoted } from '../text/quoted.js'
 
 const VERSION = /^\d+(?:\.[0-9A-Za-z]+)*$/

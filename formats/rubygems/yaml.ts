@@ -3,7 +3,7 @@
  * that the version 1.10 keeps its zero. Tags that RubyGems does not write are refused, as RubyGems itself does.
  */
 import type { CollectionTag, ScalarTag } from 'yaml'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { composeYaml } from '../text/yaml-document.js'
 
 const OBJECTS = ['Specification', 'Version', 'Requirement', 'Dependency', 'Platform', 'Version::Requirement']

@@ -1,7 +1,8 @@
 /** DELETE /api/v1/gems/yank: `gem yank` removes a version for one platform. Only the same bytes can be pushed under its name again. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBody } from '../text/body.js'
 import { said } from './answer.js'
 import { ANY_PLATFORM, checkName, versionKey } from './name.js'

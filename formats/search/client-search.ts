@@ -4,11 +4,12 @@
  * the reply contains only the local matches. If there are none, the error is passed on, because an empty list would mean that no such
  * package exists.
  */
-import { ignoreRefusal } from '../../protocol/catalogue/view.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { ClientMatch, ClientSearch } from '../../protocol/format/client-search.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
+import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { JsonObject } from '../text/json.js'
 import { namesIn } from './names.js'
 

@@ -1,7 +1,8 @@
 /** Reads a repository's packages in order of their names, page by page, skipping ranges of names that the client may not read. */
-import { prefixesToSearch, withoutNestedPrefixes } from '../../protocol/access/path.js'
-import type { Package } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { Package } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { prefixesToSearch, withoutNestedPrefixes } from '../../protocol/registry/access/path.js'
 
 /** `allowedPrefixes`: the prefixes of the names that the client may read. Callers must still check access to each package. */
 export async function* packagesWithin(

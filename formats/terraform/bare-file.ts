@@ -1,7 +1,8 @@
 /** Publishes an archive from a form. The name of a provider's archive tells everything but its namespace; that of a module tells nothing. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { type BareFile, type BareFileSupport, sendWhole } from '../../protocol/format/bare-file.js'
 import { encodePath } from '../../protocol/http/path.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { PROVIDER_FILE } from './name.js'
 
 export const bareFiles: BareFileSupport = {

@@ -1,7 +1,7 @@
 /** Collects the providers and modules that a module and its submodules declare. Whatever was not understood is noted as a gap. */
 import type { VersionDependency } from '../../protocol/format/facts.js'
 import { isRefusedInput } from '../../protocol/format/imported-file.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { encodeFacts, KEPT_DEPENDENCIES } from '../text/facts.js'
 import { quoted } from '../text/quoted.js'
 import type { TerraformEntry } from './entry.js'

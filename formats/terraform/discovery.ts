@@ -4,11 +4,11 @@
  * from the address alone, so it reveals nothing, and no other repository can take over a name.
  */
 
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { type RootCall, type RootRoute, rootRoute } from '../../protocol/format/root-route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { siteUrl } from '../../protocol/http/request.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import { type RootCall, type RootRoute, rootRoute } from '../../protocol/serving/root-route.js'
 import { pathOf } from './name.js'
 
 export const DISCOVERY = '.well-known/terraform.json'

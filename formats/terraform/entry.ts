@@ -2,9 +2,10 @@
  * The record (`meta`) of a version. A provider's signature is part of it, so the signature goes wherever the version goes: to nodes, stages,
  * snapshots and exports.
  */
+
+import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { DeclaredDependencies, DependencySource } from '../../protocol/format/dependencies.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, objectsIn } from '../text/facts.js'
 import { isObject, stringIn, stringsIn } from '../text/json.js'
 import { kindOf, lastSegment, PROVIDER_FILE } from './name.js'

@@ -1,9 +1,9 @@
 /** Reads the commits and trees in a pack of Git (gitformat-pack) that was sent without offset deltas. Throws `invalid` and `too_large`. */
 import { createHash } from 'node:crypto'
 import { inflate } from 'node:zlib'
-import { RegistryError } from '../../protocol/errors.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 
 export type GitHash = 'sha1' | 'sha256'
 

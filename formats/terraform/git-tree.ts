@@ -3,8 +3,8 @@
  * protocol (gitprotocol-v2), or from the loose objects of a repository on a plain web server. Throws `upstream`, `invalid` and `too_large`.
  */
 import type { FileLocator } from '../../protocol/format/upstream.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { type GitHash, inflated, malformedGitData, readPack } from './git-pack.js'
 import { MOST_ENTRIES } from './link-tree.js'
 

@@ -2,7 +2,7 @@
  * Reads the outline of a file in HCL's native syntax: its blocks, and the attributes whose values are literal strings, lists of them, or
  * objects. Expressions are passed over, and never evaluated. It takes linear time.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 export interface HclBlock {
   /** The type, followed by the labels. An object counts as a block whose type is the name of its attribute. */

@@ -2,9 +2,9 @@
  * The entries of an archive as a file system would hold them, and the names that each file has once every link is replaced by a copy of its
  * target. Links are followed step by step, as POSIX does it. All methods throw `invalid` or `too_large`.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { brokenArchive } from '../archive/tar-header.js'
 import { quoted } from '../text/quoted.js'
 import { isAside } from './clone.js'

@@ -2,8 +2,8 @@
  * Reads .terraform.lock.hcl. It locks providers only, each with hashes that name no platform: `zh:` is the SHA-256 of an archive, and `h1:`
  * covers its unpacked files. Clients accept an archive that matches any of them.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { ignoreOutage } from '../../protocol/kinds/checks.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import {
   emptyContent,
   type LockContent,
@@ -12,10 +12,11 @@ import {
   type NeededFile,
   type Platform,
   withoutVersion,
-} from '../../protocol/lock-files/lock-file.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+} from '../../protocol/format/lock-file.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { ignoreOutage } from '../../protocol/registry/kinds/checks.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { quoted } from '../text/quoted.js'
 import { providerHash, UNPACKING_MS } from './archive.js'

@@ -2,13 +2,14 @@
  * The provider network mirror protocol. The client names the host of the provider's registry. That name only chooses among the configured
  * upstreams, and never leads to a connection. Local repositories answer for every host.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { FormatSetting } from '../../protocol/format/format.js'
 import type { ExportLayout } from '../../protocol/format/layout.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { FormatSetting } from '../../protocol/format.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { archivesOf, type ProviderArchive, readEntry } from './entry.js'
 import { kindOf } from './name.js'
 import { listVersions, sendArchive, UNCACHED } from './registry.js'

@@ -1,8 +1,9 @@
 /** Makes the archive that a remote repository records for a module. It is done once, at the primary, so all machines serve the same bytes. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import { isRefusedInput } from '../../protocol/format/imported-file.js'
 import type { LocatedFile } from '../../protocol/format/upstream.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { topFolder, UNPACKING_MS } from './archive.js'
 import { type AskedForge, hiddenDifference } from './forge-check.js'
 import { readModuleArchive } from './module-archive.js'

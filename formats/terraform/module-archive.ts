@@ -3,9 +3,10 @@
  * a file with the name of its target, so they get copies instead. A folder that wraps the module would become part of `path.module`, so it
  * can be left out. The same archive always gives the same entries. Everything here throws `invalid` or `too_large`.
  */
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { pace } from '../../protocol/reading/pace.js'
+
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { type PackedFile, packedFile, packTgz } from '../archive/pack-tgz.js'
 import { readTarFiles } from '../archive/tar-files.js'
 import { brokenArchive } from '../archive/tar-header.js'

@@ -2,12 +2,13 @@
  * Where clients get the files of a module. New archives are recorded in the form that clients need (publish.ts, mirrored-module.ts). Those
  * that earlier versions of Cairn recorded keep their bytes and their folder, and their links are resolved when they are read.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { FileRecord, VersionRecord } from '../../protocol/contract/records/packages.js'
 import { isRefusedInput } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { FileRecord, VersionRecord } from '../../protocol/records/packages.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { fieldsIn } from '../text/facts.js'
 import { stringIn } from '../text/json.js'
 import { topFolder, UNPACKING_MS } from './archive.js'

@@ -9,7 +9,7 @@
  * In a remote repository, a .json file beside each archive keeps what the upstream said about it.
  */
 import semver from 'semver'
-import type { VersionKey } from '../../protocol/records/packages.js'
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 
 export const PROVIDER = /[A-Za-z0-9][A-Za-z0-9-]{0,63}\/[A-Za-z0-9][A-Za-z0-9-]{0,63}/
 export const MODULE = /[A-Za-z0-9][\w-]{0,63}\/[A-Za-z0-9][\w-]{0,63}\/[A-Za-z0-9]{1,64}/

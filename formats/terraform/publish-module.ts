@@ -2,11 +2,12 @@
  * Publishes and removes modules. A version has one upload, whatever its ending, and that keeps its bytes. If it has links or is wrapped in a
  * folder, clients get an archive that is made from it. That archive is the version's first file, which nodes of earlier versions serve, too.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkedFolder, moduleEntry } from './archive.js'
 import type { TerraformEntry } from './entry.js'
 import { readModuleArchive } from './module-archive.js'

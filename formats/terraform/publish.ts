@@ -2,13 +2,14 @@
  * PUT and DELETE of an archive. A version of a provider grows by one platform at a time. Each change signs the checksums of all its
  * archives, and records the signature in the same commit.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { PackageFile, RecordedFile } from '../../protocol/contract/records/files.js'
+import type { VersionKey, VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { MergeSupport } from '../../protocol/format/growth.js'
+import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import type { PackageFile, RecordedFile } from '../../protocol/records/files.js'
-import type { VersionKey, VersionRecord } from '../../protocol/records/packages.js'
-import type { PublishTarget } from '../../protocol/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { receiveBody } from '../generic/receive.js'
 import { addToVersion, removeFromVersion } from '../generic/version-files.js'
 import { providerHash } from './archive.js'

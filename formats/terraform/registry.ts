@@ -1,9 +1,10 @@
 /** The module registry protocol and the provider registry protocol. */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply, text } from '../../protocol/http/reply.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { archivesOf, readEntry } from './entry.js'
 import { uploadedPath } from './name.js'
 import { knownVersion, type ProviderRelease, providerRelease } from './release.js'

@@ -2,10 +2,11 @@
  * What clients need to download a version. For a version that was published here, it follows from the record. For one of an upstream, it is
  * read from the .json file beside the archive (upstream.ts), which nodes and snapshots keep like any other file.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { fieldsIn } from '../text/facts.js'
 import { type JsonObject, stringIn } from '../text/json.js'
 import { archivesOf, type ProviderArchive, readEntry, type SignedSums, signedSumsIn } from './entry.js'

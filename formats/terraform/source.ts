@@ -2,9 +2,10 @@
  * Finds the archive behind the source address that an upstream gives for a module. Most public modules name a Git repository, which clients
  * would clone past Cairn, so the archive that the forge makes of that commit or tag takes its place.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { PromisedHashes } from '../../protocol/contract/records/files.js'
 import { encodePath } from '../../protocol/http/path.js'
-import type { PromisedHashes } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkedFolder } from './archive.js'
 import { type ArchiveEnding, lastSegment } from './name.js'
 

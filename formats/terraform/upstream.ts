@@ -3,7 +3,10 @@
  * download document. That document is never passed on, since its addresses would lead past Cairn and may be signed. The .json file beside
  * the archive keeps the rest, with the publisher's checksums, signature and keys unchanged.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
+import type { UpstreamFile } from '../../protocol/contract/records/files.js'
+import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type {
   DocumentSource,
   FileLocator,
@@ -11,11 +14,9 @@ import type {
   UpstreamListing,
   UpstreamProtocol,
 } from '../../protocol/format/upstream.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { Budget } from '../../protocol/reading/budget.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { UpstreamFile } from '../../protocol/records/files.js'
-import type { VersionKey } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson, parseLongJson, stringIn, stringsIn } from '../text/json.js'
 import { DISCOVERY } from './discovery.js'

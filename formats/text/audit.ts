@@ -1,10 +1,11 @@
 /** What the audit routes of several formats share. They report the advisories that the registry knows besides those of the upstreams. */
-import type { Advisory } from '../../protocol/advisories/advisory.js'
-import type { RepositoryAudit } from '../../protocol/advisories/audit.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type HttpRequest, siteUrl } from '../../protocol/http/request.js'
-import type { Consult, WithholdingReason } from '../../protocol/serving/upstream-questions.js'
+import type { Advisory } from '../../protocol/registry/advisories/advisory.js'
+import type { RepositoryAudit } from '../../protocol/registry/advisories/audit.js'
+import type { Consult, WithholdingReason } from '../../protocol/registry/serving/upstream-questions.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** The severities that clients know, from the lowest. */
 export const CLIENT_SEVERITIES = ['low', 'moderate', 'high', 'critical'] as const

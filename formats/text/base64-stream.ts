@@ -1,5 +1,5 @@
 /** Base64 (RFC 4648 section 4, with padding) as a stream. Invalid characters are refused, never skipped. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 export async function* encodeBase64(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   let rest: Uint8Array = new Uint8Array(0)

@@ -2,10 +2,10 @@
 
 import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
-import { bounded } from '../../protocol/blobs/bounded.js'
-import { RegistryError } from '../../protocol/errors.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { bounded } from '../../protocol/runtime/bounded.js'
 import { collect, copiedChunks } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { parseJson } from './json.js'
 
 type Asked = Pick<HttpRequest, 'body' | 'signal' | 'headers'>

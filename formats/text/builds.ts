@@ -1,7 +1,8 @@
 /** The builds of one version, such as those for several architectures, may need different packages. The version needs them all. */
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import type { DeclaredDependencies } from '../../protocol/format/dependencies.js'
 import type { VersionDependency } from '../../protocol/format/facts.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
 import { KEPT_DEPENDENCIES } from './facts.js'
 
 const MOST_BUILDS = 100

@@ -1,8 +1,9 @@
 /** Finds the versions that a client will probably choose, so that their dependencies can be guessed. */
+
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
 import type { NextRequest } from '../../protocol/format/next-requests.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
-import { admits } from '../../protocol/rules/requirement.js'
+import { admits } from '../../protocol/registry/rules/requirement.js'
 
 export interface VersionChoice {
   versions: AsyncIterable<VersionRecord>

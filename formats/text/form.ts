@@ -1,9 +1,9 @@
 /** Reads a form: files are handled while they arrive, and the other fields are collected up to a limit. */
 
-import { RegistryError } from '../../protocol/errors.js'
 import { boundaryOf, type FormPart, type MultipartLimits, readParts } from '../../protocol/http/multipart.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** Values by field name. A field can be sent several times. */
 export type FormFields = Map<string, string[]>

@@ -1,7 +1,8 @@
 /** What the readers of installed packages share: databases of paragraphs, and documents in JSON. */
-import { amount } from '../../protocol/amount.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { InstalledItems, InstalledPackage, ReportGap } from '../../protocol/format/installed.js'
+import { amount } from '../../protocol/runtime/amount.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, parseJson } from './json.js'
 
 /** The fields of a package stand before the list of its files, which can be longer. */

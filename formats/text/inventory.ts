@@ -1,9 +1,10 @@
 /** Ways to read another registry that the inventories of several formats share (protocol/format/inventory.ts). */
-import { unpackList } from '../../protocol/catalogue/unpack-list.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { InventoryFile, InventoryRequest, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
 import type { DocumentSource } from '../../protocol/format/upstream.js'
-import { longJsonIn } from '../../protocol/runtime/json-in.js'
+import { unpackList } from '../../protocol/registry/kinds/unpack-list.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { longJsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { isObject, type JsonObject } from './json.js'
 import { isoTime } from './time.js'
 

@@ -3,7 +3,7 @@
  * one by one, and returns the rest of the document. Only the structure is checked here. Callers parse the results, which fails if they are
  * not valid JSON.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c

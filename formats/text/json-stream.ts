@@ -4,8 +4,8 @@
  * the result, which fails if it is not valid JSON.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 
 export interface Streamed {
   /** The key in the outermost object and the one in the innermost, for example `_attachments` and `data`. */

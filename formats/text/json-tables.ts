@@ -2,8 +2,8 @@
  * Cuts a huge JSON document of the form `{TABLE: {KEY: …, KEY: …}, TABLE: …}` into the rows of some tables, and keeps nothing else. Only
  * the structure is checked here. Callers parse the rows, which fails if they are not valid JSON.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { pastLimit } from '../../protocol/reading/budget.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { endOfString } from './json-members.js'
 
 export interface JsonRow {

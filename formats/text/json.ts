@@ -2,11 +2,11 @@
  * Parses JSON from outside. The result has no own `__proto__` key at any depth, so that copying it cannot change a prototype. Use `own` to
  * look up a name that a client chose.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { checkJsonBudget } from '../../protocol/reading/json-budget.js'
-import { parseInSlices } from '../../protocol/reading/json-slices.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { describeJsonError } from '../../protocol/runtime/json-error.js'
 import { printable } from '../../protocol/runtime/printable.js'
+import { checkJsonBudget } from '../../protocol/runtime/reading/json-budget.js'
+import { parseInSlices } from '../../protocol/runtime/reading/json-slices.js'
 
 export type JsonObject = Record<string, unknown>
 

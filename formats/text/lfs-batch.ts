@@ -3,7 +3,7 @@
  * the transfer `basic` is offered: one PUT or GET for each object.
  */
 import { z } from 'zod'
-import { readJson } from '../../protocol/api/body.js'
+import { readJson } from '../../protocol/http/body.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 

@@ -1,6 +1,6 @@
 /** A JSON reply that may have tens of megabytes, such as an upstream's audit report, is written with pauses. */
 import type { Reply } from '../../protocol/http/reply.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isObject } from './json.js'
 
 /** In characters. */

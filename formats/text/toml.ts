@@ -1,6 +1,6 @@
 /** Reads the tables, lists, strings and booleans of a TOML document. Other values are left out. */
 import { type TomlValue as ParsedValue, parse, TomlError } from 'smol-toml'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 export type TomlTable = Map<string, TomlValue>
 export type TomlValue = string | boolean | TomlValue[] | TomlTable

@@ -1,9 +1,9 @@
 /** Reads an upstream's answer to a question that not every upstream supports. */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { isOverBudget } from '../../protocol/reading/budget.js'
+import type { UpstreamAnswer } from '../../protocol/registry/serving/upstream-questions.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { FairQueue } from '../../protocol/runtime/fair-queue.js'
-import type { UpstreamAnswer } from '../../protocol/serving/upstream-questions.js'
+import { isOverBudget } from '../../protocol/runtime/reading/budget.js'
 import { parseLongJson } from './json.js'
 
 /** The status codes with which registries refuse an unknown route. */

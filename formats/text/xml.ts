@@ -2,7 +2,7 @@
  * A strict parser for small XML documents from outside. They must be well-formed, without a document type or entities of their own, and
  * within limits. Namespaces are not resolved, and names stay as written.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 export interface XmlNode {
   name: string

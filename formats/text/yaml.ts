@@ -3,7 +3,7 @@
  * keys, aliases and tags are refused, because two readers could understand them differently.
  */
 import { isAlias, isMap, isScalar, isSeq } from 'yaml'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { composeYaml } from './yaml-document.js'
 
 export type YamlValue = string | null | YamlValue[] | YamlObject

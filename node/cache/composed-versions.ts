@@ -2,15 +2,16 @@
  * What a sync policy wants of a package whose versions consist of other records, as images do: the chosen versions with their platforms,
  * their layers, and whatever describes them, such as signatures.
  */
-import { folderOfPackage } from '../../protocol/access/denied-files.js'
+
+import { isSelective, isTagGlob, type SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
 import type { VersionLinks } from '../../protocol/format/composition.js'
+import type { Format } from '../../protocol/format/format.js'
 import { type WantedPlatform, wantedPlatform } from '../../protocol/format/platform.js'
 import { hasTagsForVersions } from '../../protocol/format/tagged.js'
-import type { Format } from '../../protocol/format.js'
-import type { Metadata } from '../../protocol/ports.js'
-import { pace } from '../../protocol/reading/pace.js'
+import { folderOfPackage } from '../../protocol/registry/access/denied-files.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
-import { isSelective, isTagGlob, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { pagedFiles } from './paged-files.js'
 import { wants } from './sync-policies.js'
 

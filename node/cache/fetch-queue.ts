@@ -2,7 +2,7 @@
  * Blobs that a node fetches before a client asks for them, one after another, so that clients' own reads come first. Failed fetches are
  * retried with exponential backoff. The queue is bounded; a caller that found it full is notified when there is room again.
  */
-import type { RecordedFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import type { TimerClock } from '../../protocol/runtime/clock.js'
 
 export interface QueuedFetch {

@@ -1,14 +1,14 @@
 /**
- * The bytes of files that a client of this node or of a neighbour will probably ask for (protocol/ahead/). They wait in memory, and enter
+ * The bytes of files that a client of this node or of a neighbour will probably ask for (protocol/registry/ahead/). They wait in memory, and enter
  * the cache only when a client claims them. So a guess evicts nothing, and is gone soon if it was wrong. Guesses and claims go through a
  * blob's home like any request, so the blob crosses into a site once.
  */
 import { LRUCache } from 'lru-cache'
-import { LARGEST_GUESS } from '../../protocol/ahead/running-build.js'
-import { leavesOf } from '../../protocol/blobs/hashing.js'
-import type { BlobPiece } from '../../protocol/blobs/piece.js'
-import { inclusionProof, LEAF_BYTES } from '../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import { inclusionProof, LEAF_BYTES } from '../../protocol/contract/log/merkle.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import { LARGEST_GUESS } from '../../protocol/registry/ahead/running-build.js'
+import { leavesOf } from '../../protocol/stores/blobs/hashing.js'
+import type { BlobPiece } from '../../protocol/stores/blobs/piece.js'
 import type { FetchedPiece, PieceFetcher } from '../mesh/fetching/piece-fetcher.js'
 import { geometryOf } from '../mesh/fetching/pieces.js'
 

@@ -1,9 +1,9 @@
 /** Reports to the primary which blobs are in the cache, when it asks for that. */
 
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import { encodeHoldings, type HoldingsRequest, holdingsIn } from '../../protocol/contract/wire/holdings.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { encodeHoldings, type HoldingsRequest, holdingsIn } from '../../protocol/wire/holdings.js'
 import type { PrimaryLink } from '../link/link.js'
 
 export interface HoldingsReporterOptions {

@@ -1,11 +1,11 @@
 /** Sends the primary pieces that its disk lost, if they are in the cache here. */
 
-import type { DiskBlobs } from '../../protocol/blobs/disk.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import { encodePieceAnswer } from '../../protocol/contract/wire/swarm.js'
+import { type WantedLeaves, wantedIn } from '../../protocol/contract/wire/wanted.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { Slots } from '../../protocol/runtime/slots.js'
-import { encodePieceAnswer } from '../../protocol/wire/swarm.js'
-import { type WantedLeaves, wantedIn } from '../../protocol/wire/wanted.js'
+import type { DiskBlobs } from '../../protocol/stores/disk/disk.js'
 import type { PrimaryLink } from '../link/link.js'
 
 export interface LendingOptions {

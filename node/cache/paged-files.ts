@@ -1,6 +1,7 @@
 /** Reads the records of many files a page at a time. */
-import type { Metadata } from '../../protocol/ports.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 const PAGE = 500
 

@@ -1,5 +1,5 @@
 /** The blobs that sync policies keep from being evicted. A review ends the pins that no file claims any more. */
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
 
 export interface PinnableCache {
   /** Pins must be counted, and may precede the blob. */

@@ -1,11 +1,12 @@
 /** Which files of one repository a sync policy wants, and how new each one is. What versions and platforms are comes from the format. */
-import { newestFirst } from '../../protocol/catalogue/newest.js'
+
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import { isSelective, type SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
+import type { Format } from '../../protocol/format/format.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { wantedPlatform } from '../../protocol/format/platform.js'
-import type { Format } from '../../protocol/format.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+import { newestFirst } from '../../protocol/registry/catalogue/newest.js'
 import { lru } from '../../protocol/runtime/lru.js'
-import { isSelective, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
 import { type ComposedPackage, chooseComposed, type NeededRecords, recordKey } from './composed-versions.js'
 import { wants } from './sync-policies.js'
 

@@ -3,7 +3,7 @@
  * disk. Requests from peers have slots of their own. Otherwise nodes that need many blobs from one another could deadlock.
  */
 import { setMaxListeners } from 'node:events'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
 import { Slots } from '../../protocol/runtime/slots.js'
 import type { FetchedPiece } from '../mesh/fetching/piece-fetcher.js'
 

@@ -1,6 +1,7 @@
 /** Keeps the rows of the snapshots that this node holds in its cache, so that it can serve them while it is cut off. */
-import type { Metadata } from '../../protocol/ports.js'
-import type { Digest, RecordedFile } from '../../protocol/records/files.js'
+
+import type { Digest, RecordedFile } from '../../protocol/contract/records/files.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 export class SnapshotPins {
   readonly #metadata: Pick<Metadata, 'snapshots'>

@@ -2,9 +2,10 @@
  * Decides which of the files that all sync policies want together fit into the cache: pinned ones first, and then the newest. The same
  * records give the same plan, so a repeated run fetches nothing again. Files that cannot fit any more are forgotten while they are added.
  */
-import { bytesOnDisk } from '../../protocol/cache/cache.js'
-import type { Digest } from '../../protocol/records/files.js'
-import type { SyncShortage } from '../../protocol/wire/sync-policy.js'
+
+import type { Digest } from '../../protocol/contract/records/files.js'
+import type { SyncShortage } from '../../protocol/contract/wire/sync-policy.js'
+import { bytesOnDisk } from '../../protocol/stores/cache/cache.js'
 import type { QueuedFetch } from './fetch-queue.js'
 
 export interface PlannedFile {

@@ -3,11 +3,12 @@
  * ones. A later glob that is a special case of it takes its place, because it would never apply otherwise. All policies with the winning
  * glob apply. A virtual repository stores nothing, so its policies apply to its members, except to those that a policy names exactly.
  */
-import { withNestedMembers } from '../../protocol/kinds/nested.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
+import { withNestedMembers } from '../../protocol/registry/kinds/nested.js'
 import { matches, matchesAny } from '../../protocol/runtime/glob.js'
-import type { SyncPolicy } from '../../protocol/wire/sync-policy.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 /** The policies of each repository that has any, by its scope. */
 type PoliciesByScope = ReadonlyMap<string, readonly SyncPolicy[]>

@@ -2,12 +2,13 @@
  * The files that are being written to the cache on their way from an upstream. Behind a thin line, the record of such a file is here long
  * before its last byte. Further clients and sync policies then read along, so that the file does not cross the line twice.
  */
-import { rangeWithin } from '../../protocol/blobs/disk-bytes.js'
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Arrival } from '../../protocol/kinds/arrival.js'
-import type { RecordedFile } from '../../protocol/records/files.js'
+
+import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Arrival } from '../../protocol/stores/arrival.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import { rangeWithin } from '../../protocol/stores/disk/disk-bytes.js'
 
 /** uv gives up after 30 seconds without a byte. */
 const [SMALL_REST_BYTES, SHORT_REST_MS] = [4 * 1024 * 1024, 15_000]

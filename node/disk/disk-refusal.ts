@@ -2,7 +2,7 @@
  * Errors of a disk that accepts no writes because it is full, read-only or failing. Its content can still be read, so a refused write is
  * never treated as damage: the node continues to read, and writes again once the disk allows it.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** In seconds. */
 const RETRY_AFTER = 30

@@ -2,7 +2,7 @@
  * The disk for data that a node must not lose or roll back: its records, small files beside them, and received publishes. It is an
  * argument, so that a simulation can take away what was not synced.
  */
-import type { DiskBlobs } from '../../protocol/blobs/disk.js'
+import type { DiskBlobs } from '../../protocol/stores/disk/disk.js'
 
 /** The operations of LevelDB that a node uses, and how they behave on a disk that accepts no writes (resilient-database.ts). */
 export interface Database {

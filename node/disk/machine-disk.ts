@@ -1,7 +1,7 @@
 /** The machine's own disk. */
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { DiskBlobs } from '../../protocol/blobs/disk.js'
+import { DiskBlobs } from '../../protocol/stores/disk/disk.js'
 import type { Disk } from './disk.js'
 import { refusalOf } from './disk-refusal.js'
 import { LevelDatabase } from './level-database.js'

@@ -3,7 +3,7 @@
  * itself needs room. Until there is some, this database continues to read and refuses writes with an explanation; after that, the next
  * write reopens it, and reads wait for that. A refused batch is undone, even if LevelDB finds it in its own log afterwards.
  */
-import type { RegistryError } from '../../protocol/errors.js'
+import type { RegistryError } from '../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { Database, DatabaseOperation, KeyRange } from './disk.js'
 import { refusalOf } from './disk-refusal.js'

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { RegistryError } from '../../protocol/errors.js'
-import type { KeptBody } from '../../protocol/serving/forwarding.js'
+import type { KeptBody } from '../../protocol/registry/serving/forwarding.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { refusalIn } from '../disk/disk-refusal.js'
 
 export class TemporaryBodies {

@@ -1,6 +1,7 @@
 /** The blobs of a node together with those published at it, which are read from their own store, since they may not exist anywhere else. */
-import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/blobs/store.js'
-import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
+
+import type { Digest, RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/stores/blobs/store.js'
 import type { OwnBlobs } from '../disk/disk.js'
 
 export class ReceivedBlobs implements Blobs {

@@ -4,17 +4,10 @@
  * but not visible.
  */
 
-import type { Blobs } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { covers, PENDING } from '../../protocol/leases/lease.js'
-import { changedPackage } from '../../protocol/metadata/reduce.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { HashName, RecordedFile } from '../../protocol/records/files.js'
-import type { LeaseRecord } from '../../protocol/records/fleet.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import { collect } from '../../protocol/runtime/chunks.js'
-import { SerialQueue } from '../../protocol/runtime/turn.js'
-import type { NodeCertificate } from '../../protocol/trust/certificate.js'
+import type { HashName, RecordedFile } from '../../protocol/contract/records/files.js'
+import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { NodeCertificate } from '../../protocol/contract/trust/certificate.js'
 import {
   type CopyAsk,
   decodeCopyAsk,
@@ -24,7 +17,14 @@ import {
   type LeaseEntry,
   MAX_SIGNED_BYTES,
   openEntry,
-} from '../../protocol/wire/lease.js'
+} from '../../protocol/contract/wire/lease.js'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { SerialQueue } from '../../protocol/runtime/turn.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
+import { covers, PENDING } from '../../protocol/stores/metadata/lease.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
+import { changedPackage } from '../../protocol/stores/metadata/reduce.js'
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import { signsOfLife } from '../mesh/connections/signs-of-life.js'
 import type { ConnectedPeer } from '../mesh/mesh.js'

@@ -1,5 +1,5 @@
 /** How often a node looks after leases. Most fleets have none, and their nodes need not wake every second. */
-import type { Metadata } from '../../protocol/ports.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 const [WITH_LEASES_MS, WITHOUT_MS] = [1000, 5000]
 

@@ -6,27 +6,27 @@
  * or the lease is over, because this node may not hear of their outcome for a long time.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { covers, DRIFT_MS, isVoided, PENDING } from '../../protocol/leases/lease.js'
-import type { Ledger, Proposal } from '../../protocol/ledger.js'
-import { ChangeBatch } from '../../protocol/metadata/batch.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
+import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { rowKey } from '../../protocol/contract/records/rows.js'
+import type { SignedJson } from '../../protocol/contract/trust/signed.js'
+import type { LeaseEntry } from '../../protocol/contract/wire/lease.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { failpoint } from '../../protocol/runtime/failpoint.js'
+import { SerialQueue } from '../../protocol/runtime/turn.js'
+import { ChangeBatch } from '../../protocol/stores/metadata/batch.js'
 import {
   overwriteRulesOf,
   refuseIfAbsent,
   refuseIfChanged,
   requiredFiles,
   stepsToLog,
-} from '../../protocol/metadata/conditions.js'
-import { changedPackage } from '../../protocol/metadata/reduce.js'
-import { rowKey } from '../../protocol/metadata/rows.js'
-import type { MetadataState } from '../../protocol/metadata/state.js'
-import type { Position } from '../../protocol/records/changes.js'
-import type { LeaseRecord } from '../../protocol/records/fleet.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import { failpoint } from '../../protocol/runtime/failpoint.js'
-import { SerialQueue } from '../../protocol/runtime/turn.js'
-import type { SignedJson } from '../../protocol/trust/signed.js'
-import type { LeaseEntry } from '../../protocol/wire/lease.js'
+} from '../../protocol/stores/metadata/conditions.js'
+import { covers, DRIFT_MS, isVoided, PENDING } from '../../protocol/stores/metadata/lease.js'
+import type { Ledger, Proposal } from '../../protocol/stores/metadata/ledger.js'
+import { changedPackage } from '../../protocol/stores/metadata/reduce.js'
+import type { MetadataState } from '../../protocol/stores/metadata/state.js'
 import { leaseIntervalMs } from './interval.js'
 import { changesOf, type Pending, type PendingEntry, type WithheldMark } from './pending.js'
 import type { UndeliveredCopies } from './undelivered.js'

@@ -3,10 +3,11 @@
  * takes a lease's changes in order, so a new one would overtake those copies, and they would never be delivered. Each peer is asked once
  * after a start; one that does not answer is not waited for again, and keeps its copy for the operator (undelivered.ts).
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { LeaseRecord } from '../../protocol/records/fleet.js'
+
+import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
+import { decodeNewestCopy, encodeAsk } from '../../protocol/contract/wire/lease.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { decodeNewestCopy, encodeAsk } from '../../protocol/wire/lease.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { ConnectedPeer } from '../mesh/mesh.js'
 import type { Neighbours } from '../mesh/neighbours.js'
 import type { Pending } from './pending.js'

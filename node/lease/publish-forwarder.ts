@@ -3,17 +3,7 @@
  * with the client's credentials, and handled there as if the client had sent it directly, whether or not the primary can be reached.
  */
 import { randomUUID } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
-import { prefixOf } from '../../protocol/http/forwarded.js'
-import { reasonPhrase } from '../../protocol/http/reason.js'
-import { isStream, isWhole, type Reply } from '../../protocol/http/reply.js'
-import type { HttpRequest } from '../../protocol/http/request.js'
-import { covers } from '../../protocol/leases/lease.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { LeaseRecord } from '../../protocol/records/fleet.js'
-import { collect } from '../../protocol/runtime/chunks.js'
-import { pause, wallClock } from '../../protocol/runtime/clock.js'
-import type { ChangeSubject } from '../../protocol/serving/forwarding.js'
+import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
 import {
   decodeAnswer,
   decodeBodyAsk,
@@ -22,7 +12,17 @@ import {
   encodePassed,
   type PassedRequest,
   WORKING,
-} from '../../protocol/wire/passing.js'
+} from '../../protocol/contract/wire/passing.js'
+import { prefixOf } from '../../protocol/http/forwarded.js'
+import { reasonPhrase } from '../../protocol/http/reason.js'
+import { isStream, isWhole, type Reply } from '../../protocol/http/reply.js'
+import type { HttpRequest } from '../../protocol/http/request.js'
+import type { ChangeSubject } from '../../protocol/registry/serving/forwarding.js'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { pause, wallClock } from '../../protocol/runtime/clock.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { covers } from '../../protocol/stores/metadata/lease.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { carried, NOT_SEEN, OWN_WRITE_MS } from '../link/forward.js'
 import { signsOfLife } from '../mesh/connections/signs-of-life.js'
 import type { ConnectedPeer } from '../mesh/mesh.js'

@@ -4,12 +4,8 @@
  * node writes it to its disk, then the peers show it. So a change that is refused for lack of peers is never visible anywhere.
  */
 import type { KeyObject } from 'node:crypto'
-import type { Blobs } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { LeaseRecord } from '../../protocol/records/fleet.js'
-import { Periodic } from '../../protocol/runtime/periodic.js'
-import type { NodeCertificate } from '../../protocol/trust/certificate.js'
+import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
+import type { NodeCertificate } from '../../protocol/contract/trust/certificate.js'
 import {
   type CopyAsk,
   decodeBytesAsk,
@@ -17,7 +13,11 @@ import {
   encodeAsk,
   type LeaseEntry,
   signEntry,
-} from '../../protocol/wire/lease.js'
+} from '../../protocol/contract/wire/lease.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Periodic } from '../../protocol/runtime/periodic.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import type { ConnectedPeer } from '../mesh/mesh.js'
 import type { Neighbours } from '../mesh/neighbours.js'

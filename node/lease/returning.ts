@@ -5,13 +5,13 @@
  * peer does not do it; they carry its signature, and count once, whichever node returns them.
  */
 
-import type { Blobs, Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { AUTHOR_REFUSED } from '../../protocol/leases/author.js'
-import type { Position } from '../../protocol/records/changes.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import { AUTHOR_REFUSED } from '../../protocol/registry/access/lease-author.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
+import type { Blobs, Bytes } from '../../protocol/stores/blobs/store.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { limited, type PrimaryLink, refusal } from '../link/link.js'
 import type { Leasing } from './leasing.js'

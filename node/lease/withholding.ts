@@ -4,11 +4,11 @@
  * rule, so that peers withhold their copies too. A withheld change waits until its author may make it again, or an operator voids it.
  */
 import { formats } from '../../formats/index.js'
-import { Gate } from '../../protocol/access/gate.js'
-import { authorRefusal, lacksToken, nameIn } from '../../protocol/leases/author.js'
-import { rowKey } from '../../protocol/metadata/rows.js'
-import type { MetadataState } from '../../protocol/metadata/state.js'
-import type { Step } from '../../protocol/records/changes.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import { rowKey } from '../../protocol/contract/records/rows.js'
+import { Gate } from '../../protocol/registry/access/gate.js'
+import { authorRefusal, lacksToken, nameIn } from '../../protocol/registry/access/lease-author.js'
+import type { MetadataState } from '../../protocol/stores/metadata/state.js'
 import type { Pending, PendingEntry, WithheldMark } from './pending.js'
 
 export interface WithholdingOptions {

@@ -1,17 +1,17 @@
 /**
- * The bytes of a file that is still arriving at the primary (protocol/wire/arriving.ts). They come from the primary, from the file's home in
+ * The bytes of a file that is still arriving at the primary (protocol/contract/wire/arriving.ts). They come from the primary, from the file's home in
  * this site or region, or, once it is recorded, through the mesh. Whenever one of these stops, the next goes on at the same byte. While the file has no
  * reader here, it leaves the line to others. The caller compares the digest of the whole with the record.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { ARRIVING_HEADERS, type ArrivingAsk, confirmedBlocks } from '../../protocol/contract/wire/arriving.js'
 import type { ByteRange } from '../../protocol/http/range.js'
-import { interruption, resumed } from '../../protocol/kinds/resumed.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
 import { copiedChunks } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
-import { ARRIVING_HEADERS, type ArrivingAsk, confirmedBlocks } from '../../protocol/wire/arriving.js'
+import { interruption, resumed } from '../../protocol/stores/blobs/resumed.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { isNearlyHere } from '../cache/upstream-arrivals.js'
 import type { LinkReply } from './link.js'
 import type { SiteArrivals } from './site-arrivals.js'

@@ -3,10 +3,10 @@
  * The bytes are unverified.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { type BundleAsk, type BundledBlob, decodeBundle, encodeBundleAsk } from '../../protocol/contract/wire/swarm.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { type BundleAsk, type BundledBlob, decodeBundle, encodeBundleAsk } from '../../protocol/wire/swarm.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type GetRange, inParts } from './in-parts.js'
 import type { LinkReply, LinkRequest, PrimaryLink } from './link.js'
 

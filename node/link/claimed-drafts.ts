@@ -3,8 +3,8 @@
  * draft recorded, or refuses it. A draft that no client has asked for is invisible here.
  */
 import { EventEmitter } from 'node:events'
-import { type Drafts, type DraftView, idOf } from '../../protocol/kinds/drafts.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { type Drafts, type DraftView, idOf } from '../../protocol/registry/kinds/remote/drafts.js'
 
 /** Requests that began with a draft can still read it for this long after the answer. */
 const LINGER_MS = 1_000

@@ -1,9 +1,15 @@
 /**
- * Gets drafts (protocol/kinds/drafts.ts) from the primary. When a client asks for one, the node asks the primary as it does for any miss,
+ * Gets drafts (protocol/registry/kinds/remote/drafts.ts) from the primary. When a client asks for one, the node asks the primary as it does for any miss,
  * which has the draft recorded. But the client does not wait for that answer (claimed-drafts.ts), and the bytes do not cross again.
  */
 
-import { AWAY, unlessLate } from '../../protocol/kinds/checks.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { decodeDraft } from '../../protocol/contract/wire/draft.js'
+import { unpackListing } from '../../protocol/contract/wire/packed-listing.js'
+import { AWAY, unlessLate } from '../../protocol/registry/kinds/checks.js'
+import { notGuessed } from '../../protocol/registry/kinds/not-guessed.js'
+import type { OriginFileRequest } from '../../protocol/registry/kinds/origin.js'
 import {
   type AgedDraft,
   DRAFT_MS,
@@ -13,16 +19,10 @@ import {
   LARGEST_FILE_DRAFT,
   type ListingDraft,
   listingDraftMs,
-} from '../../protocol/kinds/drafts.js'
-import { notGuessed } from '../../protocol/kinds/not-guessed.js'
-import type { OriginFileRequest } from '../../protocol/kinds/origin.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+} from '../../protocol/registry/kinds/remote/drafts.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { neverBack } from '../../protocol/runtime/clock.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
-import { decodeDraft } from '../../protocol/wire/draft.js'
-import { unpackListing } from '../../protocol/wire/packed-listing.js'
 import type { NodeBlobs } from '../cache/blobs.js'
 import { ClaimedDrafts } from './claimed-drafts.js'
 import type { LinkReply, PrimaryLink } from './link.js'

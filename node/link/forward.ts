@@ -3,14 +3,14 @@
  * kept the pushed files, so that clients can read their own writes. When the node is cut off, it answers 503 with Retry-After.
  */
 
+import type { Position } from '../../protocol/contract/records/changes.js'
+import { NODE_HEADER, ORIGIN_HEADER, POSITION_HEADER } from '../../protocol/contract/wire/identity.js'
+import { parseReceipt, RECEIPT_HEADER } from '../../protocol/contract/wire/receipt.js'
 import { peek } from '../../protocol/http/peek.js'
 import { reasonPhrase } from '../../protocol/http/reason.js'
 import { endToEnd, onward } from '../../protocol/http/relayed.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { type HttpRequest, isRead } from '../../protocol/http/request.js'
-import type { Position } from '../../protocol/records/changes.js'
-import { NODE_HEADER, ORIGIN_HEADER, POSITION_HEADER } from '../../protocol/wire/identity.js'
-import { parseReceipt, RECEIPT_HEADER } from '../../protocol/wire/receipt.js'
 import type { Pushes } from '../pushes/pushes.js'
 import type { LinkReply, PrimaryLink } from './link.js'
 

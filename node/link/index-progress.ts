@@ -4,18 +4,18 @@
  * whatever comes of it, and not at all while the node is cut off.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { Format } from '../../protocol/format/format.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
-import type { Format } from '../../protocol/format.js'
-import { withNestedMembers } from '../../protocol/kinds/nested.js'
-import { changedPackage } from '../../protocol/metadata/reduce.js'
-import type { MetadataState } from '../../protocol/metadata/state.js'
-import type { Position } from '../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { withNestedMembers } from '../../protocol/registry/kinds/nested.js'
+import { type IndexProgress, indexPatience } from '../../protocol/registry/serving/index-progress.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
-import { type IndexProgress, indexPatience } from '../../protocol/serving/index-progress.js'
+import { changedPackage } from '../../protocol/stores/metadata/reduce.js'
+import type { MetadataState } from '../../protocol/stores/metadata/state.js'
 import type { PrimaryLink } from './link.js'
 
 export interface LinkIndexProgressParts {

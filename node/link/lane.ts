@@ -8,7 +8,7 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
 import type { Socket } from 'node:net'
 import { type buildConnector, errors } from 'undici'
-import { requestEvents } from '../../protocol/observe/request-events.js'
+import { requestEvents } from '../../protocol/process/observe/request-events.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 

@@ -3,9 +3,9 @@
  * notices on to them.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import type { ConnectedPeer, Mesh } from '../mesh/mesh.js'
 
 export type Notice = Record<string, unknown>

@@ -1,5 +1,5 @@
 /** Composes the parts through which a node's remote repositories read from the primary: listings, drafts, and files that are arriving. */
-import { unlessLate } from '../../protocol/kinds/checks.js'
+import { unlessLate } from '../../protocol/registry/kinds/checks.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import type { NodeBlobs } from '../cache/blobs.js'

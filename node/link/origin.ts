@@ -3,21 +3,21 @@
  * its own replica has that record. Clients of the node receive a file while it is still arriving at the primary.
  */
 
-import type { Bytes, WriteOptions } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { ARRIVAL_WINDOW, Arrival } from '../../protocol/kinds/arrival.js'
-import { isOutage } from '../../protocol/kinds/checks.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { ArrivingAsk } from '../../protocol/contract/wire/arriving.js'
+import { isOutage } from '../../protocol/registry/kinds/checks.js'
 import type {
   OriginCheck,
   OriginFileRequest,
   RepositoryOrigin,
   UpstreamFreshness,
-} from '../../protocol/kinds/origin.js'
-import type { Position } from '../../protocol/records/changes.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import type { ArrivingAsk } from '../../protocol/wire/arriving.js'
+} from '../../protocol/registry/kinds/origin.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { ARRIVAL_WINDOW, Arrival } from '../../protocol/stores/arrival.js'
+import type { Bytes, WriteOptions } from '../../protocol/stores/blobs/store.js'
 import { ArrivingFile, type ArrivingFileParts } from './arriving-file.js'
 import type { LinkDrafts } from './drafts.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'

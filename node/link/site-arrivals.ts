@@ -1,14 +1,15 @@
 /**
  * Shares a file within the site, and among the sites of a hub, while it is still arriving from an upstream. It has no digest yet, so its home
  * follows from its path. The home reads it as it would for a client, from its hub or from the primary, and the others read along. They need
- * not trust the home, because the primary sends them the hash of each block (protocol/wire/arriving.ts).
+ * not trust the home, because the primary sends them the hash of each block (protocol/contract/wire/arriving.ts).
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Digest } from '../../protocol/records/files.js'
-import type { Repository } from '../../protocol/repository.js'
+
+import type { Digest } from '../../protocol/contract/records/files.js'
+import type { NodeCertificate } from '../../protocol/contract/trust/certificate.js'
+import { type ArrivingPeerAsk, decodeArrivingPeerAsk } from '../../protocol/contract/wire/arriving.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
-import type { NodeCertificate } from '../../protocol/trust/certificate.js'
-import { type ArrivingPeerAsk, decodeArrivingPeerAsk } from '../../protocol/wire/arriving.js'
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import { homesNearFirst } from '../mesh/fetching/homes.js'
 import type { ConnectedPeer } from '../mesh/mesh.js'

@@ -4,9 +4,9 @@
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { type AddressBook, addressBookSchema } from '../../protocol/contract/wire/address-book.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
-import { type AddressBook, addressBookSchema } from '../../protocol/wire/address-book.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import type { PrimaryLink } from '../link/link.js'

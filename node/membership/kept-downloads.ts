@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path'
 import { z } from 'zod'
-import type { DownloadTally } from '../../protocol/observe/tally.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import type { DownloadTally } from '../../protocol/process/observe/tally.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import type { Disk } from '../disk/disk.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 

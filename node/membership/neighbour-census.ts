@@ -1,5 +1,5 @@
 /** Compares the nodes that the primary has named with those that are connected, for the doctor. */
-import type { NeighbourCounts } from '../../protocol/doctor/connections.js'
+import type { NeighbourCounts } from '../../protocol/process/doctor/connections.js'
 import type { Mesh } from '../mesh/mesh.js'
 
 type CountedMesh = Pick<Mesh, 'self' | 'member' | 'isRelayed' | 'isTopLevel' | 'hubs'>

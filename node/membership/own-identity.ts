@@ -1,5 +1,5 @@
 /** The identity that this node has at the moment. It changes when the certificate is renewed, and is saved once the disk allows it. */
-import type { NodeSettings } from '../../protocol/settings.js'
+import type { NodeSettings } from '../../protocol/process/settings.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { PrimaryLink } from '../link/link.js'
 import { identity, type NodeIdentity, saveIdentity } from './identity.js'

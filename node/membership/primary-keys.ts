@@ -1,17 +1,17 @@
 /**
  * Learns the keys of a primary that this node has no join token for. The connection cannot be pinned yet, so nothing secret is sent, and
- * the reply is believed only for its proof (protocol/access/join-secret.ts).
+ * the reply is believed only for its proof (protocol/registry/access/join-secret.ts).
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { Client } from 'undici'
 import { z } from 'zod'
-import { type PinnedKeys, primaryProof } from '../../protocol/access/join-secret.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { SharedJoin } from '../../protocol/process/settings.js'
+import { type PinnedKeys, primaryProof } from '../../protocol/registry/access/join-secret.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { isSameSecret } from '../../protocol/runtime/same-secret.js'
-import type { SharedJoin } from '../../protocol/settings.js'
 import { limited } from '../link/link.js'
 import { unreachableError } from './unreachable.js'
 

@@ -5,8 +5,8 @@
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Metadata } from '../../protocol/ports.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 

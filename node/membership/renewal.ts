@@ -1,6 +1,6 @@
 /** Renews a node's certificate well before it expires, and when its contents are outdated. */
 import { isDeepStrictEqual } from 'node:util'
-import { type Keyring, verifyCertificate } from '../../protocol/trust/certificate.js'
+import { type Keyring, verifyCertificate } from '../../protocol/contract/trust/certificate.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { NodeIdentity } from './identity.js'
 

@@ -1,13 +1,13 @@
-/** Serves the log to the holder of the operator's recovery key, for a primary that has lost everything (protocol/recovery/request.ts). */
+/** Serves the log to the holder of the operator's recovery key, for a primary that has lost everything (protocol/contract/recovery/request.ts). */
 import { createHmac, randomBytes } from 'node:crypto'
-import type { AppHandler } from '../../protocol/app/app.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { PublicHalves } from '../../protocol/contract/recovery/key.js'
+import { isSigned, RESCUE, RESCUE_HEADER, RESCUE_LOG } from '../../protocol/contract/recovery/request.js'
+import { sealTo } from '../../protocol/contract/recovery/sealed.js'
+import { encodeFrame } from '../../protocol/contract/wire/feed.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import type { PublicHalves } from '../../protocol/recovery/key.js'
-import { isSigned, RESCUE, RESCUE_HEADER, RESCUE_LOG } from '../../protocol/recovery/request.js'
-import { sealTo } from '../../protocol/recovery/sealed.js'
-import { encodeFrame } from '../../protocol/wire/feed.js'
+import type { AppHandler } from '../../protocol/process/app/app.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Replica } from '../replica/replica.js'
 
 export interface RescuingOptions {

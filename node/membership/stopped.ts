@@ -1,13 +1,20 @@
 /** The doctor's checks of a node that does not run: it needs an identity or a way to join, and for the latter its primary. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { parseJoinToken } from '../../protocol/access/join-token.js'
-import { type Diagnosis, type DoctorChecks, failedWith, failure, ok, warning } from '../../protocol/doctor/examine.js'
-import { checkClock } from '../../protocol/doctor/machine.js'
-import { RegistryError } from '../../protocol/errors.js'
+import {
+  type Diagnosis,
+  type DoctorChecks,
+  failedWith,
+  failure,
+  ok,
+  warning,
+} from '../../protocol/process/doctor/examine.js'
+import { checkClock } from '../../protocol/process/doctor/machine.js'
+import { IDENTITY_FILE, type NodeSettings } from '../../protocol/process/settings.js'
+import { parseJoinToken } from '../../protocol/registry/access/join-token.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
-import { IDENTITY_FILE, type NodeSettings } from '../../protocol/settings.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { PrimaryLink, TIME_PATH } from '../link/link.js'
 import { identitySchema } from './identity.js'
 

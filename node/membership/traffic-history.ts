@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path'
 import { z } from 'zod'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
-import { type NodeTraffic, nodeTrafficSchema, type RecentTraffic } from '../../protocol/wire/node-traffic.js'
+import { type NodeTraffic, nodeTrafficSchema, type RecentTraffic } from '../../protocol/contract/wire/node-traffic.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import type { Disk } from '../disk/disk.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 

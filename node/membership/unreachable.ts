@@ -1,7 +1,8 @@
 /** The error of a node that cannot join. It is for the operator, so it names the address, which a node's replies to clients leave out. */
-import { reasonOf } from '../../protocol/doctor/examine.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { WrongKeyError } from '../../protocol/trust/pinned.js'
+
+import { WrongKeyError } from '../../protocol/contract/trust/pinned.js'
+import { reasonOf } from '../../protocol/process/doctor/examine.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const REMEDIES = {
   token:

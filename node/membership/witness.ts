@@ -4,9 +4,9 @@
  * checkpoint is kept as evidence instead.
  */
 import type { KeyObject } from 'node:crypto'
-import type { Contradiction } from '../../protocol/log/contradiction.js'
-import { cosignatureLine, type Witness } from '../../protocol/log/cosignature.js'
-import type { Position } from '../../protocol/records/changes.js'
+import type { Contradiction } from '../../protocol/contract/log/contradiction.js'
+import { cosignatureLine, type Witness } from '../../protocol/contract/log/cosignature.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
 import type { Replica } from '../replica/replica.js'
 
 export interface WitnessingOptions {

@@ -1,5 +1,5 @@
 /** Bandwidth limits for blob bytes to and from peers and the primary: for the whole node, and for each link. */
-import type { Bandwidth } from '../../protocol/settings.js'
+import type { Bandwidth } from '../../protocol/process/settings.js'
 import { RateLimiter } from './rate-limiter.js'
 
 export interface BandwidthLimitsOptions {

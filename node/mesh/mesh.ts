@@ -7,14 +7,19 @@
 import type { Connection, PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
-import { RegistryError } from '../../protocol/errors.js'
+import {
+  isExpired,
+  type Keyring,
+  type NodeCertificate,
+  verifyCertificate,
+} from '../../protocol/contract/trust/certificate.js'
+import { EXCHANGE } from '../../protocol/contract/wire/peer.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { wallClock } from '../../protocol/runtime/clock.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
-import { isExpired, type Keyring, type NodeCertificate, verifyCertificate } from '../../protocol/trust/certificate.js'
-import { EXCHANGE } from '../../protocol/wire/peer.js'
 import { privateKeyOf } from '../membership/key.js'
 import { BulkChannels } from './connections/channels.js'
 import { Dialer, type PeerAddresses } from './connections/dialer.js'

@@ -1,7 +1,7 @@
 /** Limits bytes per second with a token bucket of a tenth of a second. The limit may depend on the time of day. */
 
+import type { Bandwidth } from '../../protocol/process/settings.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
-import type { Bandwidth } from '../../protocol/settings.js'
 
 /** Interval at which a waiting caller wakes up. */
 const WAKE_MS = 250

@@ -4,12 +4,13 @@
  * not matter here. A node that is cut off has no gaps in this sense: it serves what it knows, which an administrator has accepted and may
  * limit. The exception is a node that is undoing changes after a restore, since it knows that its records are wrong.
  */
-import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Position } from '../../protocol/records/changes.js'
+
+import type { Position } from '../../protocol/contract/records/changes.js'
+import { NODE_REVOKED } from '../../protocol/contract/wire/identity.js'
+import type { AdvisoryLists } from '../../protocol/registry/advisories/lists.js'
+import type { RequestOutline } from '../../protocol/registry/serving/outdated.js'
 import type { TimerClock } from '../../protocol/runtime/clock.js'
-import type { RequestOutline } from '../../protocol/serving/outdated.js'
-import { NODE_REVOKED } from '../../protocol/wire/identity.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { NodeRemoval } from '../membership/removal.js'
 import type { Replica } from '../replica/replica.js'

@@ -3,16 +3,17 @@
  * request that a gap concerns waits a moment for the gap to close. After that the primary decides it if the node may pass it on, and
  * otherwise the client gets 503.
  */
-import { parseCredentials } from '../../protocol/access/credentials.js'
-import { hasUrlSignature } from '../../protocol/access/signed-urls.js'
-import { ANONYMOUS_TOKEN } from '../../protocol/access/token.js'
-import { RegistryError } from '../../protocol/errors.js'
+
+import { FLEET } from '../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { type HttpRequest, isRead } from '../../protocol/http/request.js'
-import { FLEET } from '../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { parseCredentials } from '../../protocol/registry/access/credentials.js'
+import { hasUrlSignature } from '../../protocol/registry/access/signed-urls.js'
+import { ANONYMOUS_TOKEN } from '../../protocol/registry/access/token.js'
+import type { OutdatedRecords, RequestOutline } from '../../protocol/registry/serving/outdated.js'
 import { pause, type TimerClock } from '../../protocol/runtime/clock.js'
-import type { OutdatedRecords, RequestOutline } from '../../protocol/serving/outdated.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { NodeRemoval } from '../membership/removal.js'
 import type { EntitlementCheck } from '../mesh/serving/blob-server.js'

@@ -3,9 +3,10 @@
  * after each outage or restore, and whenever the node has fallen far behind. The position does not follow every change, so a node that is always a few
  * changes behind a busy primary has reached it.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Position } from '../../protocol/records/changes.js'
+
+import type { Position } from '../../protocol/contract/records/changes.js'
 import { pause, type TimerClock } from '../../protocol/runtime/clock.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { Replica } from '../replica/replica.js'
 

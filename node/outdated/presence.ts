@@ -4,8 +4,9 @@
  * merely accepts connections is absent, because a proxy in front of a dead machine does the same. Such a proxy sends no bytes, so a
  * handshake whose answer is arriving is waited for a little longer.
  */
+
+import { LONGEST_HANDSHAKE_MS } from '../../protocol/contract/trust/pinned.js'
 import type { TimerClock } from '../../protocol/runtime/clock.js'
-import { LONGEST_HANDSHAKE_MS } from '../../protocol/trust/pinned.js'
 import type { PrimaryLink } from '../link/link.js'
 
 /** Time for a TLS handshake, also on a satellite line. */

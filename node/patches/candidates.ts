@@ -1,7 +1,7 @@
 /** The blobs that may serve as the base of a patch, by this node's records. It has those of the repositories that it may hold, and no others. */
 import { formats } from '../../formats/index.js'
-import { distantFiles, largeNeighbours, similarFiles } from '../../protocol/deltas/similar-files.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { distantFiles, largeNeighbours, similarFiles } from '../../protocol/registry/similar-files.js'
 import type { Replica } from '../replica/replica.js'
 import type { BaseCandidates } from './patching.js'
 

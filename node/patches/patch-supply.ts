@@ -1,13 +1,14 @@
 /** Fetches patches, unverified. The nodes of a region ask a hub, which keeps each patch for a while, and all others ask the primary. */
-import type { KeptPatches } from '../../protocol/deltas/kept-patches.js'
-import { RegistryError } from '../../protocol/errors.js'
+
 import {
   type BaseAnswer,
   type BaseAsk,
   baseAnswerShape,
   decodePatchAsk,
   type PatchAsk,
-} from '../../protocol/wire/patch.js'
+} from '../../protocol/contract/wire/patch.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { KeptPatches } from '../../protocol/stores/deltas/kept-patches.js'
 import { limited, type PrimaryLink, refusal } from '../link/link.js'
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import { homes } from '../mesh/fetching/homes.js'

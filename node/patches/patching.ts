@@ -3,14 +3,15 @@
  * the other nodes take the pieces from it as usual. Each piece is verified like one that was fetched, so a patch needs no trust. Whatever
  * goes wrong, the transfer fetches the remaining pieces.
  */
-import type { Bytes } from '../../protocol/blobs/store.js'
-import type { PatchInput } from '../../protocol/deltas/patches.js'
-import { LEAST_PATCHED_BYTES, type ScopedBlob } from '../../protocol/deltas/similar-files.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import { MOST_BASES } from '../../protocol/contract/wire/patch.js'
+import { LEAST_PATCHED_BYTES, type ScopedBlob } from '../../protocol/registry/similar-files.js'
 import type { TimerClock } from '../../protocol/runtime/clock.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { MOST_BASES } from '../../protocol/wire/patch.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { PatchInput } from '../../protocol/stores/deltas/patches.js'
 import { geometryOf } from '../mesh/fetching/pieces.js'
 import type { PieceRebuilder, RebuiltTransfer } from '../mesh/fetching/rebuilder.js'
 import { Frontier } from './frontier.js'
@@ -137,7 +138,7 @@ export class Patching implements PieceRebuilder {
     const verifier = transfer.verifier()
     // The hashes travel beside the patch. If they fail, the first piece reports it.
     verifier.catch(() => undefined)
-    const { applyPatch } = await import('../../protocol/deltas/patches.js')
+    const { applyPatch } = await import('../../protocol/stores/deltas/patches.js')
     const patch = supply.read(
       { digest: stored.digest, scope, base: base.digest, baseScope: base.scope, gapBytes: geometry.pieceBytes },
       transfer,

@@ -1,6 +1,6 @@
 /** Cuts what a patch gives into the pieces of its blob. */
-import type { RebuiltPart } from '../../protocol/deltas/codec/frames.js'
-import { damagedPatch } from '../../protocol/deltas/codec/symbols.js'
+import type { RebuiltPart } from '../../protocol/stores/deltas/codec/frames.js'
+import { damagedPatch } from '../../protocol/stores/deltas/codec/symbols.js'
 import type { Geometry } from '../mesh/fetching/pieces.js'
 
 /** Yields each piece in memory of its own, unverified, and for each gap the number of the piece behind it. Throws `corrupt`. */

@@ -1,5 +1,5 @@
 /** What the nodes of this site hold. A blob enters a site through its home there, so that node and its successors know. */
-import type { StoredBlob } from '../../protocol/records/files.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import { deadlineBy } from '../../protocol/runtime/deadline.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import { Bitmap } from '../mesh/fetching/bitmap.js'

@@ -1,11 +1,11 @@
 /** Composes the part of a node that keeps what is pushed through it. */
 import { join } from 'node:path'
-import type { Cache } from '../../protocol/cache/cache.js'
-import { spareRoom } from '../../protocol/cache/spare-room.js'
-import { errorFields, type Logger } from '../../protocol/observe/log.js'
-import type { Digest } from '../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { errorFields, type Logger } from '../../protocol/process/observe/log.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
+import type { Cache } from '../../protocol/stores/cache/cache.js'
+import { spareRoom } from '../../protocol/stores/cache/spare-room.js'
 import type { Replica } from '../replica/replica.js'
 import { Pushes, type PushesOptions } from './pushes.js'
 

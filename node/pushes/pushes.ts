@@ -4,14 +4,14 @@
  * and only with the bytes of its signed record. Nothing here knows a format, and nothing here fails a push.
  */
 import { rm } from 'node:fs/promises'
-import type { ReceiptEntry } from '../../protocol/blobs/receipt.js'
-import type { Cache } from '../../protocol/cache/cache.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { Digest, RecordedFile } from '../../protocol/contract/records/files.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import type { Digest, RecordedFile } from '../../protocol/records/files.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
+import type { ReceiptEntry } from '../../protocol/stores/blobs/receipt.js'
+import type { Cache } from '../../protocol/stores/cache/cache.js'
 import { BodyCopy, type CopySpace } from './body-copy.js'
 import { dropAll, UnfinishedUploads } from './unfinished-uploads.js'
 import { candidatesIn } from './wrapped-file.js'

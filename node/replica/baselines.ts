@@ -1,11 +1,9 @@
 /**
- * Lets a node that is new or far behind take a baseline (protocol/log/baseline.ts) instead of replaying the whole log. The baseline
+ * Lets a node that is new or far behind take a baseline (protocol/contract/log/baseline.ts) instead of replaying the whole log. The baseline
  * consists of blobs that the mesh transfers like any others. The older entries are fetched in the background (log-repair.ts), so that this
  * node can pass them on.
  */
 
-import type { Blobs } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
 import {
   type BaselinePart,
   type BaselineRow,
@@ -15,14 +13,16 @@ import {
   frontierOf,
   MAX_PARTS_BYTES,
   openPart,
-} from '../../protocol/log/baseline.js'
-import { pace } from '../../protocol/reading/pace.js'
-import { FLEET } from '../../protocol/records/changes.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+} from '../../protocol/contract/log/baseline.js'
+import { FLEET } from '../../protocol/contract/records/changes.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { SignedJson } from '../../protocol/contract/trust/signed.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import type { SignedJson } from '../../protocol/trust/signed.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
 import type { LogSource } from './range-fetch.js'
 import type { BaselineStart } from './records.js'
 import type { Replica } from './replica.js'

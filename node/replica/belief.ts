@@ -3,15 +3,16 @@
  * of the records rolls it back. Every checkpoint must be consistent with the log held here and with the highest checkpoint. After a
  * contradiction nothing is believed until the operator's recovery key begins a new epoch.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { type EpochBeginning, lastValidOf } from '../../protocol/log/beginning.js'
-import type { Checkpoint } from '../../protocol/log/checkpoint.js'
-import { type Contradiction, contradictionError, contradicts } from '../../protocol/log/contradiction.js'
-import { isSuccession, type LogKeys } from '../../protocol/log/keys.js'
-import type { Change, Position } from '../../protocol/records/changes.js'
-import type { RecoveryRecord } from '../../protocol/records/recovery.js'
-import type { PublicHalves } from '../../protocol/recovery/key.js'
+
+import { type EpochBeginning, lastValidOf } from '../../protocol/contract/log/beginning.js'
+import type { Checkpoint } from '../../protocol/contract/log/checkpoint.js'
+import { type Contradiction, contradictionError, contradicts } from '../../protocol/contract/log/contradiction.js'
+import { isSuccession, type LogKeys } from '../../protocol/contract/log/keys.js'
+import type { Change, Position } from '../../protocol/contract/records/changes.js'
+import type { RecoveryRecord } from '../../protocol/contract/records/recovery.js'
+import type { PublicHalves } from '../../protocol/contract/recovery/key.js'
 import type { TimerClock as Timers } from '../../protocol/runtime/clock.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Disk } from '../disk/disk.js'
 import { Epochs } from './epochs.js'
 import { Evidence } from './evidence.js'

@@ -9,15 +9,10 @@
 import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import type { z } from 'zod'
-import type { FileQuestion, FindFiles } from '../../protocol/api/search.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { decodeRows } from '../../protocol/log/baseline.js'
-import { Frontier } from '../../protocol/log/merkle.js'
-import { type RowKey, type RowScan, rowKey, type Table, type Tables } from '../../protocol/metadata/rows.js'
-import type { Digest, ScopedPath, StoredBlob } from '../../protocol/records/files.js'
-import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
-import { deadline } from '../../protocol/runtime/deadline.js'
-import { sha256 } from '../../protocol/runtime/sha256.js'
+import { decodeRows } from '../../protocol/contract/log/baseline.js'
+import { Frontier } from '../../protocol/contract/log/merkle.js'
+import type { Digest, ScopedPath, StoredBlob } from '../../protocol/contract/records/files.js'
+import { type RowKey, type RowScan, rowKey, type Table, type Tables } from '../../protocol/contract/records/rows.js'
 import {
   ASK_AGAIN,
   fleetStartShape,
@@ -27,7 +22,12 @@ import {
   type RowPage,
   type RowQuestion,
   rowsStatementShape,
-} from '../../protocol/wire/borrowed-rows.js'
+} from '../../protocol/contract/wire/borrowed-rows.js'
+import type { FileQuestion, FindFiles } from '../../protocol/rest/api/search.js'
+import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { LinkRequest, PrimaryLink } from '../link/link.js'
 import type { RepositoryRows } from './records.js'
 import type { Replica } from './replica.js'

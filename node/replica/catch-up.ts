@@ -3,8 +3,8 @@
  * and applies them in order. A new node starts from the beginning; an interrupted one continues where it stopped. Ranges that end within a
  * group of changes wait in memory for the rest of the group.
  */
-import { type KnownLog, ProvedRange } from '../../protocol/log/range.js'
-import { MAX_RANGE } from '../../protocol/wire/range.js'
+import { type KnownLog, ProvedRange } from '../../protocol/contract/log/range.js'
+import { MAX_RANGE } from '../../protocol/contract/wire/range.js'
 import { type FetchedRange, type RangeFetch, rangeEnd } from './range-fetch.js'
 import type { Replica } from './replica.js'
 

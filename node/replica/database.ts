@@ -1,5 +1,5 @@
 /** Opens the LevelDB of a replica, or sets it aside if it is unusable. Everything in it can be fetched again. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Database, Disk } from '../disk/disk.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'

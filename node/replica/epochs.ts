@@ -4,12 +4,12 @@
  * its beginning. Beginnings are stored and passed on to peers.
  */
 import { join } from 'node:path'
-import { RegistryError } from '../../protocol/errors.js'
-import { type EpochBeginning, verifyBeginning } from '../../protocol/log/beginning.js'
-import { parseNote } from '../../protocol/log/checkpoint.js'
-import type { LogKeys } from '../../protocol/log/keys.js'
-import type { RecoveryRecord } from '../../protocol/records/recovery.js'
-import { isEndorsed, type PublicHalves } from '../../protocol/recovery/key.js'
+import { type EpochBeginning, verifyBeginning } from '../../protocol/contract/log/beginning.js'
+import { parseNote } from '../../protocol/contract/log/checkpoint.js'
+import type { LogKeys } from '../../protocol/contract/log/keys.js'
+import type { RecoveryRecord } from '../../protocol/contract/records/recovery.js'
+import { isEndorsed, type PublicHalves } from '../../protocol/contract/recovery/key.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Disk } from '../disk/disk.js'
 import { readSealed, writeSealed } from './sealed-file.js'
 

@@ -2,7 +2,7 @@
  * Evidence that the primary signed contradictory statements, kept with both notes in `contradiction.json`, where people can inspect it too.
  */
 import { join } from 'node:path'
-import { type Contradiction, contradictionShape } from '../../protocol/log/contradiction.js'
+import { type Contradiction, contradictionShape } from '../../protocol/contract/log/contradiction.js'
 import type { Disk } from '../disk/disk.js'
 import { machineDisk } from '../disk/machine-disk.js'
 

@@ -4,12 +4,12 @@
  * with hubs, only the hubs listen to the primary. The other nodes act as if the primary were away, as long as what they hear is recent.
  */
 
-import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
-import { decodeChange, type LogItem, leafOf } from '../../protocol/log/entry.js'
+import { decodeChange, type LogItem, leafOf } from '../../protocol/contract/log/entry.js'
+import { decodeFrames, encodeFrame } from '../../protocol/contract/wire/feed.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { pause, type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { deadlineBy } from '../../protocol/runtime/deadline.js'
-import { decodeFrames, encodeFrame } from '../../protocol/wire/feed.js'
+import { type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
 import { limited, type PrimaryLink, refusal } from '../link/link.js'
 import { catchUp } from './catch-up.js'
 import { repairLog } from './log-repair.js'

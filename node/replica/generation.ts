@@ -2,10 +2,11 @@
  * A generation of rows while it is filled beside the one in use: from the stored log, from a baseline, or from a baseline and the entries
  * after it. Readers see none of it until records.ts switches to it, and an interrupted one is simply begun again.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Checkpoint } from '../../protocol/log/checkpoint.js'
-import { leafOf } from '../../protocol/log/entry.js'
-import { Frontier } from '../../protocol/log/merkle.js'
+
+import type { Checkpoint } from '../../protocol/contract/log/checkpoint.js'
+import { leafOf } from '../../protocol/contract/log/entry.js'
+import { Frontier } from '../../protocol/contract/log/merkle.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { DatabaseOperation } from '../disk/disk.js'
 import type { LevelRows } from './level-rows.js'
 import type { LogStore, StoredNote } from './log-store.js'

@@ -3,7 +3,7 @@
  * that neither a lost tail nor an old copy of the database rolls it back.
  */
 import { join } from 'node:path'
-import type { Checkpoint } from '../../protocol/log/checkpoint.js'
+import type { Checkpoint } from '../../protocol/contract/log/checkpoint.js'
 import type { Disk } from '../disk/disk.js'
 import { readSealed, writeSealed } from './sealed-file.js'
 

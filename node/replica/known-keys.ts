@@ -3,7 +3,7 @@
  * own, so that a replaced key stays worthless after a restart.
  */
 import { join } from 'node:path'
-import { LogKeys } from '../../protocol/log/keys.js'
+import { LogKeys } from '../../protocol/contract/log/keys.js'
 import type { Disk } from '../disk/disk.js'
 import { readSealed, writeSealed } from './sealed-file.js'
 

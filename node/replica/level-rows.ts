@@ -8,8 +8,8 @@
  * A damaged row throws `unavailable` and calls `onDamage`; the replica then rebuilds the rows as the next generation.
  */
 import { crc32 } from 'node:zlib'
-import { RegistryError } from '../../protocol/errors.js'
-import type { BaselineRow } from '../../protocol/log/baseline.js'
+import type { BaselineRow } from '../../protocol/contract/log/baseline.js'
+import type { Digest, ScopedPath, StoredBlob } from '../../protocol/contract/records/files.js'
 import {
   isInScan,
   LARGE_ROW,
@@ -20,10 +20,10 @@ import {
   rowKey,
   type Table,
   type Tables,
-} from '../../protocol/metadata/rows.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Digest, ScopedPath, StoredBlob } from '../../protocol/records/files.js'
+} from '../../protocol/contract/records/rows.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 

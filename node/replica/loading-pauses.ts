@@ -3,8 +3,9 @@
  * its first seconds the loading stands still while there are any, since clients have usually been waiting for the new node. Afterwards it
  * keeps a fifth of the time, so that it ends under any load.
  */
-import { pace } from '../../protocol/reading/pace.js'
+
 import { pause, type TimerClock } from '../../protocol/runtime/clock.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 
 const FIRST_CLIENTS_MS = 10_000
 const LOOK_MS = 100

@@ -4,10 +4,11 @@
  * it loads a baseline and the changes after it into a second set of rows, and switches to them in one step. So no request ever sees
  * half-loaded rows, and a node that is restarted meanwhile answers at once and loads again.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { FAR } from '../../protocol/log/baseline.js'
-import { Frontier } from '../../protocol/log/merkle.js'
+
+import { FAR } from '../../protocol/contract/log/baseline.js'
+import { Frontier } from '../../protocol/contract/log/merkle.js'
 import { pause, wallClock } from '../../protocol/runtime/clock.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { NodeBaselines, OfferedBaseline } from './baselines.js'
 import type { BorrowedRows } from './borrowed-rows.js'

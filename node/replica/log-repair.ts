@@ -4,12 +4,12 @@
  * this check, a peer that asks for such an entry would be the first to notice.
  */
 import { setTimeout } from 'node:timers/promises'
-import { bytesOf } from '../../protocol/log/entry.js'
-import type { KnownLog } from '../../protocol/log/range.js'
+import { bytesOf } from '../../protocol/contract/log/entry.js'
+import type { KnownLog } from '../../protocol/contract/log/range.js'
+import { MAX_RANGE } from '../../protocol/contract/wire/range.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
-import { MAX_RANGE } from '../../protocol/wire/range.js'
 import { type RangeFetch, rangeEnd } from './range-fetch.js'
 import type { Replica } from './replica.js'
 import { STORED_RUN } from './stored-tree.js'

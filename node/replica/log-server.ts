@@ -1,9 +1,10 @@
 /** Serves the log to peers: the newest checkpoint, proved ranges, and tails for older versions. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { LogItem } from '../../protocol/log/entry.js'
-import { RangeAnswerer, shownTo } from '../../protocol/log/ranges.js'
-import { encodeFrame } from '../../protocol/wire/feed.js'
-import { decodeRangeAsk } from '../../protocol/wire/range.js'
+
+import type { LogItem } from '../../protocol/contract/log/entry.js'
+import { encodeFrame } from '../../protocol/contract/wire/feed.js'
+import { decodeRangeAsk } from '../../protocol/contract/wire/range.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { RangeAnswerer, shownTo } from '../../protocol/stores/proofs/ranges.js'
 import type { ConnectedPeer, Mesh } from '../mesh/mesh.js'
 import type { Replica } from './replica.js'
 

@@ -8,8 +8,8 @@
  *     note\0<number, 16 hex digits>  ->  CRC | "<signed note>"
  */
 import { crc32 } from 'node:zlib'
-import { RegistryError } from '../../protocol/errors.js'
-import { bytesOf, type LogItem, leafOf, SALT_BYTES } from '../../protocol/log/entry.js'
+import { bytesOf, type LogItem, leafOf, SALT_BYTES } from '../../protocol/contract/log/entry.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 import { seal, unseal } from './level-rows.js'

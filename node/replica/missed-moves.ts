@@ -1,11 +1,11 @@
 /**
- * Earlier versions of Cairn moved tags without noting the former tags of versions (protocol/metadata/former-tags.ts). After an upgrade,
+ * Earlier versions of Cairn moved tags without noting the former tags of versions (protocol/stores/metadata/former-tags.ts). After an upgrade,
  * the node reads those moves from its stored log. Unlike a replay, this loses nothing if the log has holes.
  */
-import { decodeChange, type LogItem } from '../../protocol/log/entry.js'
-import { isDigestVersion, withFormerTag } from '../../protocol/metadata/former-tags.js'
-import { type RowKey, type Rows, type RowWrite, rowKey, type Tables } from '../../protocol/metadata/rows.js'
-import type { Change } from '../../protocol/records/changes.js'
+import { decodeChange, type LogItem } from '../../protocol/contract/log/entry.js'
+import type { Change } from '../../protocol/contract/records/changes.js'
+import { type RowKey, type Rows, type RowWrite, rowKey, type Tables } from '../../protocol/contract/records/rows.js'
+import { isDigestVersion, withFormerTag } from '../../protocol/stores/metadata/former-tags.js'
 
 interface TagMove {
   name: string

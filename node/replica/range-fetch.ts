@@ -3,20 +3,20 @@
  * used for a while, and another one is asked instead. Entries that are stored here are not requested.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { bytesOf, type LogItem } from '../../protocol/log/entry.js'
-import { type KnownLog, ProvedRange } from '../../protocol/log/range.js'
-import { collect } from '../../protocol/runtime/chunks.js'
-import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
-import { deadlineBy } from '../../protocol/runtime/deadline.js'
-import { staggered } from '../../protocol/runtime/staggered.js'
+import { bytesOf, type LogItem } from '../../protocol/contract/log/entry.js'
+import { type KnownLog, ProvedRange } from '../../protocol/contract/log/range.js'
 import {
   decodeRange,
   MAX_RANGE,
   MAX_RANGE_ANSWER_BYTES,
   type RangeAnswer,
   type RangeAsk,
-} from '../../protocol/wire/range.js'
+} from '../../protocol/contract/wire/range.js'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
+import { deadlineBy } from '../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { staggered } from '../../protocol/runtime/staggered.js'
 
 /** A peer, or the primary. */
 export interface LogSource {

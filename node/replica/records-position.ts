@@ -1,6 +1,6 @@
 /** The position of the database, updated with every write. */
-import { Frontier } from '../../protocol/log/merkle.js'
-import type { Position } from '../../protocol/records/changes.js'
+import { Frontier } from '../../protocol/contract/log/merkle.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 import { seal, unseal } from './level-rows.js'

@@ -1,8 +1,9 @@
 /** Applies changes to the rows of a replica, as database operations. */
-import { ChangeBatch } from '../../protocol/metadata/batch.js'
-import { requiredRows } from '../../protocol/metadata/reduce.js'
-import type { RowKey, RowWrite } from '../../protocol/metadata/rows.js'
-import type { Change } from '../../protocol/records/changes.js'
+
+import type { Change } from '../../protocol/contract/records/changes.js'
+import type { RowKey, RowWrite } from '../../protocol/contract/records/rows.js'
+import { ChangeBatch } from '../../protocol/stores/metadata/batch.js'
+import { requiredRows } from '../../protocol/stores/metadata/reduce.js'
 import type { DatabaseOperation } from '../disk/disk.js'
 import type { LevelRows } from './level-rows.js'
 

@@ -1,6 +1,13 @@
 /** Rows that have just arrived, and can be scanned without reading them back from LevelDB, which takes three times as long. */
-import type { BaselineRow } from '../../protocol/log/baseline.js'
-import { isInScan, type RowKey, type RowScan, rowKey, type Table, type Tables } from '../../protocol/metadata/rows.js'
+import type { BaselineRow } from '../../protocol/contract/log/baseline.js'
+import {
+  isInScan,
+  type RowKey,
+  type RowScan,
+  rowKey,
+  type Table,
+  type Tables,
+} from '../../protocol/contract/records/rows.js'
 
 /** Rows in their stored form and in the order of their keys, in batches. */
 export type GivenRows = AsyncIterable<readonly BaselineRow[]> | Iterable<readonly BaselineRow[]>

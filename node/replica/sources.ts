@@ -1,7 +1,8 @@
 /** The sources of the log: peers that hold at least what this node may see, and the primary. */
-import { RegistryError } from '../../protocol/errors.js'
-import { MAX_PARTS_BYTES } from '../../protocol/log/baseline.js'
-import { encodeRangeAsk, MAX_RANGE, MAX_RANGE_ANSWER_BYTES } from '../../protocol/wire/range.js'
+
+import { MAX_PARTS_BYTES } from '../../protocol/contract/log/baseline.js'
+import { encodeRangeAsk, MAX_RANGE, MAX_RANGE_ANSWER_BYTES } from '../../protocol/contract/wire/range.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { Mesh } from '../mesh/mesh.js'
 import type { LogPeer } from './follow.js'

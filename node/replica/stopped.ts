@@ -5,10 +5,11 @@
  *
  * An unknown change that is marked as optional stops nothing. It is skipped, and its kind is noted, so that a newer version replays it too.
  */
-import { RegistryError } from '../../protocol/errors.js'
-import { decodeChange, type LogItem } from '../../protocol/log/entry.js'
-import { isKnownChange } from '../../protocol/metadata/reduce.js'
-import { type Change, FLEET } from '../../protocol/records/changes.js'
+
+import { decodeChange, type LogItem } from '../../protocol/contract/log/entry.js'
+import { type Change, FLEET } from '../../protocol/contract/records/changes.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { isKnownChange } from '../../protocol/stores/metadata/reduce.js'
 
 /** The first change that this node did not understand, for each scope. */
 export type StoppedRepositories = Readonly<Record<string, { number: number; kind: string }>>

@@ -1,11 +1,11 @@
 /**
- * The tree over a node's log. It keeps the roots of the tiles (protocol/log/tree.ts) that it has computed, so that the first proof after a
+ * The tree over a node's log. It keeps the roots of the tiles (protocol/contract/log/tree.ts) that it has computed, so that the first proof after a
  * start does not read the whole log. Roots that are lost, damaged or of another epoch are computed again from the entries.
  *
  *     tiles\0<number of the first tile>  ->  CRC | <epoch> <base64 of the roots of a run of tiles>
  */
-import { HASH_BYTES } from '../../protocol/log/merkle.js'
-import { LogTree, TILE, TILES_AT_ONCE, tileRoots } from '../../protocol/log/tree.js'
+import { HASH_BYTES } from '../../protocol/contract/log/merkle.js'
+import { LogTree, TILE, TILES_AT_ONCE, tileRoots } from '../../protocol/contract/log/tree.js'
 import type { Database } from '../disk/disk.js'
 import { seal, unseal } from './level-rows.js'
 import { LogStore } from './log-store.js'

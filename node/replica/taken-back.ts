@@ -1,8 +1,8 @@
 /** Keeps the entries that an epoch took back in a file for inspection: frames (wire/feed.ts) of the entries, then of their checkpoints. */
 import { join } from 'node:path'
-import type { LogItem } from '../../protocol/log/entry.js'
-import type { Position } from '../../protocol/records/changes.js'
-import { encodeFrame } from '../../protocol/wire/feed.js'
+import type { LogItem } from '../../protocol/contract/log/entry.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
+import { encodeFrame } from '../../protocol/contract/wire/feed.js'
 import type { Disk } from '../disk/disk.js'
 import { machineDisk } from '../disk/machine-disk.js'
 

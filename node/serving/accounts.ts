@@ -1,8 +1,8 @@
 /** Accounts as a node has them: the primary checks passwords, and nothing can be changed here. */
 
-import type { Accounts } from '../../protocol/access/accounts.js'
-import { hasScopes } from '../../protocol/access/ownership.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { Accounts } from '../../protocol/format/accounts.js'
+import { hasScopes } from '../../protocol/registry/access/ownership.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { Replica } from '../replica/replica.js'
 

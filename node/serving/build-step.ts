@@ -2,11 +2,12 @@
  * What the temporary node of `cairn run` does for the record of its build: it notes the files that clients download, and marks the
  * requests that it forwards, so that the primary can tell this step's publishes from others.
  */
-import { BUILD_STEP_HEADER } from '../../protocol/builds.js'
+
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { BUILD_STEP_HEADER } from '../../protocol/contract/wire/build-step.js'
+import type { RepositoryMember } from '../../protocol/format/repository.js'
 import { type HttpRequest, withRequestView } from '../../protocol/http/request.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../protocol/repository.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 export interface DownloadedFile {
   repository: string

@@ -1,11 +1,11 @@
 /** The doctor of a running node. */
 
-import type { Doctor } from '../../protocol/api/doctor.js'
-import type { AppOptions } from '../../protocol/app/app.js'
-import { examine } from '../../protocol/doctor/examine.js'
-import { checkCertificate, checkDisk, checkReverseProxy } from '../../protocol/doctor/machine.js'
-import { NODE_DISK, nodeHealthChecks } from '../../protocol/doctor/node-health.js'
-import type { NodeSettings } from '../../protocol/settings.js'
+import type { AppOptions } from '../../protocol/process/app/app.js'
+import { examine } from '../../protocol/process/doctor/examine.js'
+import { checkCertificate, checkDisk, checkReverseProxy } from '../../protocol/process/doctor/machine.js'
+import { NODE_DISK, nodeHealthChecks } from '../../protocol/process/doctor/node-health.js'
+import type { NodeSettings } from '../../protocol/process/settings.js'
+import type { Doctor } from '../../protocol/rest/api/doctor.js'
 import type { RoundTrip } from '../link/round-trip.js'
 
 export function nodeDoctor(

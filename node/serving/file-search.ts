@@ -2,7 +2,7 @@
  * A node has no index for searches by name, version or path. In a large registry it asks the primary where matching files are, and then
  * judges each of them by its own records and rights. If the primary does not answer, or cannot know all files, the node reads its own.
  */
-import type { FindFiles } from '../../protocol/api/search.js'
+import type { FindFiles } from '../../protocol/rest/api/search.js'
 import type { Pending } from '../lease/pending.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { BorrowedRows } from '../replica/borrowed-rows.js'

@@ -1,7 +1,8 @@
 /** Gauges of a node at /metrics, besides those of its requests. */
-import type { Scrubber } from '../../protocol/blobs/scrub.js'
-import type { Cache } from '../../protocol/cache/cache.js'
-import type { Metrics } from '../../protocol/observe/metrics.js'
+
+import type { Metrics } from '../../protocol/process/observe/metrics.js'
+import type { Cache } from '../../protocol/stores/cache/cache.js'
+import type { Scrubber } from '../../protocol/stores/scrub.js'
 import type { NodeBlobs } from '../cache/blobs.js'
 import type { Pending } from '../lease/pending.js'
 import type { LinkBytes } from '../link/bytes.js'

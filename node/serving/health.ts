@@ -1,9 +1,9 @@
 /** What a node reports at /health and /ready. */
 
-import type { AppOptions } from '../../protocol/app/app.js'
-import { BORROWING } from '../../protocol/doctor/node-health.js'
+import { shortageSentence } from '../../protocol/contract/wire/sync-policy.js'
 import type { ChosenEngine } from '../../protocol/http/engine/choice.js'
-import { shortageSentence } from '../../protocol/wire/sync-policy.js'
+import type { AppOptions } from '../../protocol/process/app/app.js'
+import { BORROWING } from '../../protocol/process/doctor/node-health.js'
 import type { Prefetch } from '../cache/prefetch.js'
 import type { Pending } from '../lease/pending.js'
 import type { Publishing } from '../lease/publishing.js'

@@ -1,5 +1,5 @@
 /** Errors while the node's records are still arriving: an unknown user or file may merely not have arrived yet. */
-import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
+import { type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
 
 const SAYS_NOTHING: ReadonlySet<ErrorKind> = new Set(['unauthenticated', 'forbidden', 'missing'])
 const RETRY_AFTER = 2

@@ -1,10 +1,11 @@
 /** Tells the primary how much of a lock file this node holds, and fetches it if the primary says so. */
-import { RegistryError } from '../../protocol/errors.js'
-import { type LockSurveyParts, surveyLocks } from '../../protocol/lock-files/survey.js'
-import type { Position } from '../../protocol/records/changes.js'
+
+import type { Position } from '../../protocol/contract/records/changes.js'
+import { type LockReport, lockQuestionShape, locksIn } from '../../protocol/contract/wire/lock-survey.js'
+import { type LockSurveyParts, surveyLocks } from '../../protocol/registry/lock-files/survey.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { type LockReport, lockQuestionShape, locksIn } from '../../protocol/wire/lock-survey.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PrimaryLink } from '../link/link.js'
 
 export interface LockReporterOptions extends LockSurveyParts {

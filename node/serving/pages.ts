@@ -1,12 +1,12 @@
 /** The console's pages for readers, from the records of this node. */
 import { openReadingSite } from '../../admin/reading-site.js'
 import { formats } from '../../formats/index.js'
-import type { Gate } from '../../protocol/access/gate.js'
-import type { Api } from '../../protocol/api/serve.js'
-import type { AppHandler } from '../../protocol/app/app.js'
 import { isConsolePath, withPrefixedLinks } from '../../protocol/http/path.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { isManualPath } from '../../protocol/manual.js'
+import type { AppHandler } from '../../protocol/process/app/app.js'
+import type { Gate } from '../../protocol/registry/access/gate.js'
+import type { Api } from '../../protocol/rest/api/serve.js'
+import { isManualPath } from '../../protocol/runtime/manual.js'
 import type { OutdatedGuard } from '../outdated/guard.js'
 import type { Replica } from '../replica/replica.js'
 

@@ -1,7 +1,7 @@
 /** Adds the blobs that records name to a backup. The lists of them are kept in the place itself, so that their number needs no memory. */
 
 import type pg from 'pg'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { KeptBlob } from '../database/feature-state.js'
 import type { RecordedBlob } from './contents/backup-contents.js'

@@ -1,7 +1,7 @@
 /** The doctor's check of backups. */
 
-import type { Diagnosis } from '../../protocol/doctor/examine.js'
-import { failure, ok, timeSpan, warning } from '../../protocol/doctor/examine.js'
+import type { Diagnosis } from '../../protocol/process/doctor/examine.js'
+import { failure, ok, timeSpan, warning } from '../../protocol/process/doctor/examine.js'
 import type { BackupWatch } from './jobs.js'
 
 const BACKUPS = '/admin/backups'

@@ -1,6 +1,6 @@
 /** The settings of backups in configuration files. Those that the process was started with are not part of it. */
-import { backupSettingsResource } from '../../protocol/resources/backup-settings.js'
-import { type ConfigurationSection, settingsSectionOf } from '../../protocol/resources/section.js'
+import { backupSettingsResource } from '../../protocol/rest/resources/backup-settings.js'
+import { type ConfigurationSection, settingsSectionOf } from '../../protocol/rest/resources/section.js'
 import { BackupWatch, defineVaultJobs, type VaultJobsParts } from './jobs.js'
 import { readSaved, secretOf } from './settings/saved.js'
 import { BackupSetup, type BackupSetupParts } from './settings/setup.js'

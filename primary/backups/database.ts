@@ -1,6 +1,6 @@
 /** Access to the primary's database from another process. An embedded Postgres that does not run is started for as long as it is needed. */
 import { join } from 'node:path'
-import type { PrimarySettings } from '../../protocol/settings.js'
+import type { PrimarySettings } from '../../protocol/process/settings.js'
 import { openEmbedded } from '../database/postgres/embedded.js'
 
 export async function withDatabase<T>(

@@ -2,7 +2,7 @@
  * Removes the damaged files of the newest backup. A backup never writes a file that the place has already, so every later one would share
  * the damage.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listPath, type Vault, type VaultBackup } from './vault.js'
 import type { VerifyReport } from './verify.js'
 

@@ -1,6 +1,6 @@
 /** Backups that a running primary makes, and the restore of single repositories from them. */
 
-import { errorFields } from '../../protocol/observe/log.js'
+import { errorFields } from '../../protocol/process/observe/log.js'
 import type { ProcessParts } from '../feature.js'
 import { feature } from '../feature.js'
 import type { Jobs } from '../jobs/jobs.js'

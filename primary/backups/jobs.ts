@@ -1,10 +1,10 @@
 /** Backups as jobs of the primary, and an alarm when the newest one is too old. */
 
 import { z } from 'zod'
-import { reasonOf } from '../../protocol/doctor/examine.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { reasonOf } from '../../protocol/process/doctor/examine.js'
+import type { BackupSettings, PrimarySettings } from '../../protocol/process/settings.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { someOf } from '../../protocol/runtime/some-of.js'
-import type { BackupSettings, PrimarySettings } from '../../protocol/settings.js'
 import type { DeclaredState } from '../database/declared-state.js'
 import { connectionUrlOf } from '../database/postgres/pool.js'
 import { jobKind, type RunningJob } from '../jobs/job.js'

@@ -3,9 +3,9 @@
  * small blob is needed, and again when one is no longer where it was.
  */
 import { join } from 'node:path'
-import { BlobLayout, PACKED_BYTES } from '../../protocol/blobs/layout.js'
-import { type PackedPlace, PackFolder } from '../../protocol/blobs/packs/folder.js'
-import { PackInventory } from '../../protocol/blobs/packs/inventory.js'
+import { BlobLayout, PACKED_BYTES } from '../../protocol/stores/blobs/layout.js'
+import { type PackedPlace, PackFolder } from '../../protocol/stores/packs/folder.js'
+import { PackInventory } from '../../protocol/stores/packs/inventory.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 
 export interface LocatedBlob extends RecordedBlob {

@@ -6,7 +6,7 @@
  * lack; so the newest backup of each epoch counts by itself. Backups that somebody asked for are all kept for a week.
  */
 
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { VaultManifest } from './contents/manifest.js'
 import { isPackPath, keyOfPack, prunePack } from './contents/sealed-packs.js'

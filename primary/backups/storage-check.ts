@@ -1,8 +1,8 @@
 /** The check of all stored files that an administrator asks for. Unlike the daily scrub it has no rate, and can repair from the backups. */
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
-import { parseRecoveryKey, publicHalves, type RecoveryKey } from '../../protocol/recovery/key.js'
+import { parseRecoveryKey, publicHalves, type RecoveryKey } from '../../protocol/contract/recovery/key.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { DeclaredState } from '../database/declared-state.js'
 import { type JobData, jobKind, type RunningJob } from '../jobs/job.js'
 import type { JobRecord } from '../jobs/job-table.js'

@@ -1,7 +1,7 @@
 /** Streams that are checked while they are read, or worked on ahead of their reader. */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 type Chunks = AsyncGenerator<Uint8Array, void, undefined>
 

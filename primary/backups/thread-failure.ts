@@ -1,5 +1,5 @@
 /** Errors on their way from one thread to another, which would lose their kind and code. */
-import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
+import { type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
 
 export interface ThreadFailure {
   message: string

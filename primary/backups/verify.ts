@@ -1,6 +1,7 @@
 /** Reads a backup without restoring it. Everybody can find damage; with the recovery key, the contents are opened and compared, too. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { RecoveryKey } from '../../protocol/recovery/key.js'
+
+import type { RecoveryKey } from '../../protocol/contract/recovery/key.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import { openBackup } from './contents/sealed-backup.js'
 import { withVaultLock } from './place/lock.js'

@@ -1,7 +1,7 @@
 /** The state that all features have declared (feature-state.ts), and the loops over it. */
 import type pg from 'pg'
-import type { Digest } from '../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type {
   BlobKeeper,
   CarriedTable,

@@ -3,8 +3,8 @@
  * collection and the removal of users and repositories know features only by these declarations (declared-state.ts).
  */
 import type pg from 'pg'
-import type { Metadata } from '../../protocol/ports.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 type Queryable = Pick<pg.Pool, 'query'>
 

@@ -7,7 +7,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { openPool, type PoolAdmission } from './postgres/pool.js'
 
 /** What the database says about the active primary. */

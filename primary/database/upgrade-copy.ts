@@ -5,7 +5,7 @@
  */
 
 import pg from 'pg'
-import type { Logger } from '../../protocol/observe/log.js'
+import type { Logger } from '../../protocol/process/observe/log.js'
 import type { DeclaredState } from './declared-state.js'
 import { type DatabaseShape, shapeOf } from './postgres/contents.js'
 import type { BeforeUpgrade } from './postgres/migrate.js'

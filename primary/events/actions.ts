@@ -2,8 +2,9 @@
  * Translates a change into the action that a person would name, such as publishing a version. Events, the audit trail and the history of a
  * package all start from this translation, and agree on which actions are only a part of another one.
  */
-import { isMark, REVIEW_PATH } from '../../protocol/metadata/review-mark.js'
-import type { Change } from '../../protocol/records/changes.js'
+
+import type { Change } from '../../protocol/contract/records/changes.js'
+import { isMark, REVIEW_PATH } from '../../protocol/stores/metadata/review-mark.js'
 import type { EventType } from './event.js'
 
 export type VersionActionType = Exclude<

@@ -3,7 +3,7 @@
  * contain hashes of tokens and sealed keys.
  */
 import { createHash } from 'node:crypto'
-import { EVENT_TYPES } from '../../protocol/resources/event-types.js'
+import { EVENT_TYPES } from '../../protocol/rest/resources/event-types.js'
 
 export type EventType = keyof typeof EVENT_TYPES
 

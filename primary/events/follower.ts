@@ -1,5 +1,5 @@
 /** One follower of the log (log-reader.ts): when it runs, and how far it is. It never runs twice at a time. */
-import type { Position } from '../../protocol/records/changes.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { LogPages, PageOfChanges } from './log-pages.js'
 import { RECOVERY_MS, WorkLoop } from './work-loop.js'

@@ -3,9 +3,9 @@
  * decode and translate each change once. A page ends with a whole request unless the request fills it.
  */
 import type pg from 'pg'
-import type { Metadata } from '../../protocol/ports.js'
-import { FLEET, type Position } from '../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { FLEET, type Position } from '../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { changesIn, type LoggedChange, readLogPage } from '../database/log/entries.js'
 import type { RegistryEvent } from './event.js'
 import { eventsOf, type TranslationParts } from './translate.js'

@@ -10,8 +10,8 @@
  * Listeners of `MetadataState.onChange` are no followers; protocol/README.md says when to use which.
  */
 import type pg from 'pg'
-import type { MetricSample } from '../../protocol/observe/metrics.js'
-import type { Position } from '../../protocol/records/changes.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
+import type { MetricSample } from '../../protocol/process/observe/metrics.js'
 import { Follower, type FollowerPlan } from './follower.js'
 import { LogPages, type LogPagesParts } from './log-pages.js'
 import { type Projection, projectionPlan } from './projection.js'

@@ -3,7 +3,7 @@
  * after a restore; if it is of another epoch, in which the same numbers stand for other changes; or if the follower's version has changed.
  */
 import type pg from 'pg'
-import type { Metadata } from '../../protocol/ports.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { inTransaction } from '../database/postgres/transaction.js'
 import type { Follower, FollowerPlan } from './follower.js'
 import type { PageOfChanges } from './log-pages.js'

@@ -4,8 +4,8 @@
  * index that names them.
  */
 import type pg from 'pg'
-import type { Format } from '../../protocol/format.js'
-import type { Manifest, VersionKey } from '../../protocol/records/packages.js'
+import type { Manifest, VersionKey } from '../../protocol/contract/records/packages.js'
+import type { Format } from '../../protocol/format/format.js'
 
 /** A version with all tags that it has had up to some change. */
 export interface TaggedManifest {

@@ -1,5 +1,5 @@
 /** Makes the address book from the nodes' last heartbeats. */
-import type { AddressBook } from '../../protocol/wire/address-book.js'
+import type { AddressBook } from '../../protocol/contract/wire/address-book.js'
 import type { NodeView } from './node-views.js'
 
 /** The book of a fleet with more nodes is cached, because each of them asks for it. */

@@ -1,6 +1,6 @@
 /** Host and port at which others reach the TLS port of a primary. */
 import { hostname } from 'node:os'
-import type { PrimarySettings } from '../../protocol/settings.js'
+import type { PrimarySettings } from '../../protocol/process/settings.js'
 
 /** `named`: what a setting says, possibly without the port; undefined: the address on which the port listens, or this machine's name. */
 export function fleetAddress(

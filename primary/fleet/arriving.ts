@@ -1,16 +1,21 @@
 /**
- * Chooses how a node gets a file that is arriving from an upstream (protocol/wire/arriving.ts). A recorded file can travel as a patch, and
+ * Chooses how a node gets a file that is arriving from an upstream (protocol/contract/wire/arriving.ts). A recorded file can travel as a patch, and
  * once for a whole site, so a node behind a thin line waits for the record while the upstream is faster than its line. That is decided at the
  * beginning of the file: bytes that have been sent are never fetched again.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { LEAST_PATCHED_BYTES } from '../../protocol/deltas/similar-files.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import {
+  ARRIVING_HEADERS,
+  type ArrivingAsk,
+  type ArrivingBody,
+  blockHashes,
+} from '../../protocol/contract/wire/arriving.js'
+import { ASSUMED_BYTES } from '../../protocol/contract/wire/patch.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { Arrival } from '../../protocol/kinds/arrival.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
-import { lastModifiedHeader } from '../../protocol/serving/file-reply.js'
-import { ARRIVING_HEADERS, type ArrivingAsk, type ArrivingBody, blockHashes } from '../../protocol/wire/arriving.js'
-import { ASSUMED_BYTES } from '../../protocol/wire/patch.js'
+import { lastModifiedHeader } from '../../protocol/registry/serving/file-reply.js'
+import { LEAST_PATCHED_BYTES } from '../../protocol/registry/similar-files.js'
+import type { Arrival } from '../../protocol/stores/arrival.js'
 
 /** The longest wait without a byte for the node's clients, and how often the upstream's speed is looked at meanwhile. */
 const [SILENT_MS, LOOK_MS] = [3000, 50]

@@ -1,11 +1,11 @@
 /** Sends blobs to nodes: those that a record names in a scope that the node may see, unless the rules of the scope block them. */
 import type pg from 'pg'
-import { bundle } from '../../protocol/blobs/bundle.js'
-import type { Blobs, Bytes } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import { type BundleAsk, type BundledBlob, encodeBundled } from '../../protocol/wire/swarm.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import { type BundleAsk, type BundledBlob, encodeBundled } from '../../protocol/contract/wire/swarm.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { bundle } from '../../protocol/stores/blobs/bundle.js'
+import type { Blobs, Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { BaselinePublisher } from '../database/log/baselines.js'
 
 export interface FleetBlobsParts {

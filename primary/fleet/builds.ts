@@ -1,11 +1,11 @@
 /** Shares the primary's memory of builds with its nodes (wire/builds.ts), so that one office's build teaches all others. */
 
-import type { BuildMemory } from '../../protocol/ahead/past-builds.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { decodePaths, encodePaths } from '../../protocol/contract/wire/builds.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import { decodePaths, encodePaths } from '../../protocol/wire/builds.js'
+import type { BuildMemory } from '../../protocol/registry/ahead/past-builds.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { ScopeFilter } from './blobs.js'
 
 export interface FleetBuildsParts {

@@ -1,7 +1,17 @@
 /** The doctor's checks of the nodes, from their heartbeats, and of the address at which they reach the primary. */
 
 import { Client } from 'undici'
-import { hubProblem, neighbourProblem } from '../../protocol/doctor/connections.js'
+import { pinned } from '../../protocol/contract/trust/pinned.js'
+import { CAPABILITY, capabilityOf } from '../../protocol/contract/wire/capability.js'
+import {
+  FAILURES_REMEDY,
+  failuresSentence,
+  INCOMPLETE_REMEDY,
+  incompleteSentence,
+  SHORTAGE_REMEDY,
+  shortageSentence,
+} from '../../protocol/contract/wire/sync-policy.js'
+import { hubProblem, neighbourProblem } from '../../protocol/process/doctor/connections.js'
 import {
   advice,
   type Diagnosis,
@@ -11,20 +21,10 @@ import {
   reasonOf,
   timeSpan,
   warning,
-} from '../../protocol/doctor/examine.js'
-import { CONTRADICTION } from '../../protocol/doctor/node-health.js'
+} from '../../protocol/process/doctor/examine.js'
+import { CONTRADICTION } from '../../protocol/process/doctor/node-health.js'
+import type { PrimarySettings } from '../../protocol/process/settings.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import type { PrimarySettings } from '../../protocol/settings.js'
-import { pinned } from '../../protocol/trust/pinned.js'
-import { CAPABILITY, capabilityOf } from '../../protocol/wire/capability.js'
-import {
-  FAILURES_REMEDY,
-  failuresSentence,
-  INCOMPLETE_REMEDY,
-  incompleteSentence,
-  SHORTAGE_REMEDY,
-  shortageSentence,
-} from '../../protocol/wire/sync-policy.js'
 import { fleetAddress } from './address.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'

@@ -1,8 +1,8 @@
 /** Nodes in configuration files: what they may hold, and their sync policies. A node joins with a token, so a file neither creates nor removes one. */
 import type pg from 'pg'
-import type { Ledger } from '../../protocol/ledger.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { ConfigurationSection } from '../../protocol/resources/section.js'
+import type { ConfigurationSection } from '../../protocol/rest/resources/section.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { Nodes } from './nodes.js'
 
 export const tables = ['node_join', 'node_policy', 'node_status']

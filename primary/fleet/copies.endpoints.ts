@@ -1,10 +1,11 @@
 /** REST endpoint that tells which machines have a file. It needs a log-in even for public files, because it names nodes. */
-import { accessRefused } from '../../protocol/access/refusal.js'
-import { requireFile } from '../../protocol/api/artifacts.js'
-import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
-import type { ReadOptions } from '../../protocol/api/read-options.js'
-import { copiesShape } from '../../protocol/api/shapes/copies.js'
-import type { Digest } from '../../protocol/records/files.js'
+
+import type { Digest } from '../../protocol/contract/records/files.js'
+import { accessRefused } from '../../protocol/registry/access/refusal.js'
+import { requireFile } from '../../protocol/registry/access/visible-files.js'
+import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import type { ReadOptions } from '../../protocol/rest/api/read-options.js'
+import { copiesShape } from '../../protocol/rest/shapes/copies.js'
 import type { BlobCopies } from './copies.js'
 
 export interface CopiesOptions extends Pick<ReadOptions, 'gate' | 'open'> {

@@ -1,5 +1,5 @@
 /** Finds the machines that have a blob: the primary, and the connected nodes that answer in time. */
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
 import type { HoldingsSurvey } from './holdings-survey.js'
 
 export interface BlobCopies {

@@ -1,12 +1,12 @@
-/** Sends drafts to nodes (protocol/wire/draft.ts). They are made through the repository's rules, so a node gets no file that these refuse. */
+/** Sends drafts to nodes (protocol/contract/wire/draft.ts). They are made through the repository's rules, so a node gets no file that these refuse. */
 
-import { BufferedBytes } from '../../protocol/blobs/disk-bytes.js'
+import { type DraftHead, encodeDraft } from '../../protocol/contract/wire/draft.js'
+import { packListing } from '../../protocol/contract/wire/packed-listing.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { Drafts, FileDraft, ListingDraft } from '../../protocol/kinds/drafts.js'
-import { notGuessed } from '../../protocol/kinds/not-guessed.js'
-import type { Repository } from '../../protocol/repository.js'
-import { type DraftHead, encodeDraft } from '../../protocol/wire/draft.js'
-import { packListing } from '../../protocol/wire/packed-listing.js'
+import { notGuessed } from '../../protocol/registry/kinds/not-guessed.js'
+import type { Drafts, FileDraft, ListingDraft } from '../../protocol/registry/kinds/remote/drafts.js'
+import { BufferedBytes } from '../../protocol/stores/disk/disk-bytes.js'
 
 export interface FleetDraftsParts {
   drafts: { listings: Pick<Drafts<ListingDraft>, 'aged'>; files: Pick<Drafts<FileDraft>, 'aged'> }

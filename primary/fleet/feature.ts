@@ -1,8 +1,8 @@
 /** The fleet: its nodes and their leases, the port that answers them, and the proofs that their witnesses cosign. */
 
-import { addressesEndpoint } from '../../protocol/api/addresses.js'
-import { proofEndpoints } from '../../protocol/api/proofs.js'
-import { Prover } from '../../protocol/log/prover.js'
+import { addressesEndpoint } from '../../protocol/rest/api/addresses.js'
+import { proofEndpoints } from '../../protocol/rest/api/proofs.js'
+import { Prover } from '../../protocol/stores/proofs/prover.js'
 import { provableLog } from '../database/log/postgres-log.js'
 import type { ProcessParts } from '../feature.js'
 import { feature } from '../feature.js'

@@ -3,8 +3,8 @@
  * hashes. A node that reads slowly gets checkpoints without entries, and fetches the missing part of the log itself, so the queue
  * of each stream is bounded.
  */
-import { FLEET } from '../../protocol/records/changes.js'
-import { encodeFrame } from '../../protocol/wire/feed.js'
+import { FLEET } from '../../protocol/contract/records/changes.js'
+import { encodeFrame } from '../../protocol/contract/wire/feed.js'
 import type { SignedBatch, Signer } from '../database/log/signer.js'
 import type { PieceRequests } from '../storage/content/piece-requests.js'
 import type { ScopeFilter } from './blobs.js'

@@ -1,8 +1,8 @@
 /** A node that was cut off reports downloads from repositories that have been deleted since. Who-uses and retention still need those. */
 import type pg from 'pg'
-import type { Metadata } from '../../protocol/ports.js'
-import { FLEET } from '../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { FLEET } from '../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 /** Each lookup reads the past records of all repositories, and a node chooses the scopes. */
 const MOST_LOOKUPS = 100

@@ -1,13 +1,13 @@
 /** The heartbeat: what a node reports every few seconds, and what the primary's list of members answers. */
 
 import { z } from 'zod'
-import { neighboursSchema } from '../../protocol/doctor/connections.js'
-import { contradictionShape } from '../../protocol/log/contradiction.js'
-import { LONGEST_REFUSED_NAME, STOPPING } from '../../protocol/observe/refusal-tally.js'
-import { TRAFFIC_SOURCES } from '../../protocol/observe/traffic.js'
-import type { NodeRecord } from '../../protocol/records/fleet.js'
-import { recentTrafficSchema } from '../../protocol/wire/node-traffic.js'
-import { type SyncPolicy, syncShortageSchema } from '../../protocol/wire/sync-policy.js'
+import { contradictionShape } from '../../protocol/contract/log/contradiction.js'
+import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
+import { recentTrafficSchema } from '../../protocol/contract/wire/node-traffic.js'
+import { type SyncPolicy, syncShortageSchema } from '../../protocol/contract/wire/sync-policy.js'
+import { neighboursSchema } from '../../protocol/process/doctor/connections.js'
+import { TRAFFIC_SOURCES } from '../../protocol/process/observe/traffic.js'
+import { LONGEST_REFUSED_NAME, STOPPING } from '../../protocol/registry/rules/refusal-tally.js'
 
 export interface FleetMembers {
   redeem(secret: string, node: { name: string; peer: string; publicKey: string }): Promise<NodeRecord>

@@ -1,9 +1,9 @@
 /** Asks all connected nodes which blobs they hold, for a report. Nodes that do not answer in time are counted as silent. */
 import { randomUUID } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Digest } from '../../protocol/records/files.js'
-import type { NodeRecord } from '../../protocol/records/fleet.js'
-import type { HoldingsRequest } from '../../protocol/wire/holdings.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
+import type { HoldingsRequest } from '../../protocol/contract/wire/holdings.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 type NotifyNode = (asked: HoldingsRequest) => void
 

@@ -6,27 +6,16 @@
  *
  *     PUT  leases/{id}/blobs/{digest}  <bytes>
  *     POST leases/{id}/entries         {number, at, by, token, steps} -> its position in the log
- *     POST leases/{id}/copies          a signed entry (protocol/wire/lease.ts) -> the same
+ *     POST leases/{id}/copies          a signed entry (protocol/contract/wire/lease.ts) -> the same
  *     POST leases/{id}/close           the node publishes nothing more under the lease, and has delivered everything
  */
-import type { Gate } from '../../protocol/access/gate.js'
-import type { Blobs } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { empty, json, type Reply } from '../../protocol/http/reply.js'
-import type { HttpRequest } from '../../protocol/http/request.js'
-import { AUTHOR_REFUSED, type AuthoredEntry, authorRefusal, lacksToken } from '../../protocol/leases/author.js'
-import type { Ledger } from '../../protocol/ledger.js'
-import { ChangeBatch } from '../../protocol/metadata/batch.js'
-import { requiredFiles } from '../../protocol/metadata/conditions.js'
-import type { Rows } from '../../protocol/metadata/rows.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { Position } from '../../protocol/records/changes.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import type { LeaseRecord, NodeRecord } from '../../protocol/records/fleet.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import { collect } from '../../protocol/runtime/chunks.js'
-import { matchesAny } from '../../protocol/runtime/glob.js'
-import type { SignedJson } from '../../protocol/trust/signed.js'
+
+import type { Position } from '../../protocol/contract/records/changes.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import type { LeaseRecord, NodeRecord } from '../../protocol/contract/records/fleet.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { Rows } from '../../protocol/contract/records/rows.js'
+import type { SignedJson } from '../../protocol/contract/trust/signed.js'
 import {
   decodeSigned,
   decodeTaken,
@@ -34,7 +23,24 @@ import {
   MAX_ENTRY_BYTES,
   MAX_SIGNED_BYTES,
   openEntry,
-} from '../../protocol/wire/lease.js'
+} from '../../protocol/contract/wire/lease.js'
+import { empty, json, type Reply } from '../../protocol/http/reply.js'
+import type { HttpRequest } from '../../protocol/http/request.js'
+import type { Gate } from '../../protocol/registry/access/gate.js'
+import {
+  AUTHOR_REFUSED,
+  type AuthoredEntry,
+  authorRefusal,
+  lacksToken,
+} from '../../protocol/registry/access/lease-author.js'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { matchesAny } from '../../protocol/runtime/glob.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
+import { ChangeBatch } from '../../protocol/stores/metadata/batch.js'
+import { requiredFiles } from '../../protocol/stores/metadata/conditions.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { Leases } from './leases.js'
 
 export interface LeaseReturnsOptions {

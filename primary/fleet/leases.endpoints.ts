@@ -1,10 +1,11 @@
 /** REST endpoints for leases. */
-import type { ApiEndpoint } from '../../protocol/api/endpoint.js'
-import { pageFrom } from '../../protocol/api/page.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { LeaseRecord } from '../../protocol/records/fleet.js'
-import { endpointsOf } from '../../protocol/resources/endpoints.js'
-import { leaseResource, type ShownLease } from '../../protocol/resources/lease.js'
+
+import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
+import type { ApiEndpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpointsOf } from '../../protocol/rest/resources/endpoints.js'
+import { leaseResource, type ShownLease } from '../../protocol/rest/resources/lease.js'
+import { pageFrom } from '../../protocol/rest/shapes/page.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { Leases } from './leases.js'
 
 type Records = Pick<Metadata, 'access' | 'scope'>

@@ -6,18 +6,18 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
+import { FLEET } from '../../protocol/contract/records/changes.js'
+import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
-import { DRIFT_MS } from '../../protocol/leases/lease.js'
-import type { Ledger } from '../../protocol/ledger.js'
-import { refuseSealed } from '../../protocol/metadata/sealed-stage.js'
-import type { Metadata } from '../../protocol/ports.js'
-import { FLEET } from '../../protocol/records/changes.js'
-import type { LeaseRecord } from '../../protocol/records/fleet.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
 import type { SerialQueue } from '../../protocol/runtime/turn.js'
-import { refuseSnapshot } from '../../protocol/snapshots/snapshot.js'
+import { DRIFT_MS } from '../../protocol/stores/metadata/lease.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
+import { refuseSealed } from '../../protocol/stores/metadata/sealed-stage.js'
+import { refuseSnapshot } from '../../protocol/stores/snapshots/snapshot.js'
 
 export interface LeaseDraft {
   /** Key of the repository. */

@@ -4,12 +4,12 @@
  */
 
 import { LRUCache } from 'lru-cache'
-import type { Blobs } from '../../protocol/blobs/store.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import { packListing } from '../../protocol/contract/wire/packed-listing.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import { Slots } from '../../protocol/runtime/slots.js'
-import { packListing } from '../../protocol/wire/packed-listing.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { PermittedBlob } from './patches.js'
 
 export interface FleetListingsParts {

@@ -1,9 +1,10 @@
 /** Turns the reports of one node into a stream of the states of versions, for a client that waits for them. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { LockedVersionState } from '../../protocol/lock-files/holding.js'
-import { versionKey } from '../../protocol/lock-files/lock-file.js'
+
+import { type LockQuestion, type LockReport, MAX_REPORT_BYTES } from '../../protocol/contract/wire/lock-survey.js'
+import { versionKey } from '../../protocol/format/lock-file.js'
+import type { LockedVersionState } from '../../protocol/registry/lock-files/holding.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
-import { type LockQuestion, type LockReport, MAX_REPORT_BYTES } from '../../protocol/wire/lock-survey.js'
 
 const NOTICE_MS = 2_000
 const SILENCE_MS = 30_000

@@ -1,7 +1,6 @@
 /** Reads a lock file that a client has sent. */
 import { z } from 'zod'
 import { formats, isBuiltIn } from '../../formats/index.js'
-import { RegistryError } from '../../protocol/errors.js'
 import {
   distinct,
   type LockContent,
@@ -9,9 +8,10 @@ import {
   readersFor,
   uncheckedInclude,
   withoutRepeats,
-} from '../../protocol/lock-files/lock-file.js'
-import { Budget, isOverBudget, overBudget } from '../../protocol/reading/budget.js'
-import { reader } from '../../protocol/reading/reader.js'
+} from '../../protocol/format/lock-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Budget, isOverBudget, overBudget } from '../../protocol/runtime/reading/budget.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 
 export const lockFileQuery = z.strictObject({

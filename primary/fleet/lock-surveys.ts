@@ -4,10 +4,10 @@
  * This is the only way in which a node is asked on behalf of somebody at the primary, so no node needs an address that others can reach.
  */
 import { randomUUID } from 'node:crypto'
-import { RegistryError } from '../../protocol/errors.js'
-import type { LockedVersionState } from '../../protocol/lock-files/holding.js'
-import type { UncheckedEntry } from '../../protocol/lock-files/lock-file.js'
-import type { LockNotice, LockQuestion, LockReport } from '../../protocol/wire/lock-survey.js'
+import type { LockNotice, LockQuestion, LockReport } from '../../protocol/contract/wire/lock-survey.js'
+import type { UncheckedEntry } from '../../protocol/format/lock-file.js'
+import type { LockedVersionState } from '../../protocol/registry/lock-files/holding.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { LockAnswer } from './lock-answer.js'
 
 type NotifyNode = (notice: LockNotice) => void

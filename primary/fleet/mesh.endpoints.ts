@@ -1,9 +1,9 @@
 /** The mesh as a map: places with their nodes, and the connections between them. */
 import type { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
-import { pageQuery } from '../../protocol/api/page.js'
-import { API } from '../../protocol/api/reads.js'
-import { lonelyFileList, mapShape, type placeShape } from '../../protocol/api/shapes/mesh.js'
+import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { API } from '../../protocol/rest/api/reads.js'
+import { lonelyFileList, mapShape, type placeShape } from '../../protocol/rest/shapes/mesh.js'
+import { pageQuery } from '../../protocol/rest/shapes/page.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
 import type { onlyAt } from './whereabouts.js'

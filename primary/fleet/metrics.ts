@@ -1,6 +1,6 @@
 /** The primary's metrics about its nodes. */
 
-import type { Metrics } from '../../protocol/observe/metrics.js'
+import type { Metrics } from '../../protocol/process/observe/metrics.js'
 import type { OpenFleet } from './open.js'
 
 export function observeFleet(

@@ -4,13 +4,18 @@
  * builds add nothing to the log, and removing the one join key ends all its nodes.
  */
 
+import { publicKeyObject } from '../../protocol/contract/log/checkpoint.js'
+import type { LogKeys } from '../../protocol/contract/log/keys.js'
+import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
+import { type NodeCertificate, verifyCertificate } from '../../protocol/contract/trust/certificate.js'
+import {
+  NODE_HEADER,
+  nodeRevokedError,
+  nodeUnknownError,
+  verifyNodeIdentity,
+} from '../../protocol/contract/wire/identity.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { publicKeyObject } from '../../protocol/log/checkpoint.js'
-import type { LogKeys } from '../../protocol/log/keys.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { NodeRecord } from '../../protocol/records/fleet.js'
-import { type NodeCertificate, verifyCertificate } from '../../protocol/trust/certificate.js'
-import { NODE_HEADER, nodeRevokedError, nodeUnknownError, verifyNodeIdentity } from '../../protocol/wire/identity.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 export interface NodeAuthenticatorOptions {
   /** Public keys of the log, which sign certificates too. */

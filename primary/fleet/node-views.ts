@@ -1,12 +1,12 @@
 /** The nodes of the fleet as administrators see them: joined, expected and removed ones, with their last heartbeats. */
 
 import type pg from 'pg'
-import { isWithinLimits } from '../../protocol/access/rule.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { Position } from '../../protocol/records/changes.js'
+import type { Position } from '../../protocol/contract/records/changes.js'
+import { capabilityOf } from '../../protocol/contract/wire/capability.js'
+import type { SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
+import { isWithinLimits } from '../../protocol/registry/access/rule.js'
 import { matches } from '../../protocol/runtime/glob.js'
-import { capabilityOf } from '../../protocol/wire/capability.js'
-import type { SyncPolicy } from '../../protocol/wire/sync-policy.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { Heartbeat } from './heartbeat.js'
 import { type RuleRecords, type UnenforcedRule, unenforcedPolicies, unenforcedRules } from './unenforced.js'
 

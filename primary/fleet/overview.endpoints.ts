@@ -1,13 +1,14 @@
 /** The REST endpoint behind the console's home page. */
-import type { Gate } from '../../protocol/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
-import { API, snippetOf } from '../../protocol/api/reads.js'
-import { overviewNode, overviewRepository, overviewShape } from '../../protocol/api/shapes/overview.js'
-import { repositoryJson } from '../../protocol/api/shapes.js'
-import type { Format } from '../../protocol/format.js'
+
+import type { Format } from '../../protocol/format/format.js'
 import { siteUrl } from '../../protocol/http/request.js'
-import type { Ledger } from '../../protocol/ledger.js'
-import type { Metadata } from '../../protocol/ports.js'
+import type { Gate } from '../../protocol/registry/access/gate.js'
+import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { API, snippetOf } from '../../protocol/rest/api/reads.js'
+import { overviewNode, overviewRepository, overviewShape } from '../../protocol/rest/shapes/overview.js'
+import { repositoryJson } from '../../protocol/rest/shapes/records.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { nodeJson } from './nodes.endpoints.js'
 import type { Nodes } from './nodes.js'
 

@@ -1,10 +1,11 @@
 /** Makes patches for nodes. A patch tells something of its base, so the node must be entitled to both blobs, as if it fetched them whole. */
-import type { Blobs } from '../../protocol/blobs/store.js'
-import type { KeptPatches } from '../../protocol/deltas/kept-patches.js'
-import type { ScopedBlob } from '../../protocol/deltas/similar-files.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import type { BaseAnswer, BaseAsk, PatchAsk } from '../../protocol/wire/patch.js'
+
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { BaseAnswer, BaseAsk, PatchAsk } from '../../protocol/contract/wire/patch.js'
+import type { ScopedBlob } from '../../protocol/registry/similar-files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
+import type { KeptPatches } from '../../protocol/stores/deltas/kept-patches.js'
 
 /** Returns the record of a blob if the node may have it. Throws `missing`, `forbidden`. */
 export type PermittedBlob = (digest: Digest, scope: string) => Promise<StoredBlob>
@@ -25,7 +26,7 @@ export class FleetPatches {
     const file = await inScope(digest, scope, permitted)
     const found = await Promise.allSettled(bases.map((base, at) => inScope(base, scopes?.[at] ?? scope, permitted)))
     const candidates = found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
-    const { bestBase } = await import('../../protocol/deltas/best-base.js')
+    const { bestBase } = await import('../../protocol/stores/deltas/best-base.js')
     const best = await bestBase(file, candidates, (blob) => this.#blobs.open(blob, blob.scope))
     if (!best) throw new RegistryError('missing', 'None of these blobs can be the base of a patch')
     return { base: best.base.digest, isAlike: best.isAlike }
@@ -45,7 +46,7 @@ export class FleetPatches {
     { gapBytes }: PatchAsk,
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array, void, undefined> {
-    const { makePatch } = await import('../../protocol/deltas/patches.js')
+    const { makePatch } = await import('../../protocol/stores/deltas/patches.js')
     this.counts.made++
     yield* makePatch(await this.#blobs.open(base, base.scope), await this.#blobs.open(file, file.scope), {
       gapBytes,

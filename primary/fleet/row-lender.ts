@@ -1,18 +1,18 @@
 /**
- * Answers nodes that do not have the rows of repositories (protocol/wire/borrowed-rows.ts). A node gets only rows of the scopes that it may
+ * Answers nodes that do not have the rows of repositories (protocol/contract/wire/borrowed-rows.ts). A node gets only rows of the scopes that it may
  * see; other scopes look empty, as they do in its own replica. A reply has a limited size, whatever is asked.
  */
 import type pg from 'pg'
-import { RegistryError } from '../../protocol/errors.js'
-import { FAR } from '../../protocol/log/baseline.js'
-import { compareKeys, type Rows, rowKey } from '../../protocol/metadata/rows.js'
-import type { MetadataState } from '../../protocol/metadata/state.js'
-import { FLEET, type Position } from '../../protocol/records/changes.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { FAR } from '../../protocol/contract/log/baseline.js'
+import { FLEET, type Position } from '../../protocol/contract/records/changes.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import { compareKeys, type Rows, rowKey } from '../../protocol/contract/records/rows.js'
+import { ASK_AGAIN, questionsShape, type RowQuestion, signReply } from '../../protocol/contract/wire/borrowed-rows.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
-import { ASK_AGAIN, questionsShape, type RowQuestion, signReply } from '../../protocol/wire/borrowed-rows.js'
+import type { MetadataState } from '../../protocol/stores/metadata/state.js'
 import { readFleetRows } from '../database/log/baselines.js'
 import type { Signer } from '../database/log/signer.js'
 import type { SigningKeys } from '../database/log/signing.js'

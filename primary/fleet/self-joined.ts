@@ -1,25 +1,25 @@
 /**
- * Nodes that join by themselves, with the secret that they share with the primary (protocol/access/join-secret.ts). They are ordinary
+ * Nodes that join by themselves, with the secret that they share with the primary (protocol/registry/access/join-secret.ts). They are ordinary
  * members, except that they also leave by themselves: when they have been silent for an hour, or a node of the same name has replaced them.
  * Leaving bars nobody. A node that returns joins again, under the same id.
  */
 
 import type pg from 'pg'
+import { FLEET } from '../../protocol/contract/records/changes.js'
+import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
+import { nodeRevokedError } from '../../protocol/contract/wire/identity.js'
 import {
   hasJoinedItself,
   nodeProof,
   type PinnedKeys,
   primaryProof,
   selfJoinedId,
-} from '../../protocol/access/join-secret.js'
-import type { Ledger } from '../../protocol/ledger.js'
-import type { Metadata } from '../../protocol/ports.js'
-import { FLEET } from '../../protocol/records/changes.js'
-import type { NodeRecord } from '../../protocol/records/fleet.js'
+} from '../../protocol/registry/access/join-secret.js'
 import { isSameSecret } from '../../protocol/runtime/same-secret.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
-import { nodeRevokedError } from '../../protocol/wire/identity.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
 

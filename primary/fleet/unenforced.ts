@@ -1,12 +1,12 @@
-/** The rules that are in use, and that a node is too old to enforce (protocol/wire/capability.ts). */
+/** The rules that are in use, and that a node is too old to enforce (protocol/contract/wire/capability.ts). */
 
-import { isWithinLimits } from '../../protocol/access/rule.js'
-import type { GuardRow } from '../../protocol/api/shapes/protection.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { BlockRule, RepositoryRecord } from '../../protocol/records/repositories.js'
-import type { RuleTerms } from '../../protocol/records/rules.js'
-import { reaches } from '../../protocol/rules/inherited.js'
-import { isSelective, SELECTIVE_SINCE, type SyncPolicy } from '../../protocol/wire/sync-policy.js'
+import type { BlockRule, RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import type { RuleTerms } from '../../protocol/contract/records/rules.js'
+import { isSelective, SELECTIVE_SINCE, type SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
+import { isWithinLimits } from '../../protocol/registry/access/rule.js'
+import type { GuardRow } from '../../protocol/rest/shapes/protection.js'
+import { reaches } from '../../protocol/stores/metadata/inherited-rules.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 export type RuleRecords = Pick<Metadata, 'access' | 'accessAll' | 'repositories'>
 

@@ -4,10 +4,10 @@
  * bytes are then estimates.
  */
 import type pg from 'pg'
-import { pageFrom } from '../../protocol/api/page.js'
-import { pace } from '../../protocol/reading/pace.js'
-import type { Digest } from '../../protocol/records/files.js'
-import { endOfSample } from '../../protocol/wire/holdings.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import { endOfSample } from '../../protocol/contract/wire/holdings.js'
+import { pageFrom } from '../../protocol/rest/shapes/page.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import type { HoldingsSurvey } from './holdings-survey.js'
 
 export interface WhereaboutsOptions {

@@ -2,9 +2,9 @@
  * Collects cosignatures on checkpoints from the nodes that are witnesses. One checkpoint is proposed at a time, for long enough that each
  * witness hears of it with one heartbeat and answers with the next. No request waits for the witnesses.
  */
-import { isWitnessed, witnessOf } from '../../protocol/log/cosignature.js'
-import type { LogKeys } from '../../protocol/log/keys.js'
-import type { NodeRecord } from '../../protocol/records/fleet.js'
+import { isWitnessed, witnessOf } from '../../protocol/contract/log/cosignature.js'
+import type { LogKeys } from '../../protocol/contract/log/keys.js'
+import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
 import type { Signer } from '../database/log/signer.js'
 
 export interface WitnessesOptions {

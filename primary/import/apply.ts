@@ -3,10 +3,10 @@
  * never widens what an administrator has narrowed here.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { RepositoryRecord, RepositoryRules } from '../../protocol/records/repositories.js'
-import { withoutInherited } from '../../protocol/rules/inherited.js'
+import type { RepositoryRecord, RepositoryRules } from '../../protocol/contract/records/repositories.js'
+import type { ImportStatus } from '../../protocol/rest/shapes/imports.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { withoutInherited } from '../../protocol/stores/metadata/inherited-rules.js'
 import { checkDraft, checkUpstream, type RepositoryDraft } from '../packages/repositories/draft.js'
 import { checkPublishMember } from '../packages/repositories/members.js'
 import { withOtherNames } from '../packages/repositories/other-names.js'

@@ -1,5 +1,5 @@
 /** Names the imported tags that somebody has moved or removed here. Copying misses them, because it looks only at what the source changed. */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Destination } from './destination.js'
 import type { RepositoryDifference } from './differences.js'
 import type { Journal } from './journal.js'

@@ -1,7 +1,7 @@
 /** Opens the source at an address or in a folder. Folders are read only below the one that the operator has named. */
 import { realpath } from 'node:fs/promises'
 import { join, relative, resolve, sep } from 'node:path'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { OriginCredential } from '../packages/upstream/credentials.js'
 import type { PlanInput } from './job-inputs.js'
 import { refuseOwnAddress } from './own-address.js'

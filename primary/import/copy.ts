@@ -4,9 +4,9 @@
  */
 
 import { isInternalError } from '../../formats/text/inventory.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { ImportedFile } from '../../protocol/format/imported-file.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import type { Destination } from './destination.js'
 import { fetchRecord, stepsFor } from './exported-record.js'

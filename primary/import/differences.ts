@@ -2,7 +2,7 @@
  * Names the ways in which whole repositories differ from the source after a round. A round never creates a repository or widens access to
  * one, so these wait for an administrator. Files that differ are in the journals.
  */
-import type { ImportReportLine } from '../../protocol/api/shapes/imports.js'
+import type { ImportReportLine } from '../../protocol/rest/shapes/imports.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 import { countUnderReview } from '../packages/admission/review-list.js'

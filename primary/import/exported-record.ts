@@ -1,9 +1,10 @@
 /** Turns a line of Cairn's own export into steps that record it as it is, whatever its format. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { ExportedRecord, ExportedVersion } from '../../protocol/export/manifest.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { PackageFile, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
-import type { VersionRecord } from '../../protocol/records/packages.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { PackageFile, RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { ExportedRecord, ExportedVersion } from '../../protocol/stores/export/manifest.js'
 import type { Destination } from './destination.js'
 import type { SourceItem } from './source.js'
 

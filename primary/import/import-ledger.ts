@@ -3,13 +3,14 @@
  * replaced or removed, a file that is recorded already is not recorded again, and a version gets its marks in the same commit as its file.
  * What the import itself has written follows the source, whatever the repository's rules against overwriting say.
  */
-import type { Properties } from '../../protocol/api/properties.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Ledger, Proposal } from '../../protocol/ledger.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { Change, Position, Step } from '../../protocol/records/changes.js'
-import type { Digest, PackageFile } from '../../protocol/records/files.js'
-import type { Manifest, VersionKey } from '../../protocol/records/packages.js'
+
+import type { Change, Position, Step } from '../../protocol/contract/records/changes.js'
+import type { Digest, PackageFile } from '../../protocol/contract/records/files.js'
+import type { Manifest, VersionKey } from '../../protocol/contract/records/packages.js'
+import type { Properties } from '../../protocol/contract/records/properties.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Ledger, Proposal } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { ImportedRecords } from './imported-records.js'
 import { WAIVED, waivedAfter, withProperties } from './properties.js'
 

@@ -1,5 +1,5 @@
 /** Imports in Postgres. The source's credential is sealed like those of upstreams, and belongs to one origin. */
-import type { ImportRound, ImportSurvey } from '../../protocol/api/shapes/imports.js'
+import type { ImportRound, ImportSurvey } from '../../protocol/rest/shapes/imports.js'
 import { seal, unseal } from '../database/sealing.js'
 import type { OriginCredential } from '../packages/upstream/credentials.js'
 import type { RepositoryDifference } from './differences.js'

@@ -1,8 +1,7 @@
 /** Plans and runs imports from other registries. Credentials can be written but never read. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
-import { pageQuery } from '../../protocol/api/page.js'
-import { API } from '../../protocol/api/reads.js'
+import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { API } from '../../protocol/rest/api/reads.js'
 import {
   differenceName,
   importList,
@@ -10,7 +9,8 @@ import {
   importShape,
   importSummary,
   publishedSince,
-} from '../../protocol/api/shapes/imports.js'
+} from '../../protocol/rest/shapes/imports.js'
+import { pageQuery } from '../../protocol/rest/shapes/page.js'
 import { credentialOf, upstreamAuth } from '../packages/repositories/repositories.endpoints.js'
 import { planInput, roundOptions } from './job-inputs.js'
 import type { LoadImports } from './open.js'

@@ -3,8 +3,8 @@
  * requests to its source.
  */
 import type { z } from 'zod'
-import type { ImportStatus, importReport } from '../../protocol/api/shapes/imports.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { ImportStatus, importReport } from '../../protocol/rest/shapes/imports.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Slots } from '../../protocol/runtime/slots.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { JobData, RunningJob } from '../jobs/job.js'

@@ -1,6 +1,6 @@
 /** The jobs of imports and their inputs, which hold no secrets. */
 import { z } from 'zod'
-import { importName, importSource } from '../../protocol/api/shapes/imports.js'
+import { importName, importSource } from '../../protocol/rest/shapes/imports.js'
 
 export const PLAN_JOB = 'import-plan'
 export const ROUND_JOB = 'import'

@@ -3,7 +3,7 @@
  * file again changes nothing. It is never ahead.
  */
 import { randomUUID } from 'node:crypto'
-import type { Metadata } from '../../protocol/ports.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { LONG_QUERY } from '../database/postgres/pool.js'
 import { markInLog } from './imported-records.js'
 import type { ImportParts } from './parts.js'

@@ -1,6 +1,7 @@
 /** The first half of a round: writes what the source holds into the journal, and notes what it no longer holds. */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { ImportSupport } from '../../protocol/format/imported-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { RoundInput } from './job-inputs.js'
 import { type Journal, VANISHED } from './journal.js'
 import { groupKey, type PlacedItem, placeItem } from './placed-item.js'

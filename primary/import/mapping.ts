@@ -1,6 +1,7 @@
 /** Decides what the repositories of a source become here: their keys, their settings, and what stands in the way. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkDraft, checkUpstream } from '../packages/repositories/draft.js'
 import { checkNames, offeredBy } from './apply.js'
 import type { ImportParts } from './parts.js'

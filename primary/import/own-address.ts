@@ -3,8 +3,8 @@
  * copy other repositories and delete imported files, and a verification would compare Cairn with itself.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import type { ImportParts } from './parts.js'
 import type { PlannedRepository } from './plan.js'
 import type { SourceHttp } from './source-http.js'

@@ -1,12 +1,12 @@
 /** What imports need of the primary. */
 
 import type pg from 'pg'
-import type { Blobs } from '../../protocol/blobs/store.js'
-import type { Format } from '../../protocol/format.js'
-import type { Ledger } from '../../protocol/ledger.js'
-import type { Logger } from '../../protocol/observe/log.js'
-import type { Metadata } from '../../protocol/ports.js'
-import type { PrimarySettings } from '../../protocol/settings.js'
+import type { Format } from '../../protocol/format/format.js'
+import type { Logger } from '../../protocol/process/observe/log.js'
+import type { PrimarySettings } from '../../protocol/process/settings.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { Admission } from '../packages/admission/admission.js'
 import type { OpenRepositories } from '../packages/repositories/open.js'

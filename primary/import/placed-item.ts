@@ -2,8 +2,9 @@
  * Turns an item of a source's listing into a row of the journal: validates its values, and asks the format for its place in the order of
  * copying.
  */
+
+import type { PromisedHashes } from '../../protocol/contract/records/files.js'
 import type { ImportPlace, ImportSupport } from '../../protocol/format/imported-file.js'
-import type { PromisedHashes } from '../../protocol/records/files.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { SourceItem } from './source.js'
 

@@ -1,7 +1,7 @@
 /** Writes a plan as YAML, with comments that say what each setting does and what the survey found. */
 import { Document, isMap, isScalar, isSeq, parseDocument } from 'yaml'
-import { amount } from '../../protocol/amount.js'
-import type { ImportSurvey } from '../../protocol/api/shapes/imports.js'
+import type { ImportSurvey } from '../../protocol/rest/shapes/imports.js'
+import { amount } from '../../protocol/runtime/amount.js'
 import { plainYaml } from '../../protocol/runtime/pasted-yaml.js'
 import type { ImportPlan } from './plan.js'
 

@@ -3,9 +3,9 @@
 import { LineCounter, parseDocument, visit } from 'yaml'
 import { placeOfRepeatedKey } from '../../formats/text/yaml-document.js'
 import { ownFormatName } from '../../protocol/format/own-name.js'
-import { reader } from '../../protocol/reading/reader.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { plainYaml } from '../../protocol/runtime/pasted-yaml.js'
+import { reader } from '../../protocol/runtime/reading/reader.js'
 import { checkPlan, type ImportPlan, invalidPlan } from './plan.js'
 
 const known = lru<ImportPlan>(8)

@@ -1,9 +1,9 @@
 /** The plan of an import: a YAML file without secrets, which an administrator may edit and apply any number of times. */
 import { z } from 'zod'
-import { bytesIn } from '../../protocol/amount.js'
-import { differenceName, importName, importSource } from '../../protocol/api/shapes/imports.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { checked } from '../../protocol/reading/checked.js'
+import { differenceName, importName, importSource } from '../../protocol/rest/shapes/imports.js'
+import { bytesIn } from '../../protocol/runtime/amount.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { checked } from '../../protocol/runtime/reading/checked.js'
 
 /** YAML reads a list whose entries were all deleted as null. */
 const listOf = (entry: z.ZodString, most: number) => z.preprocess((list) => list ?? [], z.array(entry).max(most))

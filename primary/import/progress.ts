@@ -2,7 +2,7 @@
  * How far a round is, and how long it will take. A file costs a fixed time, and a time for each byte. Both are fitted to the recent past,
  * so that the estimate stays true when small files are followed by large ones.
  */
-import type { ImportProgress } from '../../protocol/api/shapes/imports.js'
+import type { ImportProgress } from '../../protocol/rest/shapes/imports.js'
 import { fileCountOf, type SourceItem } from './source.js'
 
 export interface WorkAmount {

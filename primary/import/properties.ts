@@ -1,5 +1,10 @@
 /** Carries properties over to Cairn's rules for them, and writes them into the entries of versions. */
-import { type Properties, propertyName, readProperties, writeProperties } from '../../protocol/api/properties.js'
+import {
+  type Properties,
+  propertyName,
+  readProperties,
+  writeProperties,
+} from '../../protocol/contract/records/properties.js'
 import type { ImportSupport } from '../../protocol/format/imported-file.js'
 import type { SourceItem } from './source.js'
 

@@ -1,7 +1,7 @@
 /** The row of imports in the overview of protection. It is there only while there is an import, and names the plans that skip validators. */
 
 import type pg from 'pg'
-import type { GuardRow } from '../../protocol/api/shapes/protection.js'
+import type { GuardRow } from '../../protocol/rest/shapes/protection.js'
 import { someOf } from '../../protocol/runtime/some-of.js'
 import type { ProtectionQuestion } from '../feature.js'
 import type { LoadImports } from './open.js'

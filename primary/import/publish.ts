@@ -1,11 +1,11 @@
 /** Publishes one fetched file by the requests that its format names. */
 
-import { RegistryError } from '../../protocol/errors.js'
-import { isPlainPath } from '../../protocol/export/manifest.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import type { ImportedFile } from '../../protocol/format/imported-file.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { isPlainPath } from '../../protocol/stores/export/manifest.js'
 import { checkName, notPublishable } from '../packages/repositories/bare-files.js'
 import type { Destination } from './destination.js'
 import { fetchedBytes } from './fetch.js'

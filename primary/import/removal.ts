@@ -1,6 +1,7 @@
 /** Removes the files that the source has deleted. They can be restored like any other. What something else needs is kept and reported. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Step } from '../../protocol/records/changes.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Destination } from './destination.js'
 import type { Journal, JournalItem } from './journal.js'
 import { followState } from './version-state.js'

@@ -3,8 +3,8 @@
  * The status and the last round count the same lines, so the three always agree.
  */
 import { z } from 'zod'
-import { cursorAt, firstPage, placeOf } from '../../protocol/api/page.js'
-import type { ImportReportLine, ImportStatus } from '../../protocol/api/shapes/imports.js'
+import type { ImportReportLine, ImportStatus } from '../../protocol/rest/shapes/imports.js'
+import { cursorAt, firstPage, placeOf } from '../../protocol/rest/shapes/page.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 import type { RepositoryDifference } from './differences.js'
 import { DIFFERING, IS_OPEN, type ItemState, type Journal } from './journal.js'

@@ -2,8 +2,9 @@
  * Makes one commit for each revision whose files have changed (`ImportSupport.revisions`), so that clients never get half of one. Copying
  * stores the bytes and leaves a note in the journal, which stays until the commit is made. An interrupted round therefore loses no commit.
  */
-import { RegistryError } from '../../protocol/errors.js'
+
 import type { RevisionSupport } from '../../protocol/format/imported-file.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Destination } from './destination.js'
 import { IS_OPEN, type ItemState, type Journal } from './journal.js'
 import { FORCE_DELETIONS } from './listing.js'

@@ -5,8 +5,8 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ImportRound } from '../../protocol/api/shapes/imports.js'
-import { errorFields } from '../../protocol/observe/log.js'
+import { errorFields } from '../../protocol/process/observe/log.js'
+import type { ImportRound } from '../../protocol/rest/shapes/imports.js'
 import type { RunningJob } from '../jobs/job.js'
 import { tagsChangedHere } from './changed-tags.js'
 import { Copy } from './copy.js'

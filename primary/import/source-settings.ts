@@ -3,7 +3,7 @@
  * difference until the source changes it again.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { ImportParts } from './parts.js'
 import type { PlannedRepository } from './plan.js'
 import type { SourceRepository, SourceSettings } from './source.js'

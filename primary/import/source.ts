@@ -2,11 +2,12 @@
  * The contract of a source: an adapter that lists what another registry or a folder holds. A source only reads. The plan, limits, journal,
  * verification and publishing are common to all sources. A source throws `RegistryError`s whose sentences an administrator can act on.
  */
-import type { Bytes } from '../../protocol/blobs/store.js'
-import type { ExportedRecord } from '../../protocol/export/manifest.js'
+
+import type { PromisedHashes } from '../../protocol/contract/records/files.js'
+import type { RepositoryType } from '../../protocol/contract/records/repositories.js'
 import type { CopiedFiles } from '../../protocol/format/inventory.js'
-import type { PromisedHashes } from '../../protocol/records/files.js'
-import type { RepositoryType } from '../../protocol/records/repositories.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { ExportedRecord } from '../../protocol/stores/export/manifest.js'
 import type { SourcePeople } from './people/people.js'
 import type { SourceHttp } from './source-http.js'
 

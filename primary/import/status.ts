@@ -1,6 +1,6 @@
 /** The state of an import, as REST shows it. */
 import type { z } from 'zod'
-import type { ImportProgress, ImportStatus, importSummary } from '../../protocol/api/shapes/imports.js'
+import type { ImportProgress, ImportStatus, importSummary } from '../../protocol/rest/shapes/imports.js'
 import type { JobRecord } from '../jobs/job-table.js'
 import { countUnderReview } from '../packages/admission/review-list.js'
 import type { ImportRecord } from './import-table.js'

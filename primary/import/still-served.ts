@@ -3,7 +3,7 @@
  * for the file itself.
  */
 import { eachOf, isInternalError } from '../../formats/text/inventory.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Destination } from './destination.js'
 import type { Journal, JournalItem } from './journal.js'
 import { FORCE_DELETIONS } from './listing.js'

@@ -1,9 +1,9 @@
 /** Counts what a source holds and what cannot come, and estimates time and space. It reads a few files to measure the source's speed. */
 
 import { statfs } from 'node:fs/promises'
-import { amount } from '../../protocol/amount.js'
-import type { ImportSurvey } from '../../protocol/api/shapes/imports.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { ImportSurvey } from '../../protocol/rest/shapes/imports.js'
+import { amount } from '../../protocol/runtime/amount.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { MappedRepository } from './mapping.js'
 import type { ImportParts } from './parts.js'
 import { placeItem } from './placed-item.js'

@@ -1,5 +1,5 @@
 /** Which validators the versions of an import meet, or skip if its plan says `validate: false`. */
-import type { SkippedValidators } from '../../protocol/api/shapes/imports.js'
+import type { SkippedValidators } from '../../protocol/rest/shapes/imports.js'
 import type { ImportParts } from './parts.js'
 import { type ImportPlan, wantedIn } from './plan.js'
 

@@ -1,7 +1,8 @@
 /** Follows what can change about a version at the source: its entry, tags, properties, deprecation and yank. Repeating it changes nothing. */
-import { RegistryError } from '../../protocol/errors.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Destination, ImportSession } from './destination.js'
 import { fileNameOf } from './placed-item.js'
 import { propertiesLost, propertiesOf, waivedFor, withProperties } from './properties.js'

@@ -2,7 +2,7 @@
  * Keeps the repositories of an import from being more public than their source, or than an administrator has left them. A repository is
  * closed when its source turns private. An administrator may open it afterwards, and only an administrator does.
  */
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 import { urlOf } from './connect.js'
 import { Journal } from './journal.js'

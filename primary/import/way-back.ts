@@ -1,9 +1,9 @@
 /** Lists the files that were published here since an import began, which are needed for moving back. */
 import { z } from 'zod'
-import { cursorAt, firstPage, placeOf } from '../../protocol/api/page.js'
-import type { publishedSince } from '../../protocol/api/shapes/imports.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+import type { publishedSince } from '../../protocol/rest/shapes/imports.js'
+import { cursorAt, firstPage, placeOf } from '../../protocol/rest/shapes/page.js'
 import type { ImportRecord } from './import-table.js'
 import { markInLog } from './imported-records.js'
 import type { Journal } from './journal.js'

@@ -1,6 +1,6 @@
 /** Schedules in configuration files. A schedule cannot be removed, only paused. */
-import { switchedTo } from '../../protocol/resources/measure.js'
-import type { ConfigurationSection } from '../../protocol/resources/section.js'
+import { switchedTo } from '../../protocol/rest/resources/measure.js'
+import type { ConfigurationSection } from '../../protocol/rest/resources/section.js'
 import { Jobs, type JobsOptions } from './jobs.js'
 
 export const tables = ['job', 'job_schedule']

@@ -3,8 +3,8 @@
  * time, another process may have taken the job, so this run ends.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { RegistryError } from '../../protocol/errors.js'
-import { errorFields, type Logger } from '../../protocol/observe/log.js'
+import { errorFields, type Logger } from '../../protocol/process/observe/log.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { JobData, JobKind, JobProgress, JobState, RunningJob } from './job.js'
 import type { JobRecord, JobTable } from './job-table.js'
 

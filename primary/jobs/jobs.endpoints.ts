@@ -1,8 +1,7 @@
 /** Jobs and their schedules: what runs in the background of the primary, what came of it, and when it runs again. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
-import { afterNumber, limit, numberedPage } from '../../protocol/api/page.js'
-import { API } from '../../protocol/api/reads.js'
+import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { API } from '../../protocol/rest/api/reads.js'
 import {
   jobList,
   jobShape,
@@ -10,8 +9,9 @@ import {
   jobWithLogShape,
   scheduleList,
   scheduleShape,
-} from '../../protocol/api/shapes/jobs.js'
-import { typedMoment } from '../../protocol/api/shapes.js'
+} from '../../protocol/rest/shapes/jobs.js'
+import { afterNumber, limit, numberedPage } from '../../protocol/rest/shapes/page.js'
+import { typedMoment } from '../../protocol/rest/shapes/records.js'
 import type { JobRecord, JobSchedule } from './job-table.js'
 import type { Jobs } from './jobs.js'
 

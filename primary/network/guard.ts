@@ -3,8 +3,8 @@
  * address or host. '*.example.org' means all hosts below example.org.
  */
 import { isIP } from 'node:net'
-import { RegistryError } from '../../protocol/errors.js'
 import { addressList, normalizeAddress } from '../../protocol/http/address.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 export interface Guard {
   /** Whether a socket may be opened to this address, which belongs to this host name. */

@@ -1,12 +1,12 @@
 /** People and their rights in configuration files: roles, groups, identity providers, users, projects, grants and trust rules. */
 
 import type pg from 'pg'
-import type { Ledger } from '../../protocol/ledger.js'
-import type { Metadata } from '../../protocol/ports.js'
-import { groupResource } from '../../protocol/resources/group.js'
-import { switchedTo } from '../../protocol/resources/measure.js'
-import { roleResource } from '../../protocol/resources/role.js'
-import { type ConfigurationSection, type FieldValues, sectionOf } from '../../protocol/resources/section.js'
+import { groupResource } from '../../protocol/rest/resources/group.js'
+import { switchedTo } from '../../protocol/rest/resources/measure.js'
+import { roleResource } from '../../protocol/rest/resources/role.js'
+import { type ConfigurationSection, type FieldValues, sectionOf } from '../../protocol/rest/resources/section.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { ProcessParts } from '../feature.js'
 import { PrimaryAccounts } from './accounts/accounts.js'
 import { BreachedPasswords } from './accounts/breached.js'

@@ -1,8 +1,8 @@
 /** People and machines that send requests, what they may do, and the audit trail of what they did. */
 
-import type { Diagnosis } from '../../protocol/doctor/examine.js'
-import { orOk, warning } from '../../protocol/doctor/examine.js'
-import { checkCertificate } from '../../protocol/doctor/machine.js'
+import type { Diagnosis } from '../../protocol/process/doctor/examine.js'
+import { orOk, warning } from '../../protocol/process/doctor/examine.js'
+import { checkCertificate } from '../../protocol/process/doctor/machine.js'
 import type { ProcessParts } from '../feature.js'
 import { feature } from '../feature.js'
 import { auditEndpoints } from './accounts/audit.endpoints.js'

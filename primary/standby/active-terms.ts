@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import { errorFields, type Logger } from '../../protocol/observe/log.js'
+import { errorFields, type Logger } from '../../protocol/process/observe/log.js'
 import { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { Term } from '../database/term.js'
 import type { PrimaryRunning } from '../running.js'

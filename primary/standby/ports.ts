@@ -2,9 +2,10 @@
  * A port of one of several primaries. It stays open while the process changes between active primary and standby, so that load balancers
  * never find it closed and waiting requests are not lost. The active primary answers requests itself; a standby passes them on.
  */
-import type { AppHandler } from '../../protocol/app/app.js'
+
 import type { HttpHandler } from '../../protocol/http/dispatcher.js'
-import { type Listening, type ServeOptions, serve } from '../../protocol/http/server.js'
+import { type Listening, type ServeOptions, serve } from '../../protocol/http/engine/server.js'
+import type { AppHandler } from '../../protocol/process/app/app.js'
 import type { ServePort } from '../listening.js'
 import type { Election } from './election.js'
 import type { StandbyRelay } from './relay.js'

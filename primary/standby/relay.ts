@@ -3,7 +3,7 @@
  * active primary cannot have seen it, or if it changes nothing.
  */
 import { Agent, type Dispatcher } from 'undici'
-import { RegistryError } from '../../protocol/errors.js'
+import { pinned } from '../../protocol/contract/trust/pinned.js'
 import type { HttpHandler } from '../../protocol/http/dispatcher.js'
 import { decodeHeaderValue, encodeHeaderValue, refuseUnsendable } from '../../protocol/http/outgoing.js'
 import { reasonPhrase } from '../../protocol/http/reason.js'
@@ -11,7 +11,7 @@ import { endToEnd, onward } from '../../protocol/http/relayed.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { type HttpRequest, isRead } from '../../protocol/http/request.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { pinned } from '../../protocol/trust/pinned.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Election } from './election.js'
 import { type PortName, STANDBY_HEADER, standbyHeader } from './standby-header.js'
 

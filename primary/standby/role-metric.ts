@@ -1,5 +1,5 @@
 /** The metric that tells several primaries apart. */
-import type { Metrics } from '../../protocol/observe/metrics.js'
+import type { Metrics } from '../../protocol/process/observe/metrics.js'
 
 /** The only primary is active, too. */
 export function observeRole(metrics: Metrics, isActive: boolean): void {

@@ -3,9 +3,9 @@
  * registry sent the request, and describes the client's connection to the standby.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../protocol/errors.js'
 import type { HttpHandler } from '../../protocol/http/dispatcher.js'
 import { type HttpRequest, withRequestView } from '../../protocol/http/request.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isSameSecret } from '../../protocol/runtime/same-secret.js'
 import { derivedKey } from './shared-keys.js'
 

@@ -3,14 +3,23 @@
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import pg from 'pg'
-import type { Diagnosis } from '../../protocol/doctor/examine.js'
-import { advice, failedWith, failure, ok, orOk, reasonOf, timeSpan, warning } from '../../protocol/doctor/examine.js'
-import { checkClock, checkDisk, skewOf } from '../../protocol/doctor/machine.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { parseNote } from '../../protocol/log/checkpoint.js'
+import { parseNote } from '../../protocol/contract/log/checkpoint.js'
+import type { Diagnosis } from '../../protocol/process/doctor/examine.js'
+import {
+  advice,
+  failedWith,
+  failure,
+  ok,
+  orOk,
+  reasonOf,
+  timeSpan,
+  warning,
+} from '../../protocol/process/doctor/examine.js'
+import { checkClock, checkDisk, skewOf } from '../../protocol/process/doctor/machine.js'
+import type { PrimarySettings } from '../../protocol/process/settings.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import type { PrimarySettings } from '../../protocol/settings.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { fleetIn } from '../database/log/keys.js'
 import { currentBinaries } from '../database/postgres/binaries.js'
 import { newestCheckpoint } from '../database/postgres/contents.js'

@@ -1,7 +1,7 @@
 /** The keys, the database with its records, the content store and the signed log. Every other feature builds on these. */
 
 import { join } from 'node:path'
-import { waitingRoom } from '../../protocol/reading/waiting-room.js'
+import { waitingRoom } from '../../protocol/runtime/reading/waiting-room.js'
 import { withDiskSpace } from '../database/postgres/disk-space.js'
 import { readiness } from '../database/postgres/readiness.js'
 import type { ProcessParts } from '../feature.js'

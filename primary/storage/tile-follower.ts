@@ -1,5 +1,5 @@
 /** Follows the log, and stores the root of each tile that it completes (primary/database/log/tiles.ts). */
-import { TILE, TILES_AT_ONCE } from '../../protocol/log/tree.js'
+import { TILE, TILES_AT_ONCE } from '../../protocol/contract/log/tree.js'
 import { storeTiles, TILE_FOLLOWER } from '../database/log/tiles.js'
 import type { Follower } from '../events/follower.js'
 import type { LogReader } from '../events/log-reader.js'

@@ -1,5 +1,5 @@
 /** How the advisories of OSV name the packages and versions of a format. Their order and spelling come from its grammar. */
-import type { Manifest, VersionKey } from '../records/packages.js'
+import type { Manifest, VersionKey } from '../contract/records/packages.js'
 
 export interface AdvisorySupport {
   /** Names of ecosystems in OSV, up to their first colon or dot. */

@@ -1,6 +1,7 @@
 /** How the console, comparisons and validators look into archives without knowing their kinds. */
-import type { Bytes } from '../blobs/store.js'
-import type { Digest } from '../records/files.js'
+
+import type { Digest } from '../contract/records/files.js'
+import type { Bytes } from '../stores/blobs/store.js'
 
 /** Reads archives of every kind that package formats use (formats/contents.ts). */
 export interface ArchiveReader {

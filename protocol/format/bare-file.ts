@@ -2,10 +2,11 @@
  * Files that arrive without their ecosystem's client: from a browser, or from curl. A format says with which requests its client would have
  * published the file. These requests go through the format's own routes, so that rights, rules, leases, quotas and checks hold as usual.
  */
-import type { Bytes } from '../blobs/store.js'
+
+import type { StoredBlob } from '../contract/records/files.js'
 import type { HttpRequest } from '../http/request.js'
-import type { StoredBlob } from '../records/files.js'
-import type { Repository } from '../repository.js'
+import type { Bytes } from '../stores/blobs/store.js'
+import type { Repository } from './repository.js'
 
 export interface BareFile {
   /** The file's name, without a folder. */

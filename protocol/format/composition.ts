@@ -1,6 +1,6 @@
 /** For ecosystems whose versions consist of other records, as an image consists of platforms and layers. Rules then judge the whole. */
 
-import type { Manifest } from '../records/packages.js'
+import type { Manifest } from '../contract/records/packages.js'
 import type { WantedPlatform } from './platform.js'
 
 export interface Composition {

@@ -2,13 +2,14 @@
  * How a format finds the dependencies of a version whose entry does not tell them, such as a cached wheel or a POM with a parent. The
  * primary asks in the background, and only stored files are read.
  */
-import type { Bytes } from '../blobs/store.js'
-import type { LockContent } from '../lock-files/lock-file.js'
-import type { ReadingClient } from '../reading/reader.js'
-import type { RecordedFile } from '../records/files.js'
-import type { VersionRecord } from '../records/packages.js'
-import type { Repository } from '../repository.js'
+
+import type { RecordedFile } from '../contract/records/files.js'
+import type { VersionRecord } from '../contract/records/packages.js'
+import type { ReadingClient } from '../runtime/reading/reader.js'
+import type { Bytes } from '../stores/blobs/store.js'
 import type { VersionDependency } from './facts.js'
+import type { LockContent } from './lock-file.js'
+import type { Repository } from './repository.js'
 
 /** undefined: the version's facts tell its dependencies. Throws a `RegistryError` if a file cannot be read. */
 export type DependencyReader = (source: DependencySource) => Promise<DeclaredDependencies | undefined>

@@ -1,7 +1,8 @@
 /** For versions whose parts are recorded under hashes, although people know them by names (`Composition.treeOf`). */
-import type { Format } from '../format.js'
-import type { Manifest } from '../records/packages.js'
+
+import type { Manifest } from '../contract/records/packages.js'
 import type { NamedPart } from './composition.js'
+import type { Format } from './format.js'
 
 /** undefined: the format's files are known by their paths. */
 export function fileTreeOf(format: Format | undefined, version: Manifest): NamedPart[] | undefined {

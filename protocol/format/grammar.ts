@@ -1,4 +1,4 @@
-import type { VersionKey } from '../records/packages.js'
+import type { VersionKey } from '../contract/records/packages.js'
 import type { Repackaging } from './repackaging.js'
 
 /** How an ecosystem writes and compares names and versions. */

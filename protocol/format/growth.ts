@@ -2,9 +2,9 @@
  * What a format says about versions that get more files after their publication, such as builds for further platforms, and about versions
  * whose files belong to other records. The primary lists and dates the files in primary/packages/repositories/version-files.ts.
  */
-import type { PackageFile, RecordedFile } from '../records/files.js'
-import type { VersionKey, VersionRecord } from '../records/packages.js'
-import type { PublishTarget } from '../repository.js'
+import type { PackageFile, RecordedFile } from '../contract/records/files.js'
+import type { VersionKey, VersionRecord } from '../contract/records/packages.js'
+import type { PublishTarget } from './repository.js'
 
 /** A folder whose files all belong to one version, whichever records own them. */
 export interface VersionFolder {

@@ -1,6 +1,7 @@
 /** The texts that are made from the descriptions of clients: steps to follow, install commands, and the lines of a format at a glance. */
-import type { Format } from '../format.js'
+
 import { type ClientGuide, type ClientLines, type GuideTarget, type InstalledPackage, TOKEN } from './client-guide.js'
+import type { Format } from './format.js'
 
 const TITLES = { configure: 'Set up', logIn: 'Log in', publish: 'Publish', install: 'Install', ci: 'In CI' } as const
 const STEPS = ['configure', 'logIn', 'publish', 'install', 'ci'] as const

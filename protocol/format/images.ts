@@ -1,8 +1,8 @@
 /** What SBOMs need of a format whose versions are images: their parts, and the documents that refer to them. */
-import type { FileRecord, VersionRecord } from '../records/packages.js'
-import type { Repository } from '../repository.js'
+import type { FileRecord, VersionRecord } from '../contract/records/packages.js'
 import type { SbomKind } from './attachment.js'
 import type { ClientRequest } from './bare-file.js'
+import type { Repository } from './repository.js'
 
 export interface ImageSupport {
   /** Throws `invalid`, and `unavailable` if the manifest is not here. */

@@ -3,13 +3,13 @@
  * requests of a client, so a format without any of this is imported by its `bareFiles` alone.
  */
 
-import type { Bytes } from '../blobs/store.js'
-import { RegistryError } from '../errors.js'
+import type { FileRecord } from '../contract/records/packages.js'
 import type { HttpRequest } from '../http/request.js'
-import type { FileRecord } from '../records/packages.js'
-import type { Repository } from '../repository.js'
 import { singleChunk } from '../runtime/chunks.js'
+import { RegistryError } from '../runtime/errors.js'
+import type { Bytes } from '../stores/blobs/store.js'
 import type { BareFile, ClientRequest } from './bare-file.js'
+import type { Repository } from './repository.js'
 
 /** What the source says about a file. primary/import/source.ts describes the fields. */
 export interface ImportedItem {

@@ -8,12 +8,13 @@
  * parts of a list that belong to changed packages are made again. A signed list cannot be filtered for each reader, so it is for those who may
  * read the whole repository.
  */
-import type { Bytes } from '../blobs/store.js'
-import type { RegistryError } from '../errors.js'
-import type { OfferedVersion } from '../kinds/listing.js'
-import type { Digest, HashName, PromisedHashes, StoredBlob } from '../records/files.js'
-import type { VersionRecord } from '../records/packages.js'
-import type { RepositoryRecord } from '../records/repositories.js'
+
+import type { Digest, HashName, PromisedHashes, StoredBlob } from '../contract/records/files.js'
+import type { OfferedVersion } from '../contract/records/listing.js'
+import type { VersionRecord } from '../contract/records/packages.js'
+import type { RepositoryRecord } from '../contract/records/repositories.js'
+import type { RegistryError } from '../runtime/errors.js'
+import type { Bytes } from '../stores/blobs/store.js'
 
 /** A set is recorded as a package with this name, and a single version ''. No ecosystem has packages whose names end with a slash. */
 export function isIndexSet(packageName: string): boolean {

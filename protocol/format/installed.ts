@@ -1,8 +1,9 @@
 /** How packages of a format are recognised where they are installed, as in the layers of an image, or inside other packages. */
-import type { Bytes } from '../blobs/store.js'
-import type { ReadingClient } from '../reading/reader.js'
-import type { RecordedFile } from '../records/files.js'
-import type { VersionKey } from '../records/packages.js'
+
+import type { RecordedFile } from '../contract/records/files.js'
+import type { VersionKey } from '../contract/records/packages.js'
+import type { ReadingClient } from '../runtime/reading/reader.js'
+import type { Bytes } from '../stores/blobs/store.js'
 
 /** `version` is as the format records it; '' if the file does not tell. Texts are the publisher's, and may contain anything. */
 export interface InstalledPackage extends VersionKey {

@@ -2,7 +2,7 @@
  * How another registry of the ecosystem lists all that it holds, for imports. The format says what to request and how to read it. Limits,
  * retries and credentials are the importer's.
  */
-import type { PromisedHashes } from '../records/files.js'
+import type { PromisedHashes } from '../contract/records/files.js'
 
 export interface Inventory {
   /** undefined: the address is no registry of this ecosystem. Sends few requests. Throws for one that cannot list itself. */

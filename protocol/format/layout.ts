@@ -1,6 +1,6 @@
 /** How the files of a repository lie in an exported folder, so that the ecosystem's own tools can read them there. */
-import type { VersionRecord } from '../records/packages.js'
-import type { Repository } from '../repository.js'
+import type { VersionRecord } from '../contract/records/packages.js'
+import type { Repository } from './repository.js'
 
 export interface ExportLayout {
   /** The path in the folder. Default: the path in the repository. */

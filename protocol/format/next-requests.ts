@@ -3,10 +3,11 @@
  * requests for builds that nobody has made before (ahead/declared-guesses.ts). A wrong answer wastes a little, and a missing one costs a
  * round trip, so a format names only what clients nearly always fetch.
  */
-import type { Bytes } from '../blobs/store.js'
-import type { ReadingClient } from '../reading/reader.js'
-import type { Repository } from '../repository.js'
+
+import type { ReadingClient } from '../runtime/reading/reader.js'
+import type { Bytes } from '../stores/blobs/store.js'
 import type { Grammar } from './grammar.js'
+import type { Repository } from './repository.js'
 
 export interface NextRequest {
   /** Below the repository, decoded, and without a leading slash. It must be built from names, never taken from a declared address. */

@@ -3,9 +3,9 @@
  * are single records that any repository accepts says nothing.
  */
 
-import type { VersionKey, VersionRecord } from '../records/packages.js'
-import type { RepositoryRecord } from '../records/repositories.js'
-import type { PackageRecords } from '../repository.js'
+import type { VersionKey, VersionRecord } from '../contract/records/packages.js'
+import type { RepositoryRecord } from '../contract/records/repositories.js'
+import type { PackageRecords } from './repository.js'
 
 export interface PromotionSupport {
   /** Reads a package, and tells for each of its records which others belong to it. Keys of records that do not exist are ignored. */

@@ -2,7 +2,7 @@
  * How a file was built, as told by an attestation that was published with it. Cairn checks what can be checked without knowing which
  * authorities to trust; clients check the rest.
  */
-import type { RecordedFile } from '../records/files.js'
+import type { RecordedFile } from '../contract/records/files.js'
 
 export interface Provenance {
   /** The identity in the certificate: the address of a workflow, or an e-mail address. */

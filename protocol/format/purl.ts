@@ -2,7 +2,7 @@
  * Package URLs (purl): names of packages that scanners and software SBOMs understand, in all ecosystems. A format says how its
  * names are written there.
  */
-import type { Manifest, VersionKey } from '../records/packages.js'
+import type { Manifest, VersionKey } from '../contract/records/packages.js'
 
 export interface PackageUrlRules {
   /** Default: the name of the format. */

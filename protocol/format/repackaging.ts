@@ -1,6 +1,7 @@
 /** For ecosystems that no database of advisories names, but whose packages are those of another ecosystem, packed anew. */
-import type { Bytes } from '../blobs/store.js'
-import type { VersionKey } from '../records/packages.js'
+
+import type { VersionKey } from '../contract/records/packages.js'
+import type { Bytes } from '../stores/blobs/store.js'
 
 export interface Repackaging {
   /** The format of the original packages. */

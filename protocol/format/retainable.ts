@@ -1,7 +1,7 @@
 /** How a format tells retention rules which versions of a package can be removed, and what goes with them. */
-import type { Step } from '../records/changes.js'
-import type { VersionRecord } from '../records/packages.js'
-import type { PackageRecords } from '../repository.js'
+import type { Step } from '../contract/records/changes.js'
+import type { VersionRecord } from '../contract/records/packages.js'
+import type { PackageRecords } from './repository.js'
 
 /** A version that can be removed by itself. */
 export interface RetainableVersion {

@@ -3,8 +3,8 @@
  * section may have hundreds of megabytes, so it is never in memory, and the format renders its own from an outline, piece by piece.
  * The name of a section ends with a slash, and the files of a package lie in a folder with its name.
  */
-import type { OfferedVersion } from '../kinds/listing.js'
-import type { VersionRecord } from '../records/packages.js'
+import type { OfferedVersion } from '../contract/records/listing.js'
+import type { VersionRecord } from '../contract/records/packages.js'
 
 /** The packages of a section, after rules and the priorities of members. Only `OutlinedPackage.versions` reads anything. */
 export interface Outline {

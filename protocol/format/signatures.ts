@@ -2,8 +2,8 @@
  * Where a format keeps the signatures of a version, and which bytes they cover. The format verifies nothing and trusts nobody: that is
  * the job of the primary (primary/protection/signatures/), which knows no format.
  */
-import type { RecordedFile } from '../records/files.js'
-import type { Manifest } from '../records/packages.js'
+import type { RecordedFile } from '../contract/records/files.js'
+import type { Manifest } from '../contract/records/packages.js'
 import { isAttachment } from './attachment.js'
 import type { DocumentRequest } from './upstream.js'
 

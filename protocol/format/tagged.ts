@@ -1,5 +1,5 @@
 /** Formats whose versions are recorded under digests, and that people name by tags, as images are. */
-import type { Format } from '../format.js'
+import type { Format } from './format.js'
 
 export function hasTagsForVersions({
   isPlain,

@@ -1,10 +1,11 @@
 /** How a remote repository reads other registries of its ecosystem. The format says what to request and how to read it; it never asks itself. */
-import type { Bytes } from '../blobs/store.js'
-import type { OfferedVersion, PackageListing } from '../kinds/listing.js'
-import type { OwningVersion } from '../kinds/origin.js'
-import type { PromisedHashes } from '../records/files.js'
-import type { Manifest, VersionKey } from '../records/packages.js'
-import type { RepositoryRecord } from '../records/repositories.js'
+
+import type { PromisedHashes } from '../contract/records/files.js'
+import type { OfferedVersion, PackageListing } from '../contract/records/listing.js'
+import type { Manifest, VersionKey } from '../contract/records/packages.js'
+import type { RepositoryRecord } from '../contract/records/repositories.js'
+import type { OwningVersion } from '../registry/kinds/origin.js'
+import type { Bytes } from '../stores/blobs/store.js'
 import type { ArrivedUpstreamFile } from './arrived-file.js'
 import type { VersionFacts } from './facts.js'
 import type { UpstreamIndexSupport } from './index-set.js'

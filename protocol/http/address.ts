@@ -1,6 +1,6 @@
 /** IP addresses in canonical text form, and lists of trusted addresses. An IPv4-mapped IPv6 address is treated as that IPv4 address. */
 import { BlockList, isIP } from 'node:net'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 
 export interface AddressList {
   /** No address is trusted, so the client's address need not be determined. */

@@ -2,7 +2,7 @@
  * Conditional and range requests (RFC 9110, sections 13 and 14), as a pure function from the complete reply to the reply that the client
  * asked for. Only for GET and HEAD; handlers that change something check the conditions themselves beforehand.
  */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import { compressed, gzipHeaders, gzipTag, identityHeaders, isCompressible, wantsGzip } from './compress.js'
 import { parseRangeHeader } from './range.js'
 import { isStream, isWhole, type Reply, sizeOf, slice } from './reply.js'

@@ -4,8 +4,8 @@
  * refused.
  */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../errors.js'
-import type { HashName, StoredBlob } from '../records/files.js'
+import type { HashName, StoredBlob } from '../contract/records/files.js'
+import { RegistryError } from '../runtime/errors.js'
 
 export type Algorithm = 'sha256' | HashName
 /** Hexadecimal digests in lowercase, by algorithm. */

@@ -4,9 +4,9 @@
  */
 import { performance } from 'node:perf_hooks'
 import { setTimeout } from 'node:timers/promises'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import { conditional, negotiate } from './conditional.js'
-import type { RequestFault } from './engine/engine.js'
+import type { RequestFault } from './engine.js'
 import { type ExchangeContext, type ExchangeOutcome, HttpExchange, type Patience, SOURCE_HEADER } from './exchange.js'
 import type { IncomingRequest } from './incoming.js'
 import type { Outlet } from './outlet.js'

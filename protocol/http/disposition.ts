@@ -1,5 +1,5 @@
 /** Parses the Content-Disposition of a form part: the name of the field and, for a file, the file name (RFC 7578 section 4.2). */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 
 export interface Disposition {
   name: string

@@ -4,7 +4,7 @@
  * rest of the request's body is discarded.
  */
 import { setImmediate } from 'node:timers/promises'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import { negotiate } from './conditional.js'
 import { Inbox, type IncomingRequest } from './incoming.js'
 import type { Outlet } from './outlet.js'

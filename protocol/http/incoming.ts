@@ -3,9 +3,9 @@
  * use.
  */
 import { performance } from 'node:perf_hooks'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import type { AddressList } from './address.js'
-import type { RequestFault, RequestHead } from './engine/engine.js'
+import type { RequestFault, RequestHead } from './engine.js'
 import { type Forwarded, forwarded, forwardedClient } from './forwarded.js'
 import type { Origins } from './origin.js'
 import type { Outlet } from './outlet.js'

@@ -8,7 +8,7 @@
 import { readSync } from 'node:fs'
 import { type FileHandle, open, rm, statfs } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
-import { BlockingReads } from '../blobs/blocking-reads.js'
+import { BlockingReads } from '../stores/blobs/blocking-reads.js'
 import { type PreparedReply, preparedOf } from './prepared.js'
 
 type RecordHead = [key: string, headers: Record<string, string>, file: string | null]

@@ -1,7 +1,7 @@
 /** Finds out why a port could not be opened. The HTTP library does not say, so Node tries to open the same port. */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 
 export async function listenFailure(host: string, port: number): Promise<RegistryError> {
   const probe = createServer()

@@ -2,7 +2,7 @@
  * Reads multipart/form-data (RFC 7578) as it arrives. Parts are read one after the other, each with its body as a stream. Memory holds no
  * more than the header of a part and the possible beginning of a delimiter.
  */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import { type Disposition, parseDisposition } from './disposition.js'
 
 export interface FormPart extends Disposition {

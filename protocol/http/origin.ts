@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import { normalizeAddress } from './address.js'
 import { prefixOf } from './forwarded.js'
 

@@ -4,7 +4,7 @@
  * that undici would reject may reach it.
  */
 import type { Dispatcher } from 'undici'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 
 /** An interceptor for `Dispatcher.compose`. The request fails with `invalid` instead of an error from undici. */
 export const refuseUnsendable: Dispatcher.DispatcherComposeInterceptor = (dispatch) => (options, handler) => {

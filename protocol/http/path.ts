@@ -3,7 +3,7 @@
  * '.', '..', empty, NUL or control-character segments. Paths that two parsers could interpret differently are rejected. '%2F' becomes '/',
  * so an encoded and a plain slash lead to the same decision.
  */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import type { Reply } from './reply.js'
 import type { HttpRequest } from './request.js'
 

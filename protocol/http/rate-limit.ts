@@ -5,7 +5,7 @@
  * only refusals do, because the headers of cached replies are formatted only once.
  */
 import type { LRUCache } from 'lru-cache'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import { lru } from '../runtime/lru.js'
 import { isConsolePath } from './path.js'
 import type { Reply } from './reply.js'

@@ -2,7 +2,7 @@
  * What a request and its reply keep on their way through one more server of Cairn: a node that forwards a write to the primary, or a standby
  * that passes everything on to the active primary.
  */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import { parsePath } from './path.js'
 import type { HttpRequest } from './request.js'
 

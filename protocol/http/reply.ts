@@ -1,8 +1,8 @@
 /**
  * A reply is a value. HEAD, ranges, conditional requests, compression and backpressure are applied to it in one place (conditional.ts,
- * server.ts); handlers only return the complete reply to a plain GET.
+ * engine/server.ts); handlers only return the complete reply to a plain GET.
  */
-import type { Bytes } from '../blobs/store.js'
+import type { Bytes } from '../stores/blobs/store.js'
 
 export interface Reply {
   status: number

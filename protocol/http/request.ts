@@ -1,7 +1,8 @@
 /** A request as handlers see it, independent of the HTTP library. */
-import type { WriteReceipt } from '../blobs/receipt.js'
-import type { StoredBlob } from '../records/files.js'
-import type { PublishTarget } from '../repository.js'
+
+import type { StoredBlob } from '../contract/records/files.js'
+import type { PublishTarget } from '../format/repository.js'
+import type { WriteReceipt } from '../stores/blobs/receipt.js'
 
 export interface HttpRequest {
   /** Identifies the request in X-Request-Id and in the log. */

@@ -3,8 +3,8 @@
  * without any details; the caller logs them.
  */
 import { STATUS_CODES } from 'node:http'
-import { type ErrorKind, RegistryError } from '../errors.js'
-import { manualUrlFor } from '../manual.js'
+import { type ErrorKind, RegistryError } from '../runtime/errors.js'
+import { manualUrlFor } from '../runtime/manual.js'
 import { reasonPhrase } from './reason.js'
 import type { Reply } from './reply.js'
 import { type HttpRequest, siteUrl } from './request.js'

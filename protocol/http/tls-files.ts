@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { createSecureContext } from 'node:tls'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import { Periodic } from '../runtime/periodic.js'
 
 export interface TlsFiles {

@@ -2,7 +2,7 @@
  * Writes one response to the connection at the client's speed, with no more than one chunk in memory. Does nothing once the response has
  * ended or the connection is closed.
  */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from '../runtime/errors.js'
 import type { Outlet } from './outlet.js'
 import { isWhole, type Reply, sizeOf } from './reply.js'
 import { ReplyHead } from './reply-head.js'

@@ -1,5 +1,5 @@
 /** Streams of chunks: to and from bytes in memory, copied, and hashed on their way. */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from './errors.js'
 
 /** A stream of one chunk. */
 export async function* singleChunk(chunk: Uint8Array): AsyncGenerator<Uint8Array, void, undefined> {

@@ -22,7 +22,7 @@ export const RESTORE_STEPS = [
 /** Steps at which a backup has written a pack, and at which pruning has made the successor of one durable (primary/backups/). */
 export const BACKUP_STEPS = ['backup-pack-written', 'backup-pack-replaced'] as const
 
-/** Steps at which records in packs are destroyed (protocol/blobs/packs/): by deletion, by compaction, and for a downgrade. */
+/** Steps at which records in packs are destroyed (protocol/stores/packs/): by deletion, by compaction, and for a downgrade. */
 export const PACK_UPKEEP_STEPS = ['records-erased', 'records-moved', 'pack-cut', 'pack-unpacked'] as const
 
 /** The steps between receiving a client's bytes and making them visible to everybody, in order. */

@@ -1,5 +1,5 @@
 /** Decodes text files as people save them: UTF-8 with or without a byte order mark, UTF-16 with one, and with any line ends. */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from './errors.js'
 
 /** Line ends become '\n'. `name`: the file, for the error. Throws `invalid` for anything that is no such text. */
 export function decodeSavedText(bytes: Uint8Array, name: string): string {

@@ -1,5 +1,5 @@
 /** A semaphore with a bounded queue. */
-import { RegistryError } from '../errors.js'
+import { RegistryError } from './errors.js'
 import { Pulse } from './pulse.js'
 
 export class Slots {

@@ -1,4 +1,4 @@
-import { RegistryError } from '../errors.js'
+import { RegistryError } from './errors.js'
 
 /**
  * Cuts a stream into records that end with `end`, and yields each with its end. The last one may lack it. Throws `too_large` for a record

@@ -5,7 +5,7 @@
  */
 import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
-import { RegistryError } from '../errors.js'
+import { RegistryError } from './errors.js'
 import { Slots } from './slots.js'
 import { SerialQueue } from './turn.js'
 

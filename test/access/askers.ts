@@ -1,7 +1,8 @@
 /** Every kind of visitor with its credentials, and the sentences about their rights. The fleet and the model use the same sentences. */
-import { newToken } from '../../protocol/access/token.js'
-import type { Step } from '../../protocol/records/changes.js'
-import type { Action, GrantRecord, Subject, TokenRecord } from '../../protocol/records/people.js'
+
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Action, GrantRecord, Subject, TokenRecord } from '../../protocol/contract/records/people.js'
+import { newToken } from '../../protocol/registry/access/token.js'
 import { access, type MemoryFleet, PASSWORD, user } from '../support/memory-fleet.js'
 import { type Asker, PROVISIONER, type Sentence } from './model.js'
 

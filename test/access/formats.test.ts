@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
-import type { Format } from '../../protocol/format.js'
+import type { Format } from '../../protocol/format/format.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 import type { Visitor } from './askers.js'
 import { ABSENT, AGED, BUNCH, type Garden, grow, PLANTED, type Planted, REPOSITORIES } from './garden.js'

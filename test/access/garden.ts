@@ -1,5 +1,5 @@
 /** The repositories that are requested, each with one package, and the sentences about who may do what there. */
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { MemoryFleet } from '../support/memory-fleet.js'
 import { PROJECT, sentences, type Visitor, visitors } from './askers.js'
 import { plant } from './flowers.js'

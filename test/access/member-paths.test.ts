@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
-import type { GrantRecord } from '../../protocol/records/people.js'
+import type { GrantRecord } from '../../protocol/contract/records/people.js'
 import { access, grant, MemoryFleet, user } from '../support/memory-fleet.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { plant } from './flowers.js'

@@ -2,7 +2,7 @@
  * A model of the expected answers. It knows rights as sentences and shares no code with the gate, so if the program differs from it, one
  * of the two is wrong.
  */
-import type { Action } from '../../protocol/records/people.js'
+import type { Action } from '../../protocol/contract/records/people.js'
 
 /** Allows or forbids something on all paths that begin with `below`; '' means every path. */
 export interface Sentence {

@@ -4,10 +4,10 @@
  */
 
 import { formats } from '../../formats/index.js'
+import type { Format } from '../../protocol/format/format.js'
+import type { RootRoute } from '../../protocol/format/root-route.js'
 import type { FormatRoute } from '../../protocol/format/route.js'
-import type { Format } from '../../protocol/format.js'
 import { compileRoutes } from '../../protocol/http/route.js'
-import type { RootRoute } from '../../protocol/serving/root-route.js'
 import { provenance } from '../support/chart.js'
 import { lfsPath, storePath } from '../support/lfs-object.js'
 import { PUSH_TYPE } from '../support/nuget-package.js'

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import type { Visitor } from '../../admin/console-accounts.js'
 import { LiveUpdates, type LiveUpdatesParts, type LiveView } from '../../admin/live-updates.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { requestOf } from '../support/request.js'
 
 const EVENTS = `/admin/events?${new URLSearchParams({ page: '/admin/jobs?state=running' })}`

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
-import { historyList } from '../../protocol/api/shapes/history.js'
+import { historyList } from '../../protocol/rest/shapes/history.js'
 import { chart } from '../support/chart.js'
 import { conanRecipe } from '../support/conan-package.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'

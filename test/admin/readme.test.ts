@@ -5,7 +5,7 @@ import { renderMarkdown } from '../../admin/markdown.js'
 import { readmeOf } from '../../admin/pages/packages/readme.js'
 import type { PackageVersion } from '../../admin/pages/packages/version.js'
 import type { RestReader } from '../../admin/rest.js'
-import { folderOf } from '../../protocol/api/contents.js'
+import { folderOf } from '../../protocol/rest/api/contents.js'
 
 /** Links of the README of a package whose archive has these files, without the part that all have in common. */
 async function linksOf(files: Record<string, string>, readme: string | null = null): Promise<string[]> {

@@ -10,7 +10,7 @@ import {
   ruleInWords,
   USUAL_RULES,
 } from '../../admin/pages/repositories/retention-words.js'
-import { ruleShape } from '../../protocol/api/shapes/retention.js'
+import { ruleShape } from '../../protocol/rest/shapes/retention.js'
 
 const SAVED: Policy = {
   keep_tags: ['v*', 'stable'],

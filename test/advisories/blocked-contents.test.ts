@@ -1,8 +1,8 @@
 /** A package is often blocked by hand before any advisory names it. Whatever contains or pins it must not pass as clean. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { assessmentShape } from '../../protocol/api/shapes/assessment.js'
-import { DAY_MS } from '../../protocol/rules/minimum-age.js'
+import { DAY_MS } from '../../protocol/registry/rules/minimum-age.js'
+import { assessmentShape } from '../../protocol/rest/shapes/assessment.js'
 import { imageOf, indexOf } from '../formats/oci/images.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
 import { condaOf, repodataOf } from '../support/conda-package.js'

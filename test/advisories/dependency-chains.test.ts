@@ -1,9 +1,9 @@
 /** Chains of dependencies through the cached packages of every ecosystem, and what who-uses says where a chain ends. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { looksLikeAdvisoryId } from '../../protocol/advisories/advisory-id.js'
-import { versionList, versionShape } from '../../protocol/api/shapes/packages.js'
-import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { looksLikeAdvisoryId } from '../../protocol/registry/advisories/advisory-id.js'
+import { versionList, versionShape } from '../../protocol/rest/shapes/packages.js'
+import { whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
 import { chart } from '../support/chart.js'
 import { conanRecipe } from '../support/conan-package.js'

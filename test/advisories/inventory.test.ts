@@ -1,7 +1,7 @@
 /** Who-uses and SBOMs read one inventory, of packages as well as images. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { goProgram } from '../support/installed-files.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'

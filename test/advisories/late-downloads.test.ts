@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { formats } from '../../formats/index.js'
-import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
 import { conanRecipe } from '../support/conan-package.js'
 import { debOf } from '../support/debian-package.js'
 import { testFleet, until } from '../support/fleet.js'

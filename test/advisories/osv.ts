@@ -1,7 +1,7 @@
 /** OSV documents about made-up packages, and the requests that bring them to a registry. */
 import assert from 'node:assert/strict'
 import type { z } from 'zod'
-import type { advisoryImportShape } from '../../protocol/api/shapes/advisories.js'
+import type { advisoryImportShape } from '../../protocol/rest/shapes/advisories.js'
 import type { TestFleet } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { zip } from '../support/zip-writer.js'

@@ -1,7 +1,7 @@
 /** Advisories never name your own packages, so a version that needs one of them is only as clean as that package is. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { assessmentShape } from '../../protocol/api/shapes/assessment.js'
+import { assessmentShape } from '../../protocol/rest/shapes/assessment.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'

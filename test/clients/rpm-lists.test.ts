@@ -9,7 +9,7 @@ import { gunzipSync } from 'node:zlib'
 import { LISTS, type ListName, writeEntry } from '../../formats/rpm/lists.js'
 import { RpmReader } from '../../formats/rpm/reader.js'
 import { parseXml, type XmlNode } from '../../formats/text/xml.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
 import { missing, newHome, program, succeeds } from './client.js'
 
 const rpmbuild = program('rpmbuild')

@@ -7,7 +7,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { type Listening, serve } from '../../protocol/http/server.js'
+import { type Listening, serve } from '../../protocol/http/engine/server.js'
 import { type GemDraft, gemOf } from '../support/gem.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 import { ORIGIN } from '../support/request.js'

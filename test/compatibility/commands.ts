@@ -41,7 +41,7 @@ export function settingShapes(): ShapeMembers {
 
 /** Finds tables in the source: lists and objects of titles in capitals, and the `columns` of resources. */
 export function tableColumns(root: string): TableColumns {
-  const files = ['deploy', 'protocol/resources'].flatMap((folder) =>
+  const files = ['deploy', 'protocol/rest/resources'].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
       .filter((path) => path.endsWith('.ts'))
       .map((path) => `${folder}/${path}`),

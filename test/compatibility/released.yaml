@@ -473,17 +473,17 @@ columns:
     - FROM, TO, FILES, SIZE, WAITING, FAILED
   deploy/transfer/import.ts:
     - NAME, SOURCE, STATE, BEGAN
-  protocol/resources/group.ts:
+  protocol/rest/resources/group.ts:
     - NAME, MEMBERS, DESCRIPTION
-  protocol/resources/lease.ts:
+  protocol/rest/resources/lease.ts:
     - ID, REPOSITORY, NODE, NAMES, STATUS, UNTIL
-  protocol/resources/role.ts:
+  protocol/rest/resources/role.ts:
     - NAME, ACTIONS, KIND, DESCRIPTION
-  protocol/resources/stage.ts:
+  protocol/rest/resources/stage.ts:
     - STAGE, AFTER, RELEASE, REPOSITORIES, SEALED, CONDITIONS
-  protocol/resources/webhook-delivery.ts:
+  protocol/rest/resources/webhook-delivery.ts:
     - ID, EVENT, ABOUT, STATE, ATTEMPTS, LAST, OUTCOME
-  protocol/resources/webhook.ts:
+  protocol/rest/resources/webhook.ts:
     - NAME, STATE, EVENTS, OF, URL
 routes:
   GET /api/v1/addresses: {"200": {items: {each: {id: [string, "null"], name: string, is_primary: boolean, site: [string, "null"], urls: {each: string}, lacks: {each: string}, is_near: boolean}}}, (query)?: {repositories?: string}}

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
-import type { Blobs, Bytes } from '../../protocol/blobs/store.js'
-import { rootOf } from '../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import { rootOf } from '../../protocol/contract/log/merkle.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { Blobs, Bytes } from '../../protocol/stores/blobs/store.js'
 
 export interface Subject {
   readonly blobs: Blobs

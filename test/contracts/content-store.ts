@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
-import type { ContentStore, ListedBlob } from '../../protocol/blobs/store.js'
-import { leafHash, rootOf } from '../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import { leafHash, rootOf } from '../../protocol/contract/log/merkle.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import type { ContentStore, ListedBlob } from '../../protocol/stores/blobs/store.js'
 import { assertSame, blobsContract, chunked, readAll, type Subject, sha256 } from './blobs.js'
 
 export interface StoreSubject extends Subject {

@@ -1,13 +1,13 @@
 /** The contract of all ledgers and of Metadata on top of them. Run by memory, Postgres, and a node's replica of either. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Ledger } from '../../protocol/ledger.js'
-import type { Metadata } from '../../protocol/ports.js'
-import { FLEET, type Step } from '../../protocol/records/changes.js'
-import type { Digest, RecordedFile } from '../../protocol/records/files.js'
-import type { LeaseRecord } from '../../protocol/records/fleet.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { FLEET, type Step } from '../../protocol/contract/records/changes.js'
+import type { Digest, RecordedFile } from '../../protocol/contract/records/files.js'
+import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
 export interface Subject {
   ledger: Ledger

@@ -5,8 +5,8 @@ import { hostname } from 'node:os'
 import { after, before, it } from 'node:test'
 import type { VaultFiles } from '../../primary/backups/place/files.js'
 import { withVaultLock } from '../../primary/backups/place/lock.js'
-import { RegistryError } from '../../protocol/errors.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const LARGE = 9_000_000
 

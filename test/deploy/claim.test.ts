@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, it } from 'node:test'
 import { Level } from 'level'
 import { claim, claimForRestore, claimUnlessRunning, pidFileOf, runningOn } from '../../deploy/claim.js'
-import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
+import { type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
 
 let dir: string
 beforeEach(async () => {

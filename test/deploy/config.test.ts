@@ -9,7 +9,7 @@ import { nearest } from '../../deploy/config/nearest.js'
 import { fleetPortOf, nodeSettings, primarySettings } from '../../deploy/config/parts.js'
 import { parseConfigFile, readConfigFile, resolveSettings, type SettingSources } from '../../deploy/config/resolve.js'
 import { KEYS, optionOf, type ProgramPart, variableOf } from '../../deploy/config/table.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const resolve = (part: ProgramPart, sources: Partial<SettingSources> = {}) =>
   resolveSettings(part, { options: {}, environment: {}, file: undefined, folder: '/srv', ...sources })

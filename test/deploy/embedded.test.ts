@@ -15,7 +15,7 @@ import { type EmbeddedPostgres, openEmbedded } from '../../primary/database/post
 import { readPostmaster } from '../../primary/database/postgres/postmaster.js'
 import { isAlive, isRunning } from '../../primary/database/postgres/process.js'
 import { stopEmbedded } from '../../primary/database/postgres/stop.js'
-import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
+import { type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
 import { until, untilDespiteErrors } from '../support/fleet.js'
 
 const run = promisify(execFile)

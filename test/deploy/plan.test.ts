@@ -4,7 +4,7 @@ import { it } from 'node:test'
 import { resolveSettings } from '../../deploy/config/resolve.js'
 import { lastSentence } from '../../deploy/up/last-sentence.js'
 import { plan, type UpPlan } from '../../deploy/up/plan.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 function planned(options: Record<string, string>, nodes = 2, environment: Record<string, string> = {}): UpPlan {
   const { values } = resolveSettings('up', { options, environment, file: undefined, folder: '/srv' })

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
 import { withDatabase } from '../../primary/backups/database.js'
+import type { PrimarySettings } from '../../protocol/process/settings.js'
 import {
   BACKUP_STEPS,
   FAILPOINTS,
@@ -16,7 +17,6 @@ import {
   PACK_UPKEEP_STEPS,
   RESTORE_STEPS,
 } from '../../protocol/runtime/failpoint.js'
-import type { PrimarySettings } from '../../protocol/settings.js'
 import { Book, sha256 } from '../support/book.js'
 import { until, untilDespiteErrors } from '../support/fleet.js'
 import type { Part, ProcessFleet } from '../support/processes.js'

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { packageRoot } from '../../deploy/root.js'
+import type { RunningPart } from '../../protocol/process/settings.js'
 import type { Failpoint } from '../../protocol/runtime/failpoint.js'
-import type { RunningPart } from '../../protocol/settings.js'
 import type { FleetDraft } from '../support/fleet.js'
 import { heard } from '../support/heard.js'
 import { startNode, startPrimary } from '../support/parts.js'

@@ -3,8 +3,8 @@
  * unpacks them, and prints `kept N` for each acknowledged blob that it will never delete. Blob N has the bytes of `numberedBlob`.
  */
 import { writeSync } from 'node:fs'
-import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
+import { DiskBlobs } from '../../protocol/stores/disk/disk.js'
 import { numberedBlob } from '../support/stored-blobs.js'
 
 const COUNT = 300

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import type { RepositoryRules } from '../../protocol/records/repositories.js'
+import type { RepositoryRules } from '../../protocol/contract/records/repositories.js'
 import { debOf } from '../support/debian-package.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 import { ORIGIN } from '../support/request.js'

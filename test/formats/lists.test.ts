@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import type { Step } from '../../protocol/records/changes.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
 import { grant, MemoryFleet } from '../support/memory-fleet.js'
 
 const NAMES = ['alpha', 'beta', 'gamma', 'omega']

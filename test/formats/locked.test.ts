@@ -7,13 +7,13 @@ import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { goModSum } from '../../formats/go/sum.js'
 import { formats } from '../../formats/index.js'
+import type { LockedFile } from '../../protocol/format/lock-file.js'
 import {
   fetchLockedFiles,
   findHeldFiles,
   type LockedVersionState,
   type LockFileContext,
-} from '../../protocol/lock-files/holding.js'
-import type { LockedFile } from '../../protocol/lock-files/lock-file.js'
+} from '../../protocol/registry/lock-files/holding.js'
 import { conanBinary, conanRecipe } from '../support/conan-package.js'
 import { publishBody } from '../support/crate.js'
 import { gemOf } from '../support/gem.js'

@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test'
 import { readLockFile } from '../../deploy/lock/lock-file.js'
 import { packageRoot } from '../../deploy/root.js'
 import { formats } from '../../formats/index.js'
-import type { LockedVersion } from '../../protocol/lock-files/lock-file.js'
+import type { LockedVersion } from '../../protocol/format/lock-file.js'
 
 const LINUX = 'linux/amd64'
 const at = (format: string, file: string): string => join(packageRoot(), 'test', 'formats', 'locks', format, file)

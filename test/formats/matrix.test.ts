@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { type Listening, serve } from '../../protocol/http/server.js'
+import { type Listening, serve } from '../../protocol/http/engine/server.js'
 import { MemoryFleet, PASSWORD } from '../support/memory-fleet.js'
 import { ORIGIN } from '../support/request.js'
 import type { Place, Script, Step } from './script.js'

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { restoreVersion } from '../../primary/packages/repositories/restore.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
-import { retainable } from '../../protocol/retention.js'
+import { retainable } from '../../protocol/registry/retention/retention.js'
 import { plant } from '../access/flowers.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 

@@ -9,7 +9,7 @@ import { readAttestedSbom, readSbom } from '../../primary/protection/sbom/upload
 import { readEnvelope } from '../../primary/protection/signatures/notation-envelope.js'
 import { verifySigstore } from '../../primary/protection/signatures/sigstore.js'
 import { readClaim, readStatement } from '../../primary/protection/signatures/statement.js'
-import type { DocumentReader } from '../../protocol/reading/reader.js'
+import type { DocumentReader } from '../../protocol/runtime/reading/reader.js'
 import { certified, coseEnvelope, jwsEnvelope } from '../releases/signature-notary.js'
 import { responseOf } from '../support/saml.js'
 import { type FuzzTarget, ofBytes } from './target.js'

@@ -7,7 +7,7 @@ import { versionsIn } from '../../formats/helm/index-parts.js'
 import { compareVersions } from '../../formats/maven/version-order.js'
 import { parseJson } from '../../formats/text/json.js'
 import { admitsSemver } from '../../formats/text/semver.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 
 it('gzip data that is damaged and too long to be inflated in one call is refused', async () => {
   const inflater = new Inflater(() => undefined, { bytes: 1e9, ratio: 100, ratioFrom: 1e9 })

@@ -1,7 +1,7 @@
 /** Lock files, read as their names say. */
 import assert from 'node:assert/strict'
 import { formats } from '../../formats/index.js'
-import { readersFor } from '../../protocol/lock-files/lock-file.js'
+import { readersFor } from '../../protocol/format/lock-file.js'
 import { type FuzzTarget, ofText } from './target.js'
 
 const SUM = 'ab'.repeat(32)

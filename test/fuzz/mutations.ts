@@ -1,5 +1,5 @@
 /** Damages a valid input in the ways that readers get wrong: lengths, ends, nesting, repetition, and values of another type. */
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import type { Random } from '../support/random.js'
 
 const WORDS = [

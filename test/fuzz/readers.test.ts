@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Random } from '../support/random.js'
 import { ARCHIVES } from './archives.js'
 import { DOCUMENTS } from './documents.js'

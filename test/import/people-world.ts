@@ -7,9 +7,9 @@ import { applyPeople, type PeopleImport } from '../../primary/import/people/appl
 import type { SourcePeople } from '../../primary/import/people/people.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
-import { Gate } from '../../protocol/access/gate.js'
-import type { Action } from '../../protocol/records/people.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { Action } from '../../protocol/contract/records/people.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { Gate } from '../../protocol/registry/access/gate.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 
 export type PeopleWorld = Awaited<ReturnType<typeof peopleWorld>>

@@ -4,10 +4,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { hashBody } from '../../protocol/blobs/hashing.js'
-import { Cache } from '../../protocol/cache/cache.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records/files.js'
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { hashBody } from '../../protocol/stores/blobs/hashing.js'
+import { Cache } from '../../protocol/stores/cache/cache.js'
 
 const SIZE = 100_000
 /** Two leaves, 32 bytes each. */

@@ -7,9 +7,9 @@ import { NeighbourCensus } from '../../node/membership/neighbour-census.js'
 import type { ConnectedPeer } from '../../node/mesh/mesh.js'
 import { checkNodes } from '../../primary/fleet/checks.js'
 import type { NodeView } from '../../primary/fleet/node-views.js'
-import { examine } from '../../protocol/doctor/examine.js'
-import { nodeHealthChecks } from '../../protocol/doctor/node-health.js'
-import { CAPABILITY } from '../../protocol/wire/capability.js'
+import { CAPABILITY } from '../../protocol/contract/wire/capability.js'
+import { examine } from '../../protocol/process/doctor/examine.js'
+import { nodeHealthChecks } from '../../protocol/process/doctor/node-health.js'
 import { finds } from '../operating/doctor-run.js'
 
 const ALONE = { self: 'self', member: () => undefined, isRelayed: () => false, isTopLevel: () => true, hubs: () => [] }

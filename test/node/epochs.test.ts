@@ -7,22 +7,22 @@ import { afterEach, beforeEach, describe, it } from 'node:test'
 import { Level } from 'level'
 import { RecordGaps } from '../../node/outdated/gaps.js'
 import { type BatchResult, Replica } from '../../node/replica/replica.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { LogItem } from '../../protocol/log/entry.js'
-import { signSuccession, successionTime } from '../../protocol/log/keys.js'
-import type { Rows } from '../../protocol/metadata/rows.js'
-import { FLEET } from '../../protocol/records/changes.js'
-import type { RecoveryRecord } from '../../protocol/records/recovery.js'
+import type { LogItem } from '../../protocol/contract/log/entry.js'
+import { signSuccession, successionTime } from '../../protocol/contract/log/keys.js'
+import { FLEET } from '../../protocol/contract/records/changes.js'
+import type { RecoveryRecord } from '../../protocol/contract/records/recovery.js'
+import type { Rows } from '../../protocol/contract/records/rows.js'
 import {
   endorse,
   newRecoveryKey,
   parseRecoveryKey,
   publicHalves,
   type RecoveryKey,
-} from '../../protocol/recovery/key.js'
+} from '../../protocol/contract/recovery/key.js'
+import { decodeFrames } from '../../protocol/contract/wire/feed.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { wallClock } from '../../protocol/runtime/clock.js'
-import { decodeFrames } from '../../protocol/wire/feed.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { publish, repositoryRecord } from '../contracts/metadata.js'
 import { FlakyDisk } from '../support/flaky-disk.js'
 import { until } from '../support/fleet.js'

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import { KeptDownloads } from '../../node/membership/kept-downloads.js'
-import { DownloadTally } from '../../protocol/observe/tally.js'
+import { DownloadTally } from '../../protocol/process/observe/tally.js'
 import { testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 
 it('a node that restarts while it is cut off still reports what it has served', async () => {

@@ -5,11 +5,11 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Replica } from '../../node/replica/replica.js'
-import { hashBody } from '../../protocol/blobs/hashing.js'
-import { Cache } from '../../protocol/cache/cache.js'
-import type { LogItem } from '../../protocol/log/entry.js'
+import type { LogItem } from '../../protocol/contract/log/entry.js'
+import { decodeFrames } from '../../protocol/contract/wire/feed.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
-import { decodeFrames } from '../../protocol/wire/feed.js'
+import { hashBody } from '../../protocol/stores/blobs/hashing.js'
+import { Cache } from '../../protocol/stores/cache/cache.js'
 import { blobOf } from './blob-of.js'
 
 const [folder = '', log = '', least = '0'] = process.argv.slice(2)

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { Knowledge } from '../../node/replica/knowledge.js'
-import type { Checkpoint } from '../../protocol/log/checkpoint.js'
+import type { Checkpoint } from '../../protocol/contract/log/checkpoint.js'
 
 const START = Date.parse('2026-01-01T00:00:00Z')
 const MINUTE = 60_000

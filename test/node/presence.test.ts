@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it, type TestContext } from 'node:test'
 import { RecordGaps } from '../../node/outdated/gaps.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ManualClock } from '../support/manual-clock.js'
 
 /** A node that has just started. The test ends its questions to the primary. */

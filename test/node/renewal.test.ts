@@ -4,7 +4,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { it } from 'node:test'
 import type { NodeIdentity } from '../../node/membership/identity.js'
 import { renewed } from '../../node/membership/renewal.js'
-import { issueCertificate } from '../../protocol/trust/certificate.js'
+import { issueCertificate } from '../../protocol/contract/trust/certificate.js'
 
 it('a node adopts a list of repositories that its certificate named before a heartbeat did', async () => {
   const { privateKey: key, publicKey } = generateKeyPairSync('ed25519')

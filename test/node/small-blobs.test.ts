@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SmallBlobs } from '../../node/cache/small-blobs.js'
 import type { FetchedPiece } from '../../node/mesh/fetching/piece-fetcher.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
 import { type Resolvers, withResolvers } from '../../protocol/runtime/with-resolvers.js'
 
 const AT_ONCE = 64

@@ -9,7 +9,7 @@ import type { Database } from '../../node/disk/disk.js'
 import { machineDisk } from '../../node/disk/machine-disk.js'
 import { LogStore } from '../../node/replica/log-store.js'
 import { STORED_RUN, storedTree } from '../../node/replica/stored-tree.js'
-import { rootOf } from '../../protocol/log/merkle.js'
+import { rootOf } from '../../protocol/contract/log/merkle.js'
 
 const LENGTH = 2 * STORED_RUN + 700
 

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { isNearlyHere, UpstreamArrivals } from '../../node/cache/upstream-arrivals.js'
-import { BufferedBytes } from '../../protocol/blobs/disk-bytes.js'
-import { hashBody } from '../../protocol/blobs/hashing.js'
-import { Arrival } from '../../protocol/kinds/arrival.js'
-import type { FileRecord } from '../../protocol/records/packages.js'
+import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { Arrival } from '../../protocol/stores/arrival.js'
+import { hashBody } from '../../protocol/stores/blobs/hashing.js'
+import { BufferedBytes } from '../../protocol/stores/disk/disk-bytes.js'
 
 const BYTES = randomBytes(300_000)
 const unwanted = () => assert.fail('The file was fetched again')

@@ -1,6 +1,6 @@
 /** Runs `cairn doctor` in this process, and looks for findings. */
 import assert from 'node:assert/strict'
-import type { DoctorFinding } from '../../protocol/doctor/examine.js'
+import type { DoctorFinding } from '../../protocol/process/doctor/examine.js'
 import { cairn, type Scene } from '../deploy/scripted.js'
 
 export interface DoctorRun {

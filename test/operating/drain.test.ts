@@ -9,10 +9,10 @@ import { describe, it } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { loadKeys } from '../../primary/database/log/keys.js'
 import { StandbyRelay } from '../../primary/standby/relay.js'
-import { drainPorts } from '../../protocol/app/drain.js'
 import { chooseEngine } from '../../protocol/http/engine/choice.js'
+import { serve } from '../../protocol/http/engine/server.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { serve } from '../../protocol/http/server.js'
+import { drainPorts } from '../../protocol/process/app/drain.js'
 
 const LOCAL = { host: '127.0.0.1', port: 0, publicUrls: [], trustedProxies: [] }
 const CHUNK = Buffer.alloc(1024 * 1024)

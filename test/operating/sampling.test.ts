@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { guard, isInHouse } from '../../primary/network/guard.js'
-import { wantsTraces } from '../../protocol/observe/open-tracing.js'
-import { summaryOf } from '../../protocol/observe/traces/postgres.js'
-import { Sampler } from '../../protocol/observe/traces/sampler.js'
-import { parentIn } from '../../protocol/observe/traces/spans.js'
+import { wantsTraces } from '../../protocol/process/observe/traces/open.js'
+import { summaryOf } from '../../protocol/process/observe/traces/postgres.js'
+import { Sampler } from '../../protocol/process/observe/traces/sampler.js'
+import { parentIn } from '../../protocol/process/observe/traces/spans.js'
 
 /** The example in W3C Trace Context. */
 const SAMPLED = parentIn('00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01')

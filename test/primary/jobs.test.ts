@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { type JobKind, jobKind, type RunningJob } from '../../primary/jobs/job.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
 import { nextRun } from '../../primary/jobs/timing.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { until } from '../support/fleet.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 

@@ -5,7 +5,7 @@ import { guard } from '../../primary/network/guard.js'
 import type { ExternalIdentity } from '../../primary/people/identity/identity.js'
 import { ldap } from '../../primary/people/identity/ldap/provider.js'
 import type { ProviderParts } from '../../primary/people/identity/provider.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import {
   type Asked,
   entry,

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { LockAnswer } from '../../primary/fleet/lock-answer.js'
 import { LockSurveys } from '../../primary/fleet/lock-surveys.js'
-import type { LockedVersionState } from '../../protocol/lock-files/holding.js'
-import { sentenceOf, verdictOf } from '../../protocol/lock-files/verdict.js'
-import type { LockReport } from '../../protocol/wire/lock-survey.js'
+import type { LockReport } from '../../protocol/contract/wire/lock-survey.js'
+import type { LockedVersionState } from '../../protocol/registry/lock-files/holding.js'
+import { sentenceOf, verdictOf } from '../../protocol/registry/lock-files/verdict.js'
 
 const LOCKED = ['a', 'b', 'c'].map((name) => ({ package: name, version: '1', files: [] }))
 const QUESTION = { repository: 'all', user: 'admin', isFetching: false, locked: LOCKED }

@@ -12,8 +12,8 @@ import { parseKeyExports, parseKeys } from '../../primary/packages/openpgp/publi
 import { packetsIn, unarmour } from '../../primary/packages/openpgp/read-packets.js'
 import { whyUnsigned } from '../../primary/packages/openpgp/verify.js'
 import type { IndexSigner, SigningKeyType } from '../../protocol/format/index-set.js'
-import { armour, packet } from '../../protocol/openpgp/packets.js'
-import { SigningKey, type StoredSigningKey } from '../../protocol/openpgp/signing-key.js'
+import { armour, packet } from '../../protocol/runtime/openpgp/packets.js'
+import { SigningKey, type StoredSigningKey } from '../../protocol/runtime/openpgp/signing-key.js'
 import { missing, program } from '../clients/client.js'
 
 const AT = '2026-12-02T08:00:00.000Z'

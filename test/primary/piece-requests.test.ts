@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
 import { PieceRequests } from '../../primary/storage/content/piece-requests.js'
-import { leavesOf } from '../../protocol/blobs/hashing.js'
-import { LEAF_BYTES, MerkleTree } from '../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../protocol/records/files.js'
-import type { WantedLeaves } from '../../protocol/wire/wanted.js'
+import { LEAF_BYTES, MerkleTree } from '../../protocol/contract/log/merkle.js'
+import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { WantedLeaves } from '../../protocol/contract/wire/wanted.js'
+import { leavesOf } from '../../protocol/stores/blobs/hashing.js'
 
 const bytes = randomBytes(3 * LEAF_BYTES + 10)
 const tree = new MerkleTree(leavesOf(bytes))

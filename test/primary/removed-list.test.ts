@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { removedEndpoint } from '../../primary/packages/repositories/removed.endpoints.js'
-import { serveApi } from '../../protocol/api/serve.js'
+import { serveApi } from '../../protocol/rest/api/serve.js'
 import { grant, MemoryFleet } from '../support/memory-fleet.js'
 import { bodyOf, requestOf } from '../support/request.js'
 

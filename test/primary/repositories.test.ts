@@ -3,7 +3,7 @@ import { describe, it } from 'node:test'
 import type { RepositoryDraft } from '../../primary/packages/repositories/draft.js'
 import { Repositories } from '../../primary/packages/repositories/repositories.js'
 import type { SettingChanges } from '../../primary/packages/repositories/setting-changes.js'
-import { FLEET } from '../../protocol/records/changes.js'
+import { FLEET } from '../../protocol/contract/records/changes.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 
 const LOCAL: RepositoryDraft = { key: 'one', format: 'npm', type: 'local' }

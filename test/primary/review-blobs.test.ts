@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import type pg from 'pg'
 import { quarantinedBlobs } from '../../primary/packages/admission/review-blobs.js'
-import { markOf } from '../../protocol/metadata/review-mark.js'
-import type { Digest } from '../../protocol/records/files.js'
-import type { VersionReview } from '../../protocol/records/packages.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import type { VersionReview } from '../../protocol/contract/records/packages.js'
+import { markOf } from '../../protocol/stores/metadata/review-mark.js'
 import { testDatabase } from '../support/postgres.js'
 
 const OTHER_VERSIONS = 1000

@@ -6,9 +6,9 @@ import { Repositories } from '../../primary/packages/repositories/repositories.j
 import { copyingRules } from '../../primary/packages/repositories/rule-copies.js'
 import { checkedRules } from '../../primary/protection/rules/new-rule.js'
 import { RuleBook } from '../../primary/protection/rules/rule-book.js'
-import { MetadataState } from '../../protocol/metadata/state.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import { NO_RULES } from '../../protocol/rules/review.js'
+import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { NO_RULES } from '../../protocol/registry/rules/review.js'
+import { MetadataState } from '../../protocol/stores/metadata/state.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 
 const namesIn = (record: RepositoryRecord | null | undefined) => record?.rules?.blocked.map(({ name }) => name).sort()

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
+import type { Format } from '../../protocol/format/format.js'
 import { installsOf, snippetText, stepsOf } from '../../protocol/format/guide-text.js'
-import type { Format } from '../../protocol/format.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
 const ODD = ['plain@1.0', '~/x', '-rf', 'a b', "it's", '$(id)', '`id`', 'a;id', '"', '\\', '*', '!1', 'a\nb', '#x', 'ü']

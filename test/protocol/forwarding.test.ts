@@ -1,12 +1,12 @@
 /** Questions for upstreams at a node that has not noticed yet that the primary is gone. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import type { Gate } from '../../protocol/access/gate.js'
-import { RegistryError } from '../../protocol/errors.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import type { Gate } from '../../protocol/registry/access/gate.js'
+import { Forwarding } from '../../protocol/registry/serving/forwarding.js'
+import type { RequestTarget } from '../../protocol/registry/serving/resolver.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { Forwarding } from '../../protocol/serving/forwarding.js'
-import type { RequestTarget } from '../../protocol/serving/resolver.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** The primary takes `taken` chunks of the body before it fails. Returns what the node answers itself. */
 async function ask(chunks: readonly string[], taken: number): Promise<unknown> {

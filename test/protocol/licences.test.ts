@@ -4,8 +4,8 @@ import { it } from 'node:test'
 import { factsOfPom } from '../../formats/maven/facts.js'
 import { readProject } from '../../formats/maven/pom.js'
 import { licenceIn } from '../../formats/pypi/licence.js'
-import { normalLicence } from '../../protocol/licences/normal.js'
-import { namesLicence } from '../../protocol/rules/licence.js'
+import { namesLicence } from '../../protocol/registry/rules/licence.js'
+import { normalLicence } from '../../protocol/runtime/licences/normal.js'
 
 const SPELLINGS: [expression: string | undefined, ...spellings: string[]][] = [
   ['MIT', 'mit', 'MIT License', 'The MIT License (MIT)', 'Expat', 'http://www.opensource.org/licenses/mit-license.php'],

@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { open } from 'node:fs/promises'
 import { it } from 'node:test'
-import { RegistryError } from '../../protocol/errors.js'
-import { logger, logRequest } from '../../protocol/observe/log.js'
+import { logger, logRequest } from '../../protocol/process/observe/log.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 
-const LOG = new URL('../../protocol/observe/log.js', import.meta.url).href
+const LOG = new URL('../../protocol/process/observe/log.js', import.meta.url).href
 
 it('a process goes on when the disk with its log is full', { skip: process.platform !== 'linux' }, async () => {
   const full = await open('/dev/full', 'w')

@@ -1,7 +1,7 @@
 /** The steps in which a node applies a long part of the log. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { wholeRuns } from '../../protocol/log/groups.js'
+import { wholeRuns } from '../../protocol/contract/log/groups.js'
 
 it('a run of log entries ends at its length or at a mebibyte, but never within a group', () => {
   const small = {}

@@ -1,8 +1,8 @@
 /** Times that people type. The seconds since 1970 were computed by GNU date. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { typedMoment } from '../../protocol/api/shapes.js'
-import { readMoment } from '../../protocol/moment.js'
+import { typedMoment } from '../../protocol/rest/shapes/records.js'
+import { readMoment } from '../../protocol/runtime/moment.js'
 
 const ACCEPTED: [text: string, seconds: number][] = [
   ['2026-12-22T14:30:00Z', 1_797_949_800],

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { computesRequirements } from '../../formats/conan/facts.js'
 import { formats } from '../../formats/index.js'
-import { admits, pinnedVersion } from '../../protocol/rules/requirement.js'
+import { admits, pinnedVersion } from '../../protocol/registry/rules/requirement.js'
 
 /** Format, requirement, versions that it lets in, and versions that it does not. */
 const EXAMPLES = [

@@ -8,10 +8,10 @@ import { FieldBuilder } from '../../admin/fields.js'
 import { controlsOf, valuesIn } from '../../admin/pages/resource-form.js'
 import { operation } from '../../deploy/commands/operation.js'
 import { packageRoot } from '../../deploy/root.js'
-import { auditPhrase, RESOURCES } from '../../protocol/resources/audit.js'
-import { endpointsOf } from '../../protocol/resources/endpoints.js'
-import type { ListedResource } from '../../protocol/resources/resource.js'
-import { replyFrom, storedChanges } from '../../protocol/resources/stored.js'
+import { auditPhrase, RESOURCES } from '../../protocol/rest/resources/audit.js'
+import { endpointsOf } from '../../protocol/rest/resources/endpoints.js'
+import type { ListedResource } from '../../protocol/rest/resources/resource.js'
+import { replyFrom, storedChanges } from '../../protocol/rest/resources/stored.js'
 
 const shape = z.object({ name: z.string(), max_age: z.number().nullable() })
 
@@ -105,7 +105,7 @@ it('the phrase for the audit trail takes names from the path, or from the detail
 })
 
 it('the audit trail knows every description of a resource', () => {
-  const folder = join(packageRoot(), 'protocol', 'resources')
+  const folder = join(packageRoot(), 'protocol', 'rest', 'resources')
   const sources = readdirSync(folder).filter((file) => file.endsWith('.ts'))
   const described = sources.flatMap(
     (file) => /Resource = \{\n +name: '(\w+)'/.exec(readFileSync(join(folder, file), 'utf8'))?.[1] ?? [],

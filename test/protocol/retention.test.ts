@@ -7,12 +7,12 @@ import { formats } from '../../formats/index.js'
 import { maven } from '../../formats/maven.js'
 import { npm } from '../../formats/npm.js'
 import { rubygems } from '../../formats/rubygems.js'
-import { newestOf } from '../../protocol/catalogue/newest.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import type { RetentionPolicy, RetentionRule } from '../../protocol/contract/records/repositories.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
 import type { LabelledVersion } from '../../protocol/format/retainable.js'
-import type { Digest } from '../../protocol/records/files.js'
-import type { RetentionPolicy, RetentionRule } from '../../protocol/records/repositories.js'
-import { Retention } from '../../protocol/retention.js'
+import { newestOf } from '../../protocol/registry/catalogue/newest.js'
+import { Retention } from '../../protocol/registry/retention/retention.js'
 
 const DAY_MS = 86_400_000
 const NOW_MS = Date.parse('2026-06-01T00:00:00Z')

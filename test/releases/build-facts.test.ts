@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { ciRunOf } from '../../deploy/builds/ci-variables.js'
 import { workloadOf } from '../../primary/people/ci/workload.js'
-import { cleanFacts } from '../../protocol/builds.js'
-import { BUILD_FACTS, type BuildFacts } from '../../protocol/records/workload.js'
+import { BUILD_FACTS, type BuildFacts } from '../../protocol/contract/records/workload.js'
+import { cleanFacts } from '../../protocol/contract/wire/build-step.js'
 
 const line = (facts: BuildFacts = {}) => BUILD_FACTS.map((fact) => facts[fact] ?? '-').join(' | ')
 const pairs = (text: string) => Object.fromEntries(text.split(/\s+/).map((pair) => pair.split(/=(.*)/, 2)))

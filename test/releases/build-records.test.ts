@@ -17,7 +17,7 @@ import {
   buildList,
   buildOutputList,
   versionBuildsShape,
-} from '../../protocol/api/shapes/builds.js'
+} from '../../protocol/rest/shapes/builds.js'
 import { untilCurrent } from '../advisories/current.js'
 import { publishNpm } from '../advisories/osv.js'
 import { cairn } from '../deploy/scripted.js'

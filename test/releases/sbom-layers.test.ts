@@ -11,7 +11,7 @@ import { imageBudget } from '../../primary/protection/inventory/image-budget.js'
 import { inventoryOf } from '../../primary/protection/inventory/image-inventory.js'
 import { type LayerContents, readLayer } from '../../primary/protection/inventory/layers.js'
 import { identityOf } from '../../primary/protection/sbom/identity.js'
-import { spdxExpression } from '../../protocol/licences/spdx.js'
+import { spdxExpression } from '../../protocol/runtime/licences/spdx.js'
 import { built, missing, newHome, program, succeeds } from '../clients/client.js'
 import {
   auditableProgram,

@@ -1,7 +1,7 @@
 /** A fleet whose repositories demand signatures. */
 import assert from 'node:assert/strict'
 import type { z } from 'zod'
-import { verdictList, verdictShape } from '../../protocol/api/shapes/signatures.js'
+import { verdictList, verdictShape } from '../../protocol/rest/shapes/signatures.js'
 import { type FleetDraft, until } from '../support/fleet.js'
 import { StagedFleet } from './staged-fleet.js'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { byBytes } from '../../protocol/runtime/byte-order.js'
-import { type PagedEntry, PageReader, writePages } from '../../protocol/snapshots/pages.js'
+import { type PagedEntry, PageReader, writePages } from '../../protocol/stores/snapshots/pages.js'
 import { MemoryBlobs } from '../support/memory-blobs.js'
 
 async function written(entries: PagedEntry[]) {

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { packageRoot } from '../../deploy/root.js'
-import { isTokenText } from '../../protocol/access/token.js'
+import { isTokenText } from '../../protocol/registry/access/token.js'
 
 const MOST_SHOWN = 20
 const MOST_CHARACTERS = 400

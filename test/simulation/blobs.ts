@@ -2,11 +2,11 @@
 
 import type { IncomingBlob, Store } from '../../node/cache/store.js'
 import type { OwnBlobs } from '../../node/disk/disk.js'
-import type { BlobPiece } from '../../protocol/blobs/piece.js'
-import type { Bytes, ListedBlob } from '../../protocol/blobs/store.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { BlobPiece } from '../../protocol/stores/blobs/piece.js'
+import type { Bytes, ListedBlob } from '../../protocol/stores/blobs/store.js'
 import { MemoryBlobs } from '../support/memory-blobs.js'
 
 export class KeptBlobs extends MemoryBlobs implements OwnBlobs {

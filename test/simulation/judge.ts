@@ -3,7 +3,7 @@
  * the log. Each epoch has its own history, since a restored primary continues from its backup.
  */
 import assert from 'node:assert/strict'
-import type { Change, Position } from '../../protocol/records/changes.js'
+import type { Change, Position } from '../../protocol/contract/records/changes.js'
 import { History, type Outcome } from '../support/history.js'
 import type { Committed } from './primary.js'
 import { keep, type Promised } from './promises.js'

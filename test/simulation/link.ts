@@ -1,10 +1,10 @@
 /** A simulated link between a node and the primary, with the interface of PrimaryLink. */
 import type { LinkReply, LinkRequest, PrimaryLink } from '../../node/link/link.js'
-import { RegistryError } from '../../protocol/errors.js'
+import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { problem } from '../../protocol/http/status.js'
-import type { NodeRecord } from '../../protocol/records/fleet.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { bodyOf, requestOf } from '../support/request.js'
 import type { Network } from './network.js'
 import type { SimulatedPrimary } from './primary.js'

@@ -5,7 +5,7 @@ import { type Offence, Reputation } from '../../node/mesh/connections/reputation
 import type { PeerRequestOptions } from '../../node/mesh/connections/request-client.js'
 import type { ConnectedPeer, PeerRequestHandler, PeerStatus } from '../../node/mesh/mesh.js'
 import type { Neighbours } from '../../node/mesh/neighbours.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Process } from './disk.js'
 import type { Network } from './network.js'
 

@@ -3,7 +3,7 @@
  * lost, duplicated, reordered and delayed by minutes, and connections break.
  */
 import type { Timeline } from '../../bench/simulation/timeline.js'
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Random } from '../support/random.js'
 
 export class Network {

@@ -1,7 +1,7 @@
 /**
  * Messages that one side pushes to the other over a connection, in order or not at all. It ends when the other side is silent for too long.
  */
-import { RegistryError } from '../../protocol/errors.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Network } from './network.js'
 
 /** A feed sends something every 5 s, so a longer silence is a fault. */

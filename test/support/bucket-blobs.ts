@@ -7,7 +7,7 @@ import { S3Bucket } from '../../primary/storage/s3/bucket.js'
 import { bucketLocation } from '../../primary/storage/s3/location.js'
 import { PartFiles } from '../../primary/storage/s3/part-files.js'
 import { BucketBlobs, type BucketBlobsOptions } from '../../primary/storage/s3/store.js'
-import { Cache } from '../../protocol/cache/cache.js'
+import { Cache } from '../../protocol/stores/cache/cache.js'
 import { type TestDatabase, testDatabase } from './postgres.js'
 
 export interface BucketStore {

@@ -1,7 +1,7 @@
 /** Files as successive builds make them, for tests of patches. */
 
-import { BufferedBytes } from '../../protocol/blobs/disk-bytes.js'
-import type { Bytes } from '../../protocol/blobs/store.js'
+import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import { BufferedBytes } from '../../protocol/stores/disk/disk-bytes.js'
 import { Random } from './random.js'
 
 /** Text that gzip packs to about two fifths. The same seed gives the same text. */

@@ -12,7 +12,7 @@ import { OneTimeValues } from '../../primary/people/identity/one-time-values.js'
 import type { ProviderKind, ProviderParts } from '../../primary/people/identity/provider.js'
 import { IdentityProviders } from '../../primary/people/identity/providers.js'
 import { ProvisionedAccounts, scimSettings } from '../../primary/people/scim/provisioned-accounts.js'
-import type { AuditEntry } from '../../protocol/api/serve.js'
+import type { AuditEntry } from '../../protocol/rest/api/serve.js'
 
 export interface TestIdentity {
   providers: IdentityProviders

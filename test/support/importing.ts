@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import type { z } from 'zod'
-import { type ImportStatus, importReport, importShape, importSummary } from '../../protocol/api/shapes/imports.js'
+import { type ImportStatus, importReport, importShape, importSummary } from '../../protocol/rest/shapes/imports.js'
 import { type FleetDraft, type TestFleet, testFleet, until } from './fleet.js'
 
 export interface TestSource {

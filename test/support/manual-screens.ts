@@ -8,8 +8,8 @@ import { pathToFileURL } from 'node:url'
 import { KEYS, SETTINGS, type SettingDefinition, type SettingKey, variableOf } from '../../deploy/config/table.js'
 import { packageRoot } from '../../deploy/root.js'
 import { formats } from '../../formats/index.js'
+import type { Format } from '../../protocol/format/format.js'
 import { blocksOf } from '../../protocol/format/guide-text.js'
-import type { Format } from '../../protocol/format.js'
 
 /** The title of each list of settings, and the parts that have these settings. */
 const PARTS = {

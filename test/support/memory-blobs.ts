@@ -1,13 +1,13 @@
 /** A content store in memory, for tests. Uploads survive as long as this object, which takes the place of the disk. */
 import { randomBytes } from 'node:crypto'
-import { bounded } from '../../protocol/blobs/bounded.js'
-import { BufferedBytes } from '../../protocol/blobs/disk-bytes.js'
-import { Hasher } from '../../protocol/blobs/hashing.js'
-import { isUploadId } from '../../protocol/blobs/layout.js'
-import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../protocol/blobs/store.js'
-import { absent } from '../../protocol/blobs/trees.js'
-import { RegistryError } from '../../protocol/errors.js'
-import type { Digest, HashName, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, HashName, StoredBlob } from '../../protocol/contract/records/files.js'
+import { bounded } from '../../protocol/runtime/bounded.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Hasher } from '../../protocol/stores/blobs/hashing.js'
+import { isUploadId } from '../../protocol/stores/blobs/layout.js'
+import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../protocol/stores/blobs/store.js'
+import { BufferedBytes } from '../../protocol/stores/disk/disk-bytes.js'
+import { absent } from '../../protocol/stores/disk/trees.js'
 
 interface MemoryBlob {
   bytes: Uint8Array

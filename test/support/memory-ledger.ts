@@ -1,15 +1,6 @@
 /** Rows and a ledger in memory: the reference implementation that other stores are compared with, also used by tests. */
-import { changeOf, type Ledger, type Proposal } from '../../protocol/ledger.js'
-import { addedBytes, ChangeBatch } from '../../protocol/metadata/batch.js'
-import {
-  checkQuota,
-  overwriteRulesOf,
-  quotasOf,
-  refuseIfAbsent,
-  refuseIfChanged,
-  refuseIfLeased,
-  stepsToLog,
-} from '../../protocol/metadata/conditions.js'
+
+import type { Change, Position } from '../../protocol/contract/records/changes.js'
 import {
   compareKeys,
   isInScan,
@@ -19,9 +10,19 @@ import {
   type RowWrite,
   type Table,
   type Tables,
-} from '../../protocol/metadata/rows.js'
-import { MetadataState } from '../../protocol/metadata/state.js'
-import type { Change, Position } from '../../protocol/records/changes.js'
+} from '../../protocol/contract/records/rows.js'
+import { addedBytes, ChangeBatch } from '../../protocol/stores/metadata/batch.js'
+import {
+  checkQuota,
+  overwriteRulesOf,
+  quotasOf,
+  refuseIfAbsent,
+  refuseIfChanged,
+  refuseIfLeased,
+  stepsToLog,
+} from '../../protocol/stores/metadata/conditions.js'
+import { changeOf, type Ledger, type Proposal } from '../../protocol/stores/metadata/ledger.js'
+import { MetadataState } from '../../protocol/stores/metadata/state.js'
 
 export class MemoryRows implements Rows {
   readonly #values = new Map<string, RowWrite>()

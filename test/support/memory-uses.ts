@@ -1,5 +1,5 @@
 /** Sizes and downloads of packages over a fleet in memory, as the primary's tables have them. */
-import type { PackageUses, UsedPackage } from '../../protocol/catalogue/uses.js'
+import type { PackageUses, UsedPackage } from '../../protocol/registry/catalogue/uses.js'
 import type { MemoryFleet } from './memory-fleet.js'
 
 export function memoryUses({ ledger: { state }, downloads }: MemoryFleet): PackageUses {

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { gzipSync } from 'node:zlib'
 import { Keyring } from '../../primary/packages/openpgp/keyring.js'
-import { SigningKey } from '../../protocol/openpgp/signing-key.js'
+import { SigningKey } from '../../protocol/runtime/openpgp/signing-key.js'
 import { type Answer, bytes, scriptedUpstream, status } from './upstream.js'
 
 type Files = Map<string, Buffer>

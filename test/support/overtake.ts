@@ -1,4 +1,4 @@
-import type { Ledger } from '../../protocol/ledger.js'
+import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
 
 /** Runs `write` after the next writer has decided on its steps, and before they are committed. */
 export function overtakeNextCommit(ledger: Ledger, write: () => Promise<unknown>): void {

@@ -3,7 +3,7 @@
  * parent by a message when it is ready. It ends cleanly with SIGTERM, and when its parent is gone.
  */
 import { packageRoot } from '../../deploy/root.js'
-import type { NodeSettings, PrimarySettings, RunningPart } from '../../protocol/settings.js'
+import type { NodeSettings, PrimarySettings, RunningPart } from '../../protocol/process/settings.js'
 
 const VERSION = '0.0.0-test'
 

@@ -1,5 +1,5 @@
 /** Counts the pauses that some work offers to other requests, without depending on time: every pause is due. */
-import { pace } from '../../protocol/reading/pace.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 
 export async function pausesOf(work: () => Promise<unknown>): Promise<number> {
   let pauses = 0

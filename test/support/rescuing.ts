@@ -1,7 +1,7 @@
 /** `cairn rescue` as an operator runs it, with the settings of a primary that is not running. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import type { PrimarySettings } from '../../protocol/settings.js'
+import type { PrimarySettings } from '../../protocol/process/settings.js'
 import type { Part } from './processes.js'
 
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))

@@ -5,9 +5,9 @@ import { packageRoot } from '../../deploy/root.js'
 import { restoreFromVault } from '../../primary/backups/restore.js'
 import { Vault } from '../../primary/backups/vault.js'
 import { DECLARED } from '../../primary/features.js'
-import { logger } from '../../protocol/observe/log.js'
-import { parseRecoveryKey } from '../../protocol/recovery/key.js'
-import type { PrimarySettings } from '../../protocol/settings.js'
+import { parseRecoveryKey } from '../../protocol/contract/recovery/key.js'
+import { logger } from '../../protocol/process/observe/log.js'
+import type { PrimarySettings } from '../../protocol/process/settings.js'
 
 const [settings = '{}', dir = ''] = process.argv.slice(2)
 const vault = await Vault.open(join(dir, 'place'), [])

@@ -1,10 +1,10 @@
 /** Reads, damages and loses blobs on disk behind the back of their store, whether they lie in a pack or in a file of their own. */
 import assert from 'node:assert/strict'
 import { open, readFile, rm, stat } from 'node:fs/promises'
-import { BlobLayout } from '../../protocol/blobs/layout.js'
-import { type PackedPlace, PackFolder } from '../../protocol/blobs/packs/folder.js'
-import { HEADER_BYTES } from '../../protocol/blobs/packs/format.js'
-import type { Digest } from '../../protocol/records/files.js'
+import type { Digest } from '../../protocol/contract/records/files.js'
+import { BlobLayout } from '../../protocol/stores/blobs/layout.js'
+import { type PackedPlace, PackFolder } from '../../protocol/stores/packs/folder.js'
+import { HEADER_BYTES } from '../../protocol/stores/packs/format.js'
 
 /** `store`: the folder of a content store or of a cache. */
 export async function placeOfBlob(store: string, digest: string): Promise<PackedPlace | undefined> {

@@ -8,7 +8,7 @@ import {
   affectedVersionList,
   heldAdvisoryList,
   type heldAdvisoryShape,
-} from '../../../protocol/api/shapes/advisories.js'
+} from '../../../protocol/rest/shapes/advisories.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'

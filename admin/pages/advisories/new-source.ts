@@ -1,5 +1,5 @@
 /** The form for a new source of advisories, with a tile for each archive that OSV publishes. */
-import { ADVISORY_RECIPES } from '../../../protocol/advisories/recipes.js'
+import { ADVISORY_RECIPES } from '../../../protocol/registry/advisories/recipes.js'
 import { type Html, html } from '../../html.js'
 import type { PageContext } from '../page.js'
 import { ADVISORY_SETTINGS } from './words.js'

@@ -1,7 +1,7 @@
 /** Where advisories come from, which of them block, and the exceptions from that. */
 
 import type { z } from 'zod'
-import { coverageInWords } from '../../../protocol/advisories/coverage-words.js'
+import { coverageInWords } from '../../../protocol/registry/advisories/coverage-words.js'
 import {
   advisoryExceptionList,
   advisoryImportShape,
@@ -9,9 +9,9 @@ import {
   advisorySourceList,
   type advisorySourceShape,
   savedAdvisorySourceShape,
-} from '../../../protocol/api/shapes/advisories.js'
-import { jobShape } from '../../../protocol/api/shapes/jobs.js'
-import { RegistryError } from '../../../protocol/errors.js'
+} from '../../../protocol/rest/shapes/advisories.js'
+import { jobShape } from '../../../protocol/rest/shapes/jobs.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue, linesOf, listOf } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,6 +1,6 @@
 /** How pages name and mark advisories. */
 import type { z } from 'zod'
-import type { affectedVersionShape, severityShape } from '../../../protocol/api/shapes/advisories.js'
+import type { affectedVersionShape, severityShape } from '../../../protocol/rest/shapes/advisories.js'
 import { type Content, type Html, html } from '../../html.js'
 import { moment } from '../../table.js'
 

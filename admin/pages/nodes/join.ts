@@ -1,5 +1,5 @@
 /** The page for adding a node: its options, the command to paste, and the node's state as soon as it appears. */
-import { joinTokenShape, nodeList } from '../../../protocol/api/shapes/nodes.js'
+import { joinTokenShape, nodeList } from '../../../protocol/rest/shapes/nodes.js'
 import { command } from '../../../protocol/runtime/shell-command.js'
 import { copyable } from '../../copy.js'
 import { filledValue, listOf } from '../../form.js'

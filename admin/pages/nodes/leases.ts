@@ -1,5 +1,5 @@
 /** The list of leases, with the forms that create, renew and end them. */
-import { leaseResource, type ShownLease } from '../../../protocol/resources/lease.js'
+import { leaseResource, type ShownLease } from '../../../protocol/rest/resources/lease.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

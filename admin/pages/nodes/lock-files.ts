@@ -1,7 +1,7 @@
 /** How much of a lock file the primary and the nodes could serve without the network, and a button that makes them fetch the rest. */
 import type { z } from 'zod'
-import { type placeShape, surveyList, surveyShape } from '../../../protocol/api/shapes/lock-surveys.js'
-import { mapShape } from '../../../protocol/api/shapes/mesh.js'
+import { type placeShape, surveyList, surveyShape } from '../../../protocol/rest/shapes/lock-surveys.js'
+import { mapShape } from '../../../protocol/rest/shapes/mesh.js'
 import { buttonOf, filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,6 +1,6 @@
 /** The map of the mesh as SVG: a box for each place, grouped by region, and a line for each connection. The table behind it says the same. */
 import type { z } from 'zod'
-import type { mapShape } from '../../../protocol/api/shapes/mesh.js'
+import type { mapShape } from '../../../protocol/rest/shapes/mesh.js'
 import { type Content, type Html, html } from '../../html.js'
 import { count } from '../../units.js'
 import { adminPath } from '../page.js'

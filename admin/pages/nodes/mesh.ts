@@ -1,5 +1,5 @@
 /** The fleet as a whole: its map, where files are stored, and what would be lost with a place. */
-import { lonelyFileList, mapShape, whereaboutsShape } from '../../../protocol/api/shapes/mesh.js'
+import { lonelyFileList, mapShape, whereaboutsShape } from '../../../protocol/rest/shapes/mesh.js'
 import { html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { numbers, pager, row, table } from '../../table.js'

@@ -1,7 +1,7 @@
 /** Edge nodes: which of them is behind, and for each one its status, the repositories that it may hold and its sync policies. */
 
 import type { z } from 'zod'
-import { nodeList, nodeShape } from '../../../protocol/api/shapes/nodes.js'
+import { nodeList, nodeShape } from '../../../protocol/rest/shapes/nodes.js'
 import type { FieldChoice } from '../../fields.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'

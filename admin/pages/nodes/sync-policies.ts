@@ -1,7 +1,7 @@
 /** A node's sync policies as sentences, and the form that adds one. */
 
 import type { z } from 'zod'
-import { nodeShape } from '../../../protocol/api/shapes/nodes.js'
+import { nodeShape } from '../../../protocol/rest/shapes/nodes.js'
 import type { FieldChoice } from '../../fields.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'

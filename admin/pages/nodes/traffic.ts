@@ -1,6 +1,6 @@
 /** What a node has served, what it fetched for that, and the difference, which its cache has saved. */
 import type { z } from 'zod'
-import type { nodeShape } from '../../../protocol/api/shapes/nodes.js'
+import type { nodeShape } from '../../../protocol/rest/shapes/nodes.js'
 import { type Content, html } from '../../html.js'
 import { moment, properties } from '../../table.js'
 import { bytes } from '../../units.js'

@@ -1,6 +1,6 @@
 /** The audit trail, newest entries first, its export, and the check of its hash chain. */
 import type { z } from 'zod'
-import { auditCheckShape, auditList, type auditShape } from '../../../protocol/api/shapes/audit.js'
+import { auditCheckShape, auditList, type auditShape } from '../../../protocol/rest/shapes/audit.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf, type RestQuery } from '../../rest.js'

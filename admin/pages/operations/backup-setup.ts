@@ -1,6 +1,7 @@
 /** The parts of the page Backups that set backups up: the recovery key and the place. */
-import { recoveryKeyShape, wholeRecoveryKeyShape } from '../../../protocol/api/shapes/backups.js'
-import { backupSettingsResource, type ShownBackupSettings } from '../../../protocol/resources/backup-settings.js'
+
+import { backupSettingsResource, type ShownBackupSettings } from '../../../protocol/rest/resources/backup-settings.js'
+import { recoveryKeyShape, wholeRecoveryKeyShape } from '../../../protocol/rest/shapes/backups.js'
 import { copyable } from '../../copy.js'
 import type { Forms } from '../../form.js'
 import { type Content, html } from '../../html.js'

@@ -1,10 +1,10 @@
 /** Backups: whether there is a new one, how to make and verify one, and the command that restores one. */
 
 import type { z } from 'zod'
-import { backupList, type backupShape } from '../../../protocol/api/shapes/backups.js'
-import { scheduleList } from '../../../protocol/api/shapes/jobs.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { backupSettingsResource } from '../../../protocol/resources/backup-settings.js'
+import { backupSettingsResource } from '../../../protocol/rest/resources/backup-settings.js'
+import { backupList, type backupShape } from '../../../protocol/rest/shapes/backups.js'
+import { scheduleList } from '../../../protocol/rest/shapes/jobs.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { command } from '../../../protocol/runtime/shell-command.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

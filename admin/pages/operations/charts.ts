@@ -1,7 +1,7 @@
 /** Charts of the last day's traffic, and of the space that repositories take. */
 import type { z } from 'zod'
-import type { trafficList } from '../../../protocol/api/shapes/activity.js'
-import type { repositoryUsageShape } from '../../../protocol/api/shapes/usage.js'
+import type { trafficList } from '../../../protocol/rest/shapes/activity.js'
+import type { repositoryUsageShape } from '../../../protocol/rest/shapes/usage.js'
 import { type Content, type Html, html } from '../../html.js'
 import { row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'

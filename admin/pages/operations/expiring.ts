@@ -1,5 +1,5 @@
 /** Credentials that automated systems depend on and that expire: tokens, secrets, certificates and join keys. */
-import { expiringList } from '../../../protocol/api/shapes/expiring.js'
+import { expiringList } from '../../../protocol/rest/shapes/expiring.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, row, table } from '../../table.js'

@@ -1,6 +1,6 @@
 /** The tables and sentences that describe an import. */
 import type { z } from 'zod'
-import type { ImportStatus, ImportSurvey, importSummary } from '../../../protocol/api/shapes/imports.js'
+import type { ImportStatus, ImportSurvey, importSummary } from '../../../protocol/rest/shapes/imports.js'
 import { type Content, html } from '../../html.js'
 import { ago, numbers, row, table } from '../../table.js'
 import { bytes, count, duration, grouped } from '../../units.js'

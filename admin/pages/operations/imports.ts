@@ -8,7 +8,7 @@ import {
   importShape,
   importSummary,
   publishedSince,
-} from '../../../protocol/api/shapes/imports.js'
+} from '../../../protocol/rest/shapes/imports.js'
 import { copyable } from '../../copy.js'
 import { buttonOf } from '../../form.js'
 import { html } from '../../html.js'

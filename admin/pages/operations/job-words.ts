@@ -1,6 +1,6 @@
 /** Describes jobs in words: their state, progress, result and schedule. */
 import type { z } from 'zod'
-import type { jobShape } from '../../../protocol/api/shapes/jobs.js'
+import type { jobShape } from '../../../protocol/rest/shapes/jobs.js'
 import { type Content, html } from '../../html.js'
 import { bytes, count, duration, grouped } from '../../units.js'
 export type Job = z.output<typeof jobShape>

@@ -1,7 +1,7 @@
 /** Jobs: the long and regular work of the primary, with its schedule, progress and results. */
 import type { z } from 'zod'
-import { jobList, jobShape, jobWithLogShape, scheduleList } from '../../../protocol/api/shapes/jobs.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { jobList, jobShape, jobWithLogShape, scheduleList } from '../../../protocol/rest/shapes/jobs.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { buttonOf, filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf, type RestClient } from '../../rest.js'

@@ -1,7 +1,7 @@
 /** The form that plans an import: first the kind of source, then its address. It also edits an import whose plan could not be made. */
 import type { z } from 'zod'
-import { type ImportStatus, type importList, importShape } from '../../../protocol/api/shapes/imports.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { type ImportStatus, type importList, importShape } from '../../../protocol/rest/shapes/imports.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Html, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'

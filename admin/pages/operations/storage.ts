@@ -1,7 +1,7 @@
 /** The disk, the space that repositories occupy, and what their deletion would free. */
 import type { z } from 'zod'
-import { diskShape } from '../../../protocol/api/shapes/disk.js'
-import { repositoryUsageList } from '../../../protocol/api/shapes/usage.js'
+import { diskShape } from '../../../protocol/rest/shapes/disk.js'
+import { repositoryUsageList } from '../../../protocol/rest/shapes/usage.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, numbers, pager, row, table } from '../../table.js'

@@ -1,6 +1,6 @@
 /** How pages show the assessment of a version: as a badge in lists, and with its findings and gaps on the version's own page. */
 import type { z } from 'zod'
-import { assessmentShape, type BriefAssessment } from '../../../protocol/api/shapes/assessment.js'
+import { assessmentShape, type BriefAssessment } from '../../../protocol/rest/shapes/assessment.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { moment, row, table } from '../../table.js'

@@ -8,8 +8,8 @@ import {
   buildOutputList,
   type buildShape,
   versionBuildsShape,
-} from '../../../protocol/api/shapes/builds.js'
-import { RegistryError } from '../../../protocol/errors.js'
+} from '../../../protocol/rest/shapes/builds.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'

@@ -1,6 +1,6 @@
 /** The differences in what two versions of a package say about themselves, as tables. */
 import type { z } from 'zod'
-import type { versionShape } from '../../../protocol/api/shapes/packages.js'
+import type { versionShape } from '../../../protocol/rest/shapes/packages.js'
 import { type Content, type Html, html } from '../../html.js'
 import { row, table } from '../../table.js'
 import { bytes } from '../../units.js'

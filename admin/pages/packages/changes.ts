@@ -1,7 +1,7 @@
 /** The lines that differ between two texts. Each has a link to its place in the whole text. */
 
 import type { z } from 'zod'
-import { contentsShape } from '../../../protocol/api/shapes/contents.js'
+import { contentsShape } from '../../../protocol/rest/shapes/contents.js'
 import type { ChangedLine } from '../../changed-lines.reader.js'
 import { type Html, html } from '../../html.js'
 import { apiBelow } from '../../rest.js'

@@ -1,8 +1,8 @@
 /** What differs between two versions of a package: facts, dependencies, the layers of an image, and files. */
 import type { z } from 'zod'
-import { comparisonShape } from '../../../protocol/api/shapes/comparison.js'
-import { versionList, versionShape } from '../../../protocol/api/shapes/packages.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { comparisonShape } from '../../../protocol/rest/shapes/comparison.js'
+import { versionList, versionShape } from '../../../protocol/rest/shapes/packages.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { numbers, pager, row, table } from '../../table.js'

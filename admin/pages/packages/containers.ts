@@ -1,6 +1,6 @@
 /** The images and packages that have an affected version inside, for the page of who-uses and for that of an advisory. */
 import type { z } from 'zod'
-import { containerList, type containersShape } from '../../../protocol/api/shapes/who-uses.js'
+import { containerList, type containersShape } from '../../../protocol/rest/shapes/who-uses.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { row, table } from '../../table.js'

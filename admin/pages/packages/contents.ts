@@ -1,6 +1,6 @@
 /** Inside a file: the folders of an archive, or a text with a link to each line. */
 import type { z } from 'zod'
-import { contentsShape } from '../../../protocol/api/shapes/contents.js'
+import { contentsShape } from '../../../protocol/rest/shapes/contents.js'
 import { type Content, type Html, html } from '../../html.js'
 import { apiBelow, queryOf } from '../../rest.js'
 import { moment, numbers, row, table } from '../../table.js'

@@ -1,5 +1,5 @@
 /** Lists the machines that have a file. Nodes have to be asked, so the page of the file loads this part separately. */
-import { copiesShape } from '../../../protocol/api/shapes/copies.js'
+import { copiesShape } from '../../../protocol/rest/shapes/copies.js'
 import { type Html, html } from '../../html.js'
 import { apiBelow } from '../../rest.js'
 import { count } from '../../units.js'

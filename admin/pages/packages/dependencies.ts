@@ -1,5 +1,5 @@
 /** What a version needs, and who needs the package. */
-import { dependentList, packagePlaceList } from '../../../protocol/api/shapes/search.js'
+import { dependentList, packagePlaceList } from '../../../protocol/rest/shapes/search.js'
 import { type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { pager, row, table } from '../../table.js'

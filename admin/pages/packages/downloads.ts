@@ -1,6 +1,6 @@
 /** Downloads by day as a small chart, with the figures in a table behind it. */
 import type { z } from 'zod'
-import type { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
+import type { statisticsShape } from '../../../protocol/rest/shapes/statistics.js'
 import { type Html, html } from '../../html.js'
 import { numbers, row, table } from '../../table.js'
 import { count } from '../../units.js'

@@ -1,5 +1,5 @@
 /** What the home page suggests while nothing has been published or downloaded. */
-import { manualPath } from '../../../protocol/manual.js'
+import { manualPath } from '../../../protocol/runtime/manual.js'
 import { type Html, html } from '../../html.js'
 import { START_PATH } from '../protection/start.js'
 import { card } from '../repositories/sections.js'

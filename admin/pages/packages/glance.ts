@@ -1,6 +1,6 @@
 /** The state of a version in one row: advisories, age, licence, provenance and rules. Its advisories and gaps are listed below the row. */
 import type { z } from 'zod'
-import { versionAdvisoryList } from '../../../protocol/api/shapes/advisories.js'
+import { versionAdvisoryList } from '../../../protocol/rest/shapes/advisories.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, properties, row, table } from '../../table.js'

@@ -1,7 +1,7 @@
 /** The header that all pages about a package share: its icon and name, the menu of its versions, its description and its tabs. */
-import { versionList, versionShape } from '../../../protocol/api/shapes/packages.js'
-import { artifactDetailShape } from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { versionList, versionShape } from '../../../protocol/rest/shapes/packages.js'
+import { artifactDetailShape } from '../../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, apiBelow } from '../../rest.js'
 import { ago } from '../../table.js'

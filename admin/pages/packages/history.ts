@@ -1,7 +1,7 @@
 /** The history of a package, in sentences. A node stores no history, so it shows only who published the existing versions. */
 import type { z } from 'zod'
-import { historyList } from '../../../protocol/api/shapes/history.js'
-import { versionList } from '../../../protocol/api/shapes/packages.js'
+import { historyList } from '../../../protocol/rest/shapes/history.js'
+import { versionList } from '../../../protocol/rest/shapes/packages.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, pager } from '../../table.js'

@@ -1,8 +1,8 @@
 /** The first page of the primary and of nodes, for people who look for packages: the search, what is popular and new, and the repositories. */
 import type { z } from 'zod'
-import { popularList, publishList } from '../../../protocol/api/shapes/activity.js'
-import { foundPackageList } from '../../../protocol/api/shapes/search.js'
-import { repositoryList } from '../../../protocol/api/shapes.js'
+import { popularList, publishList } from '../../../protocol/rest/shapes/activity.js'
+import { repositoryList } from '../../../protocol/rest/shapes/records.js'
+import { foundPackageList } from '../../../protocol/rest/shapes/search.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { ago, type LivePart, live } from '../../table.js'

@@ -1,10 +1,10 @@
 /** Finds the configuration of an image among its files, and reads from it which command made each layer. */
 
 import { z } from 'zod'
-import { contentsShape } from '../../../protocol/api/shapes/contents.js'
-import type { versionShape } from '../../../protocol/api/shapes/packages.js'
-import { checked } from '../../../protocol/reading/checked.js'
-import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
+import { contentsShape } from '../../../protocol/rest/shapes/contents.js'
+import type { versionShape } from '../../../protocol/rest/shapes/packages.js'
+import { checked } from '../../../protocol/runtime/reading/checked.js'
+import { checkJsonBudget } from '../../../protocol/runtime/reading/json-budget.js'
 import { apiBelow, type RestReader } from '../../rest.js'
 
 const MOST_VALUES = 20_000

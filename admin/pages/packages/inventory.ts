@@ -1,5 +1,5 @@
 /** The tab Contents: the packages inside a version and its pinned dependencies, with their advisories and with what was not examined. */
-import { inventoryList } from '../../../protocol/api/shapes/assessment.js'
+import { inventoryList } from '../../../protocol/rest/shapes/assessment.js'
 import { filledValue } from '../../form.js'
 import { type Html, html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,7 +1,7 @@
 /** What a package is and how to install it: README, commands, facts and downloads. */
 
-import { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { statisticsShape } from '../../../protocol/rest/shapes/statistics.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { copyable, copyableLines } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { renderMarkdown } from '../../markdown.js'

@@ -1,6 +1,6 @@
 /** The page of a package, with its tabs. */
 
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Html, html } from '../../html.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext, PageView } from '../page.js'

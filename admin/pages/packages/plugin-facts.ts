@@ -1,6 +1,6 @@
 /** The facts that plugins add to a version's page. They are data, and are shown as text under the name of their plugin. */
-import { pluginFactList } from '../../../protocol/api/shapes/plugins.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { pluginFactList } from '../../../protocol/rest/shapes/plugins.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { properties } from '../../table.js'

@@ -1,6 +1,6 @@
 /** Finds the README of a version, in its records or in its archive, and the files of the archive to which it links. */
 import type { z } from 'zod'
-import { contentsShape } from '../../../protocol/api/shapes/contents.js'
+import { contentsShape } from '../../../protocol/rest/shapes/contents.js'
 import type { ReadmeText } from '../../markdown.js'
 import { apiBelow, type RestReader } from '../../rest.js'
 import { address } from '../address.js'

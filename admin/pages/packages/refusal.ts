@@ -1,4 +1,4 @@
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /** For `catch`: a page does without a part that REST refuses, or that a node cannot get at the moment. */
 export function ignoreRefusal(error: unknown): undefined {

@@ -1,5 +1,5 @@
 /** Removing versions after a question that names them, and bringing them back. */
-import { removedList } from '../../../protocol/api/shapes.js'
+import { removedList } from '../../../protocol/rest/shapes/records.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, apiBelow } from '../../rest.js'
 import { ago, moment, row, table } from '../../table.js'

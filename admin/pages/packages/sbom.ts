@@ -1,5 +1,5 @@
 /** Links to the SBOMs of versions, repositories and releases, and the pages that send one. Only the primary makes them. */
-import { sbomList } from '../../../protocol/api/shapes/sbom.js'
+import { sbomList } from '../../../protocol/rest/shapes/sbom.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf, type RestQuery } from '../../rest.js'
 import { properties } from '../../table.js'

@@ -1,12 +1,12 @@
 /** The search over all packages that the visitor may see. Repositories and pages of the console are found by their names. */
 import type { z } from 'zod'
-import { advisoryShape } from '../../../protocol/api/shapes/advisories.js'
+import { advisoryShape } from '../../../protocol/rest/shapes/advisories.js'
+import { repositoryList } from '../../../protocol/rest/shapes/records.js'
 import {
   foundPackageList,
   type foundPackageShape,
   type searchCountsShape,
-} from '../../../protocol/api/shapes/search.js'
-import { repositoryList } from '../../../protocol/api/shapes.js'
+} from '../../../protocol/rest/shapes/search.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf, type RestQuery } from '../../rest.js'

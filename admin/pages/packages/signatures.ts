@@ -1,7 +1,7 @@
 /** What the signature policy says about a version: who has signed it and from which source, or why it is not accepted. */
 import type { z } from 'zod'
-import { verdictShape } from '../../../protocol/api/shapes/signatures.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { verdictShape } from '../../../protocol/rest/shapes/signatures.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, properties } from '../../table.js'

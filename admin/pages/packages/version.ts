@@ -1,7 +1,7 @@
 /** One version of a package as REST describes it, and how pages name it and mark its state. */
 import type { z } from 'zod'
-import type { versionList, versionRowShape, versionShape } from '../../../protocol/api/shapes/packages.js'
-import { REFUSAL_WORDS } from '../../../protocol/api/shapes/refusal-words.js'
+import type { versionList, versionRowShape, versionShape } from '../../../protocol/rest/shapes/packages.js'
+import { REFUSAL_WORDS } from '../../../protocol/rest/shapes/refusal-words.js'
 import { type Content, type Html, html } from '../../html.js'
 import { moment } from '../../table.js'
 

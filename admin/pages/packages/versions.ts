@@ -1,5 +1,5 @@
 /** The versions of a package with their state, or the tags of an image. Ticked ones can be compared or removed. */
-import { versionList } from '../../../protocol/api/shapes/packages.js'
+import { versionList } from '../../../protocol/rest/shapes/packages.js'
 import { copyableLines } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf, type RestQuery } from '../../rest.js'

@@ -1,7 +1,7 @@
 /** The page with the users of a version or of an advisory's versions, with one button to block it everywhere and one to undo that. */
 import type { z } from 'zod'
-import { blockedShape, lockFileList, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { blockedShape, lockFileList, whoUsesShape } from '../../../protocol/rest/shapes/who-uses.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'

@@ -1,8 +1,8 @@
 /** Whether the reader gets a package, which rule or right decides that, until when, and who can change it. */
 
 import type { z } from 'zod'
-import { whoList } from '../../../protocol/api/shapes/access.js'
-import { explanationShape, type memberShape } from '../../../protocol/api/shapes/explanation.js'
+import { whoList } from '../../../protocol/rest/shapes/access.js'
+import { explanationShape, type memberShape } from '../../../protocol/rest/shapes/explanation.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, properties, type Row, row, table } from '../../table.js'

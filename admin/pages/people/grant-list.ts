@@ -1,7 +1,7 @@
 /** Grants as sentences. */
 import type { z } from 'zod'
-import { writtenPath } from '../../../protocol/access/path.js'
-import type { grantShape } from '../../../protocol/api/shapes/grants.js'
+import { writtenPath } from '../../../protocol/registry/access/path.js'
+import type { grantShape } from '../../../protocol/rest/shapes/grants.js'
 import { type Content, html } from '../../html.js'
 import { adminPath, type PageContext } from '../page.js'
 import { type Sentence, sentences } from '../repositories/sections.js'

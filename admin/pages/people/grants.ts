@@ -1,5 +1,5 @@
 /** All grants: which users, groups and tokens may, or may not, do what in which repositories. */
-import { grantList } from '../../../protocol/api/shapes/grants.js'
+import { grantList } from '../../../protocol/rest/shapes/grants.js'
 import { filledValue } from '../../form.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,8 +1,9 @@
 /** Groups, their members and their rights. */
-import { grantList } from '../../../protocol/api/shapes/grants.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { groupResource } from '../../../protocol/resources/group.js'
-import { changeableFields } from '../../../protocol/resources/resource.js'
+
+import { groupResource } from '../../../protocol/rest/resources/group.js'
+import { changeableFields } from '../../../protocol/rest/resources/resource.js'
+import { grantList } from '../../../protocol/rest/shapes/grants.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,7 +1,7 @@
 /** A repository's tab Access: the grants that concern it or one of its folders, and the people who can use it in the end. */
 import type { z } from 'zod'
-import { whoList, type whoShape } from '../../../protocol/api/shapes/access.js'
-import { grantList } from '../../../protocol/api/shapes/grants.js'
+import { whoList, type whoShape } from '../../../protocol/rest/shapes/access.js'
+import { grantList } from '../../../protocol/rest/shapes/grants.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'

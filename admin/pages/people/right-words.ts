@@ -1,7 +1,7 @@
 /** The words in which the console speaks of rights, so that a form, a list and a summary say the same. */
 import type { z } from 'zod'
-import { namesOne } from '../../../protocol/access/path.js'
-import type { sourceShape } from '../../../protocol/api/shapes/access.js'
+import { namesOne } from '../../../protocol/registry/access/path.js'
+import type { sourceShape } from '../../../protocol/rest/shapes/access.js'
 import type { FieldChoice } from '../../fields.js'
 import { type Content, html } from '../../html.js'
 

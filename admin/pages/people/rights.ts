@@ -1,6 +1,6 @@
 /** What a user may do, in a few lines: one for each right, with all the repositories in which it holds. */
 import type { z } from 'zod'
-import { type sourceShape, whatList } from '../../../protocol/api/shapes/access.js'
+import { type sourceShape, whatList } from '../../../protocol/rest/shapes/access.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,7 +1,7 @@
 /** Roles: named sets of actions. Built-in roles cannot be changed. */
-import type { ResourceFields } from '../../../protocol/resources/field.js'
-import { changeableFields } from '../../../protocol/resources/resource.js'
-import { roleResource, type ShownRole } from '../../../protocol/resources/role.js'
+import type { ResourceFields } from '../../../protocol/rest/resources/field.js'
+import { changeableFields } from '../../../protocol/rest/resources/resource.js'
+import { roleResource, type ShownRole } from '../../../protocol/rest/resources/role.js'
 import type { FieldBuilder } from '../../fields.js'
 import { type Content, html } from '../../html.js'
 import type { AdminPage, PageContext } from '../page.js'

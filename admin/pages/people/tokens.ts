@@ -1,8 +1,8 @@
 /** The user's own API tokens. A token's value is shown only once, on the page that answers the form. */
 import type { z } from 'zod'
-import { newTokenShape } from '../../../protocol/api/shapes/new-token.js'
-import { tokenList, type tokenShape } from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { newTokenShape } from '../../../protocol/rest/shapes/new-token.js'
+import { tokenList, type tokenShape } from '../../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { copyable } from '../../copy.js'
 import { type Forms, filledValue, listOf } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'

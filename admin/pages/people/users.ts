@@ -1,8 +1,8 @@
 /** Users: their accounts, groups, tokens and passkeys, and the ways to suspend or remove them. */
 import type { z } from 'zod'
-import { grantList } from '../../../protocol/api/shapes/grants.js'
-import { passkeyList } from '../../../protocol/api/shapes/passkeys.js'
-import { tokenList, userList, userShape } from '../../../protocol/api/shapes.js'
+import { grantList } from '../../../protocol/rest/shapes/grants.js'
+import { passkeyList } from '../../../protocol/rest/shapes/passkeys.js'
+import { tokenList, userList, userShape } from '../../../protocol/rest/shapes/records.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

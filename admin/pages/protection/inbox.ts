@@ -1,5 +1,5 @@
 /** What waits for a person: malware in use, an emergency stop, quarantined versions and releases to approve. REST decides who sees what. */
-import { type InboxItem, inboxList } from '../../../protocol/api/shapes/protection.js'
+import { type InboxItem, inboxList } from '../../../protocol/rest/shapes/protection.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { ago, row, table } from '../../table.js'

@@ -1,5 +1,5 @@
 /** The page that answers "what protects us, and is it on?": a row for each guard, with what it stopped and what it does not cover. */
-import { type GuardRow, guardList } from '../../../protocol/api/shapes/protection.js'
+import { type GuardRow, guardList } from '../../../protocol/rest/shapes/protection.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, numbers, row, table } from '../../table.js'

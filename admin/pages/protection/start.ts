@@ -1,6 +1,6 @@
 /** One step for a sensible start: malware blocked, advisories shown, and a minimum age with exceptions for the organisation's own names. */
-import { ADVISORY_RECIPES } from '../../../protocol/advisories/recipes.js'
-import { guardList, protectionStartShape } from '../../../protocol/api/shapes/protection.js'
+import { ADVISORY_RECIPES } from '../../../protocol/registry/advisories/recipes.js'
+import { guardList, protectionStartShape } from '../../../protocol/rest/shapes/protection.js'
 import { filledValue, listOf } from '../../form.js'
 import { html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'

@@ -1,5 +1,5 @@
 /** The versions of a repository whose contents were not read whole, each with its reasons. */
-import { unreadList } from '../../../protocol/api/shapes/protection.js'
+import { unreadList } from '../../../protocol/rest/shapes/protection.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'
 import { row, table } from '../../table.js'

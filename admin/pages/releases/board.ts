@@ -1,8 +1,9 @@
 /** The stages as columns, each with its latest releases, and with versions to tick for a new release. */
-import { packageList, versionList } from '../../../protocol/api/shapes/packages.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { releaseList, releaseShape } from '../../../protocol/resources/release.js'
-import { conditionsOf, type ShownStage } from '../../../protocol/resources/stage.js'
+
+import { releaseList, releaseShape } from '../../../protocol/rest/resources/release.js'
+import { conditionsOf, type ShownStage } from '../../../protocol/rest/resources/stage.js'
+import { packageList, versionList } from '../../../protocol/rest/shapes/packages.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FieldChoice } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'

@@ -1,6 +1,6 @@
 /** The name of a release in lists. */
 import type { z } from 'zod'
-import type { releaseList } from '../../../protocol/resources/release.js'
+import type { releaseList } from '../../../protocol/rest/resources/release.js'
 import { type Html, html } from '../../html.js'
 import { count } from '../../units.js'
 import { adminPath } from '../page.js'

@@ -1,6 +1,6 @@
 /** The list of releases, and the form that creates one. */
-import { releaseList } from '../../../protocol/resources/release.js'
-import { stageResource } from '../../../protocol/resources/stage.js'
+import { releaseList } from '../../../protocol/rest/resources/release.js'
+import { stageResource } from '../../../protocol/rest/resources/stage.js'
 import { filledValue, linesOf } from '../../form.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'

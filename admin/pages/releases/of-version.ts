@@ -1,5 +1,5 @@
 /** The section of a package's page that names the stage of its repository, and the releases that have the version. */
-import { versionReleasesShape } from '../../../protocol/resources/release.js'
+import { versionReleasesShape } from '../../../protocol/rest/resources/release.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { properties } from '../../table.js'

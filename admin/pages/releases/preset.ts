@@ -1,8 +1,8 @@
 /** The usual three stages in one step: dev, a sealed staging and a sealed production. */
 
-import { repositoryList } from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { stageResource } from '../../../protocol/resources/stage.js'
+import { stageResource } from '../../../protocol/rest/resources/stage.js'
+import { repositoryList } from '../../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,8 +1,8 @@
 /** One release: what the next stage asks for, its contents and its history, with the buttons that approve, promote and take it back. */
 
 import type { z } from 'zod'
-import { manualPath } from '../../../protocol/manual.js'
-import { releaseShape, rollbackShape } from '../../../protocol/resources/release.js'
+import { releaseShape, rollbackShape } from '../../../protocol/rest/resources/release.js'
+import { manualPath } from '../../../protocol/runtime/manual.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, numbers, properties, row, table } from '../../table.js'

@@ -1,6 +1,6 @@
 /** Stages: the repositories that releases move through, and what each asks of a release. */
-import { changeableFields } from '../../../protocol/resources/resource.js'
-import { type ShownStage, stageResource } from '../../../protocol/resources/stage.js'
+import { changeableFields } from '../../../protocol/rest/resources/resource.js'
+import { type ShownStage, stageResource } from '../../../protocol/rest/resources/stage.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

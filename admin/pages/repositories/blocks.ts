@@ -1,7 +1,7 @@
 /** Blocks: rules that refuse versions to everybody. A block is told as a sentence while somebody types it. */
-import { packageShape, versionShape } from '../../../protocol/api/shapes/packages.js'
-import { blockedInWords, withShortDigests } from '../../../protocol/api/shapes/rule-words.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { packageShape, versionShape } from '../../../protocol/rest/shapes/packages.js'
+import { blockedInWords, withShortDigests } from '../../../protocol/rest/shapes/rule-words.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue } from '../../form.js'
 import type { Content, Html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'

@@ -1,8 +1,8 @@
 /** The folders and files of a repository. A folder opens in place; without scripts, each is a page of its own. */
 import type { z } from 'zod'
-import { folderShape } from '../../../protocol/api/shapes/contents.js'
-import { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
-import { artifactDetailShape } from '../../../protocol/api/shapes.js'
+import { folderShape } from '../../../protocol/rest/shapes/contents.js'
+import { artifactDetailShape } from '../../../protocol/rest/shapes/records.js'
+import { statisticsShape } from '../../../protocol/rest/shapes/statistics.js'
 import { copyable } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, apiBelow, queryOf } from '../../rest.js'

@@ -1,7 +1,7 @@
 /** The kinds of repositories in plain words, and what their formats can do. */
 import type { z } from 'zod'
-import { formatList, type formatShape, repositoryShape } from '../../../protocol/api/shapes.js'
-import type { RepositoryType } from '../../../protocol/records/repositories.js'
+import type { RepositoryType } from '../../../protocol/contract/records/repositories.js'
+import { formatList, type formatShape, repositoryShape } from '../../../protocol/rest/shapes/records.js'
 import { api, type RestReader } from '../../rest.js'
 
 export type RepositoryJson = z.output<typeof repositoryShape>

@@ -1,6 +1,7 @@
 /** All repositories that the visitor may see. */
-import { repositoryUsageList } from '../../../protocol/api/shapes/usage.js'
-import { repositoryList } from '../../../protocol/api/shapes.js'
+
+import { repositoryList } from '../../../protocol/rest/shapes/records.js'
+import { repositoryUsageList } from '../../../protocol/rest/shapes/usage.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,7 +1,8 @@
 /** The members of a virtual repository: choosing them for a new one, and changing them later. */
-import { upstreamList } from '../../../protocol/api/shapes/upstreams.js'
-import { memberList, repositoryList } from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
+
+import { memberList, repositoryList } from '../../../protocol/rest/shapes/records.js'
+import { upstreamList } from '../../../protocol/rest/shapes/upstreams.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

@@ -1,5 +1,5 @@
 /** Offers `cairn connect`, and the node in the visitor's network. The console only compares addresses; the command measures. */
-import { isDowngrade, isForeignLoopback, machineList, sharedUrls } from '../../../protocol/api/shapes/addresses.js'
+import { isDowngrade, isForeignLoopback, machineList, sharedUrls } from '../../../protocol/rest/shapes/addresses.js'
 import { command } from '../../../protocol/runtime/shell-command.js'
 import { copyableLines } from '../../copy.js'
 import { type Content, html } from '../../html.js'

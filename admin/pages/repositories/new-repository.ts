@@ -1,5 +1,5 @@
 /** Leads through the creation of a repository: the ecosystem, then what it is for, then its name. */
-import { formatList, repositoryList, repositoryShape } from '../../../protocol/api/shapes.js'
+import { formatList, repositoryList, repositoryShape } from '../../../protocol/rest/shapes/records.js'
 import { filledValue } from '../../form.js'
 import { type Html, html } from '../../html.js'
 import { api, queryOf, type RestClient, type RestReader } from '../../rest.js'

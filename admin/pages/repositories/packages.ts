@@ -1,7 +1,7 @@
 /** A repository's own page: its packages, sorted over the whole repository, or its files if they belong to no packages. */
 
 import type { z } from 'zod'
-import { packageList } from '../../../protocol/api/shapes/packages.js'
+import { packageList } from '../../../protocol/rest/shapes/packages.js'
 import { copyable } from '../../copy.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'

@@ -1,8 +1,8 @@
 /** Projects: their quota, their members and their service accounts. */
 import type { z } from 'zod'
-import { projectList, projectShape } from '../../../protocol/api/shapes/projects.js'
-import { userList } from '../../../protocol/api/shapes.js'
-import { roleResource } from '../../../protocol/resources/role.js'
+import { roleResource } from '../../../protocol/rest/resources/role.js'
+import { projectList, projectShape } from '../../../protocol/rest/shapes/projects.js'
+import { userList } from '../../../protocol/rest/shapes/records.js'
 import type { FieldChoice } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

@@ -1,6 +1,6 @@
 /** The quarantined versions, with their reasons, findings and files, and the forms that approve or reject them. */
-import { decidedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { decidedShape, quarantineList } from '../../../protocol/rest/shapes/quarantine.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'

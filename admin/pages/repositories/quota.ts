@@ -1,7 +1,7 @@
 /** Storage quotas, which projects and repositories have: the form field, what it will do, and how much is used. */
 
-import { bytesIn } from '../../../protocol/amount.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { bytesIn } from '../../../protocol/runtime/amount.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Html, html } from '../../html.js'

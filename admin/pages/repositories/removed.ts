@@ -1,5 +1,5 @@
 /** Versions that were removed from a repository, with a form that brings them back. */
-import { removedList } from '../../../protocol/api/shapes.js'
+import { removedList } from '../../../protocol/rest/shapes/records.js'
 import { html } from '../../html.js'
 import { api, apiBelow } from '../../rest.js'
 import { ago, moment, pager, row, table } from '../../table.js'

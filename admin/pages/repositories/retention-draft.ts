@@ -2,7 +2,7 @@
  * Retention rules that are not saved yet, as the fields of a form. Drafts are in the address of the page, so that a preview of them can be
  * paged and shared. The form shows one rule, and carries the others in hidden fields.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { FieldBuilder, type FieldOptions } from '../../fields.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'

@@ -1,5 +1,5 @@
 /** What retention rules have removed from a repository, with a form that brings it back. */
-import { removalList, restoreJobShape } from '../../../protocol/api/shapes/retention.js'
+import { removalList, restoreJobShape } from '../../../protocol/rest/shapes/retention.js'
 import { filledValue } from '../../form.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'

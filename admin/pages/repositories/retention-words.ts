@@ -1,7 +1,7 @@
 /** Retention rules as sentences, and the usual rules that are offered by a click. */
 import type { z } from 'zod'
-import type { policyShape, ruleShape } from '../../../protocol/api/shapes/retention.js'
-import { splitVersions } from '../../../protocol/rules/tag-range.js'
+import { splitVersions } from '../../../protocol/registry/rules/tag-range.js'
+import type { policyShape, ruleShape } from '../../../protocol/rest/shapes/retention.js'
 import { count } from '../../units.js'
 import type { FormatJson } from './kinds.js'
 import { inWords } from './sections.js'

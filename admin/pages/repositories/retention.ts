@@ -1,7 +1,7 @@
 /** Retention: rules that remove old versions. Every change is shown with what it would remove before it can be saved. */
-import { projectShape } from '../../../protocol/api/shapes/projects.js'
-import { policyShape, victimList } from '../../../protocol/api/shapes/retention.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { projectShape } from '../../../protocol/rest/shapes/projects.js'
+import { policyShape, victimList } from '../../../protocol/rest/shapes/retention.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { ago, moment, numbers, pager, row, table } from '../../table.js'

@@ -1,8 +1,8 @@
 /** One quarantined or rejected version, for its reviewers: its findings, what differs from the version before it, and what its files contain. */
 import type { z } from 'zod'
-import { contentsShape } from '../../../protocol/api/shapes/contents.js'
-import { quarantineChanges } from '../../../protocol/api/shapes/quarantine.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { contentsShape } from '../../../protocol/rest/shapes/contents.js'
+import { quarantineChanges } from '../../../protocol/rest/shapes/quarantine.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, numbers, pager, properties, row, table } from '../../table.js'

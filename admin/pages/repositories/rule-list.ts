@@ -1,6 +1,6 @@
 /** The rules in force as sentences, each with a link to its origin, its gaps and its buttons. The tab Rules and the page Safeguards share it. */
-import { blockedInWords, originInWords } from '../../../protocol/api/shapes/rule-words.js'
-import { type RuleInForce, ruleList, ruleShape } from '../../../protocol/api/shapes/rules.js'
+import { blockedInWords, originInWords } from '../../../protocol/rest/shapes/rule-words.js'
+import { type RuleInForce, ruleList, ruleShape } from '../../../protocol/rest/shapes/rules.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestClient, type RestReader } from '../../rest.js'
 import { address } from '../address.js'

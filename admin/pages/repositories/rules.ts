@@ -3,8 +3,8 @@
  * What the page says about a guard comes from the list of rules in force alone.
  */
 
-import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { RuleInForce } from '../../../protocol/rest/shapes/rules.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'

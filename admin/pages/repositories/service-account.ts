@@ -1,5 +1,5 @@
 /** A project's service account and its tokens. */
-import { tokenList } from '../../../protocol/api/shapes.js'
+import { tokenList } from '../../../protocol/rest/shapes/records.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'
 import { pager } from '../../table.js'

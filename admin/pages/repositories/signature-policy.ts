@@ -1,6 +1,6 @@
 /** The signature policy of a repository as sentences, and the forms that change it. */
-import { signatureSettingsShape } from '../../../protocol/api/shapes/signatures.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { signatureSettingsShape } from '../../../protocol/rest/shapes/signatures.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'

@@ -1,5 +1,5 @@
 /** The signers that a repository's versions need, and the verdicts about those that are stored. */
-import { verdictList } from '../../../protocol/api/shapes/signatures.js'
+import { verdictList } from '../../../protocol/rest/shapes/signatures.js'
 import { html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { ago, type LivePart, live, pager, row, table } from '../../table.js'

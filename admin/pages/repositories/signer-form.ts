@@ -1,8 +1,8 @@
 /** The form that adds a signer. Its recipes ask for what people know, such as a repository on GitHub, and derive the patterns from that. */
 import type { z } from 'zod'
-import type { signatureSettingsShape } from '../../../protocol/api/shapes/signatures.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { manualPath } from '../../../protocol/manual.js'
+import type { signatureSettingsShape } from '../../../protocol/rest/shapes/signatures.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { manualPath } from '../../../protocol/runtime/manual.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'

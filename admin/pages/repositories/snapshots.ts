@@ -1,5 +1,5 @@
 /** The snapshots of a repository, with the addresses that clients read them from. */
-import { snapshotList, snapshotShape } from '../../../protocol/api/shapes/snapshots.js'
+import { snapshotList, snapshotShape } from '../../../protocol/rest/shapes/snapshots.js'
 import { filledValue } from '../../form.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'

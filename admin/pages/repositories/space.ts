@@ -1,7 +1,7 @@
 /** The space that the packages of a repository and their versions occupy, and what their deletion would free. */
 
-import { projectShape } from '../../../protocol/api/shapes/projects.js'
-import { packageUsageList, versionUsageList } from '../../../protocol/api/shapes/usage.js'
+import { projectShape } from '../../../protocol/rest/shapes/projects.js'
+import { packageUsageList, versionUsageList } from '../../../protocol/rest/shapes/usage.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { ago, numbers, pager, row, table } from '../../table.js'

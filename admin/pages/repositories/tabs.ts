@@ -1,5 +1,5 @@
 /** The tabs of a repository. Each visitor sees those that they can use. */
-import type { RepositoryType } from '../../../protocol/records/repositories.js'
+import type { RepositoryType } from '../../../protocol/contract/records/repositories.js'
 import { address } from '../address.js'
 
 export type RepositoryTab =

@@ -1,7 +1,7 @@
 /** Uploads files to a repository without the client of their ecosystem. */
 import type { z } from 'zod'
-import { guideShape, publishedShape, repositoryShape } from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { guideShape, publishedShape, repositoryShape } from '../../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FieldBuilder } from '../../fields.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'

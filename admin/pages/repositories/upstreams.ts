@@ -5,8 +5,8 @@ import {
   upstreamCheckShape,
   upstreamList,
   type upstreamShape,
-} from '../../../protocol/api/shapes/upstreams.js'
-import { RegistryError } from '../../../protocol/errors.js'
+} from '../../../protocol/rest/shapes/upstreams.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'

@@ -1,8 +1,8 @@
 /** The versions that the rules of a repository withhold at the moment. */
 import type { z } from 'zod'
-import { REFUSAL_WORDS } from '../../../protocol/api/shapes/refusal-words.js'
-import { withheldList } from '../../../protocol/api/shapes/withheld.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { REFUSAL_WORDS } from '../../../protocol/rest/shapes/refusal-words.js'
+import { withheldList } from '../../../protocol/rest/shapes/withheld.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Content, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { moment, pager, row, table } from '../../table.js'

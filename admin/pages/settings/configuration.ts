@@ -1,5 +1,5 @@
 /** Which configuration file owns a resource: the whole list, and the note on the pages of those resources. */
-import { type OwnedResource, ownedResourceList } from '../../../protocol/api/shapes/configuration.js'
+import { type OwnedResource, ownedResourceList } from '../../../protocol/rest/shapes/configuration.js'
 import { type Content, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { pager, row, table } from '../../table.js'

@@ -1,5 +1,5 @@
 /** The mail server: its settings, and a test mail. */
-import { mailServerResource, type ShownMailServer } from '../../../protocol/resources/mail-server.js'
+import { mailServerResource, type ShownMailServer } from '../../../protocol/rest/resources/mail-server.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { properties } from '../../table.js'

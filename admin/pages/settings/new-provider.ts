@@ -1,6 +1,6 @@
 /** Leads through the setup of an identity provider. REST tests it before it is added. */
-import { providerList } from '../../../protocol/api/shapes/providers.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { providerList } from '../../../protocol/rest/shapes/providers.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { copyable } from '../../copy.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'

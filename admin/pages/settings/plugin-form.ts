@@ -1,6 +1,6 @@
 /** The fields for what an administrator chooses about a plugin, and for the settings that the plugin declares. */
 import type { z } from 'zod'
-import type { pluginShape } from '../../../protocol/api/shapes/plugins.js'
+import type { pluginShape } from '../../../protocol/rest/shapes/plugins.js'
 import type { FieldBuilder } from '../../fields.js'
 import { listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'

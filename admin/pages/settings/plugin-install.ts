@@ -1,7 +1,7 @@
 /** Installing or updating a plugin takes two steps: the first shows what it wants, and the second installs exactly that code. */
 import type { z } from 'zod'
-import { pluginPreviewShape, pluginShape } from '../../../protocol/api/shapes/plugins.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { pluginPreviewShape, pluginShape } from '../../../protocol/rest/shapes/plugins.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Forms, filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'

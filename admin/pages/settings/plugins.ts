@@ -1,6 +1,6 @@
 /** Plugins: what each may do, its settings, its last trial and its log. */
-import { jobList } from '../../../protocol/api/shapes/jobs.js'
-import { pluginList, pluginLogList, pluginShape, pluginTrialShape } from '../../../protocol/api/shapes/plugins.js'
+import { jobList } from '../../../protocol/rest/shapes/jobs.js'
+import { pluginList, pluginLogList, pluginShape, pluginTrialShape } from '../../../protocol/rest/shapes/plugins.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, type LivePart, live, moment, numbers, pager, properties, row, table } from '../../table.js'

@@ -8,8 +8,8 @@ import {
   providerShape,
   providerSyncShape,
   providerTestShape,
-} from '../../../protocol/api/shapes/providers.js'
-import { RegistryError } from '../../../protocol/errors.js'
+} from '../../../protocol/rest/shapes/providers.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { copyable } from '../../copy.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

@@ -1,7 +1,7 @@
 /** The blocks, reserved names and advisories' threshold of the registry and of projects, as sections of the page Safeguards. */
-import { blockedInWords } from '../../../protocol/api/shapes/rule-words.js'
-import { type RuleInForce, ruleShape } from '../../../protocol/api/shapes/rules.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { blockedInWords } from '../../../protocol/rest/shapes/rule-words.js'
+import { type RuleInForce, ruleShape } from '../../../protocol/rest/shapes/rules.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

@@ -1,5 +1,5 @@
 /** What a rule would have refused among recent downloads, with the button that enforces it. */
-import { type ReportedVersion, ruleReportShape } from '../../../protocol/api/shapes/rules.js'
+import { type ReportedVersion, ruleReportShape } from '../../../protocol/rest/shapes/rules.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, row, table } from '../../table.js'

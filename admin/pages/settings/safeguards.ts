@@ -1,7 +1,7 @@
 /** The rules of the whole registry: blocks, reserved names, the minimum age, the freeze for use during a supply-chain attack, and the record of who downloads. */
 
-import { ruleList } from '../../../protocol/api/shapes/rules.js'
-import { safeguardsShape } from '../../../protocol/api/shapes/safeguards.js'
+import { ruleList } from '../../../protocol/rest/shapes/rules.js'
+import { safeguardsShape } from '../../../protocol/rest/shapes/safeguards.js'
 import { filledValue, linesOf } from '../../form.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'

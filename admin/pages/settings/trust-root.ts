@@ -1,6 +1,6 @@
 /** The trust root of Sigstore, with which keyless signatures are verified. */
-import { trustRootShape } from '../../../protocol/api/shapes/signatures.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { trustRootShape } from '../../../protocol/rest/shapes/signatures.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, row, table } from '../../table.js'

@@ -1,7 +1,7 @@
 /** Trust rules: which jobs of a CI system may exchange their own token for one of this registry, without a stored secret. */
 import type { z } from 'zod'
-import { trustRuleList, type trustRuleShape } from '../../../protocol/api/shapes/trust.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { trustRuleList, type trustRuleShape } from '../../../protocol/rest/shapes/trust.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue, linesOf, listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'

@@ -1,6 +1,6 @@
 /** The form that creates or edits a webhook, and the sentence that says what a webhook sends. */
-import { changeableFields } from '../../../protocol/resources/resource.js'
-import { type ShownWebhook, webhookResource } from '../../../protocol/resources/webhook.js'
+import { changeableFields } from '../../../protocol/rest/resources/resource.js'
+import { type ShownWebhook, webhookResource } from '../../../protocol/rest/resources/webhook.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import type { Content } from '../../html.js'

@@ -1,6 +1,6 @@
 /** Webhooks: servers that receive events, and what became of the events that they were sent. */
-import { type ShownWebhook, webhookResource, webhookWithSecretShape } from '../../../protocol/resources/webhook.js'
-import { deliveryResource, type ListedDelivery } from '../../../protocol/resources/webhook-delivery.js'
+import { type ShownWebhook, webhookResource, webhookWithSecretShape } from '../../../protocol/rest/resources/webhook.js'
+import { deliveryResource, type ListedDelivery } from '../../../protocol/rest/resources/webhook-delivery.js'
 import { copyable } from '../../copy.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'

@@ -1,7 +1,7 @@
 /** What the generator knows about a format: the bytes of a version, the steps that publishing them leaves in the log, and their addresses. */
 import { createHash } from 'node:crypto'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { HashName, StoredBlob } from '../../../protocol/records/files.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { HashName, StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { PlannedPackage, PlannedVersion } from '../plan.js'
 
 export type StoreBytes = (bytes: Buffer, hashes: readonly HashName[]) => Promise<StoredBlob>

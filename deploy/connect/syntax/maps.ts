@@ -1,6 +1,6 @@
 /** Settings files in YAML or JSON. The YAML parser reads both, and tells where each entry stands. */
 import { isMap, isNode, isScalar, parseDocument, type YAMLMap } from 'yaml'
-import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import { jsonIn } from '../../../protocol/runtime/reading/json-in.js'
 import {
   type EntrySpan,
   inserted,

@@ -1,5 +1,5 @@
 /** Finds and inserts single entries in a settings file. A file is never parsed and written anew, which would lose its layout. */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /** The place of an entry, without its indentation and its line end. */
 export interface EntrySpan {

@@ -2,8 +2,9 @@
  * Reads Gradle's lock files. gradle.lockfile contains coordinates ('group:artifact:version=configurations'), as does a plain list with one
  * per line. verification-metadata.xml lists every file with its hashes.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { LockContent, LockedFile, LockedVersion } from '../../../protocol/lock-files/lock-file.js'
+
+import type { LockContent, LockedFile, LockedVersion } from '../../../protocol/format/lock-file.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { child, parseXml, type XmlNode } from '../../text/xml.js'
 
 const LIMITS = { elements: 1_000_000, depth: 20 }

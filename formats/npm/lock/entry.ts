@@ -8,7 +8,7 @@ import {
   type LockedVersion,
   type Platform,
   withoutVersion,
-} from '../../../protocol/lock-files/lock-file.js'
+} from '../../../protocol/format/lock-file.js'
 import { promisedBy } from '../integrity.js'
 
 export interface NpmLockEntry {

@@ -1,6 +1,7 @@
 /** Reads package-lock.json and npm-shrinkwrap.json: versions 2 and 3 from `packages`, version 1 from the tree of `dependencies`. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { LockContent, Platform } from '../../../protocol/lock-files/lock-file.js'
+
+import type { LockContent, Platform } from '../../../protocol/format/lock-file.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isObject, type JsonObject, parseJson } from '../../text/json.js'
 import { text } from '../notes.js'
 import { contentOf, type NpmLockEntry } from './entry.js'

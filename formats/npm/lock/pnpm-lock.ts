@@ -7,8 +7,9 @@
  *         resolution: {integrity: sha512-…}
  *         cpu: [arm64]
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { LockContent, Platform } from '../../../protocol/lock-files/lock-file.js'
+
+import type { LockContent, Platform } from '../../../protocol/format/lock-file.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { contentOf, type NpmLockEntry } from './entry.js'
 
 const KEY = /^ {2}(['"]?)(\S.*?)\1:\s*$/

@@ -7,8 +7,9 @@
  *       resolved "https://…/name-1.0.1.tgz#…"           resolution: "name@npm:1.0.1"
  *       integrity sha512-…                              conditions: os=linux & cpu=x64
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { LockContent, Platform } from '../../../protocol/lock-files/lock-file.js'
+
+import type { LockContent, Platform } from '../../../protocol/format/lock-file.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { contentOf, type NpmLockEntry } from './entry.js'
 
 interface Block {

@@ -11,7 +11,7 @@
 import { MAX_MATCHES } from '../../../protocol/format/client-search.js'
 import type { RouteCall } from '../../../protocol/format/route.js'
 import { type Reply, text } from '../../../protocol/http/reply.js'
-import { pace } from '../../../protocol/reading/pace.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { countOf } from '../../search/client-search.js'
 import { AT } from '../address.js'
 import { type ClientView, kindOf, sees } from '../entry.js'

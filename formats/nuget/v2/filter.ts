@@ -2,7 +2,7 @@
  * The conditions of `$filter` that clients send (OData 2.0, "Filter System Query Option"): comparisons, `and`, `or`, `not`, and functions on
  * texts. Texts are compared without case, as the public gallery does, and versions in their own order.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { compareVersions } from '../version.js'
 import { unquoted } from './key.js'
 import { type FeedVersion, PROPERTIES, type PropertyValue } from './properties.js'

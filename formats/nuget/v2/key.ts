@@ -1,5 +1,5 @@
 /** Texts in the addresses of version 2: in single quotes, which are doubled inside (OData 2.0, "Primitive Data Types"). */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const KEY = /^Packages\(\s*Id\s*=\s*('(?:[^']|'')*')\s*,\s*Version\s*=\s*('(?:[^']|'')*')\s*\)$/i
 

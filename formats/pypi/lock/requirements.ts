@@ -8,7 +8,7 @@ import {
   type LockContent,
   type LockedFile,
   type UncheckedEntry,
-} from '../../../protocol/lock-files/lock-file.js'
+} from '../../../protocol/format/lock-file.js'
 import { normalName } from '../name.js'
 import { normalVersion } from '../version.js'
 

@@ -5,14 +5,10 @@
  *     Poetry   [[package]]  files = [{ file = "…", hash = "sha256:…" }]      or all of them under [metadata.files]
  *     PEP 751  [[packages]] sdist = { name = "…", hashes = { sha256 = "…" } }  wheels = [{ … }]
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import {
-  emptyContent,
-  type LockContent,
-  type LockedFile,
-  withoutVersion,
-} from '../../../protocol/lock-files/lock-file.js'
-import { Budget } from '../../../protocol/reading/budget.js'
+
+import { emptyContent, type LockContent, type LockedFile, withoutVersion } from '../../../protocol/format/lock-file.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { Budget } from '../../../protocol/runtime/reading/budget.js'
 import { parseToml, type TomlTable, tableAt, tablesAt, textAt } from '../../text/toml.js'
 import { normalName } from '../name.js'
 import { normalVersion } from '../version.js'

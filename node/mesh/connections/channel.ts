@@ -1,6 +1,6 @@
 /** One TLS connection to a member of the fleet. Both sides can send requests on it and answer them. */
 
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FramedSocket } from './framed-socket.js'
 import type { FrameHandlers, OpenFrames } from './frames.js'
 import type { Offence } from './reputation.js'

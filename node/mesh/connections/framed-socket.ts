@@ -4,8 +4,8 @@
  */
 import type { OnReadOpts } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { RegistryError } from '../../../protocol/errors.js'
-import { encodePeerFrame, type PeerFrame, PeerFrames } from '../../../protocol/wire/peer.js'
+import { encodePeerFrame, type PeerFrame, PeerFrames } from '../../../protocol/contract/wire/peer.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type FrameHandlers, type FrameStream, gone } from './frames.js'
 
 /** Limit on bytes handed to the socket that the system has not taken yet. */

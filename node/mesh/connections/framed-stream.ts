@@ -3,8 +3,8 @@
  * a libp2p stream would abort it at 4 MiB). Writes are queued and wait for the drain event.
  */
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
-import { RegistryError } from '../../../protocol/errors.js'
-import { encodePeerFrame, type PeerFrame, PeerFrames } from '../../../protocol/wire/peer.js'
+import { encodePeerFrame, type PeerFrame, PeerFrames } from '../../../protocol/contract/wire/peer.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type FrameHandlers, type FrameStream, gone } from './frames.js'
 
 const GATHERED_BYTES = 16_384

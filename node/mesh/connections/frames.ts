@@ -1,6 +1,7 @@
 /** Exchanges frames of the peer protocol with a peer, over a libp2p stream (framed-stream.ts) or TLS (framed-socket.ts). */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { PeerFrame } from '../../../protocol/wire/peer.js'
+
+import type { PeerFrame } from '../../../protocol/contract/wire/peer.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export interface FrameHandlers {
   frame(frame: PeerFrame): void

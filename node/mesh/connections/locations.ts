@@ -1,10 +1,10 @@
 /** The location of nodes: sites, regions and their hubs. Each node tells its own to the peers that it is connected to. */
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
 import { deadlineBy } from '../../../protocol/runtime/deadline.js'
-import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { jsonIn } from '../../../protocol/runtime/reading/json-in.js'
 
 export interface NodeLocation {
   /** The name that the operator gave the site. */

@@ -8,8 +8,8 @@
 
 import type { MessageStream, MultiaddrConnection, StreamMessageEvent, StreamMuxerFactory } from '@libp2p/interface'
 import { byteStream } from '@libp2p/utils'
-import { RegistryError } from '../../../protocol/errors.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const MULTISTREAM = '/multistream/1.0.0'
 const MOST_PROPOSALS = 16

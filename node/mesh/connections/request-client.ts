@@ -2,9 +2,10 @@
  * The client side of a peer stream: many concurrent requests, each an AsyncIterable of the response's parts. Credit limits how much of a
  * response is buffered here, so a slow consumer delays only its own request.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
+import { MAX_REQUESTS, type PeerFrame, REQUEST_CREDIT } from '../../../protocol/contract/wire/peer.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
-import { MAX_REQUESTS, type PeerFrame, REQUEST_CREDIT } from '../../../protocol/wire/peer.js'
 import type { FrameStream, OpenFrames } from './frames.js'
 
 export interface PeerRequestOptions {

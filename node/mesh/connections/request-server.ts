@@ -2,15 +2,16 @@
  * The server side of a peer stream: runs the handler that a request names and sends the chunks that it yields, within the credit that the
  * client gave. A handler refuses a request by throwing a RegistryError. Its signal is aborted when the client cancels or disconnects.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import { Pulse } from '../../../protocol/runtime/pulse.js'
+
 import {
   MAX_PART_BYTES,
   MAX_REQUESTS,
   type PeerFrame,
   REQUEST_CREDIT,
   STREAM_CREDIT,
-} from '../../../protocol/wire/peer.js'
+} from '../../../protocol/contract/wire/peer.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { Pulse } from '../../../protocol/runtime/pulse.js'
 import type { FrameStream, OpenFrames } from './frames.js'
 
 /** The handler gives up ownership of each chunk that it yields: the stream may hold it for a while, so its memory must not be reused. */

@@ -1,9 +1,9 @@
 /** Named requests between peers over libp2p: one long-lived stream per peer and direction, opened on first use. */
 
 import type { Connection, Stream } from '@libp2p/interface'
-import { RegistryError } from '../../../protocol/errors.js'
+import { EXCHANGE } from '../../../protocol/contract/wire/peer.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
-import { EXCHANGE } from '../../../protocol/wire/peer.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { FramedStream } from './framed-stream.js'
 import type { FrameHandlers } from './frames.js'
 import type { Offence } from './reputation.js'

@@ -15,8 +15,8 @@ import type {
   SecuredConnection,
 } from '@libp2p/interface'
 import { byteStream } from '@libp2p/utils'
-import { RegistryError } from '../../../protocol/errors.js'
-import { MAX_CERTIFICATE_LENGTH } from '../../../protocol/trust/certificate.js'
+import { MAX_CERTIFICATE_LENGTH } from '../../../protocol/contract/trust/certificate.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { guarded } from './negotiation.js'
 
 export interface CertificateExchange {

@@ -1,6 +1,7 @@
 /** The error for a reader whose blob is not available anywhere. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const RETRY_SECONDS = 10
 

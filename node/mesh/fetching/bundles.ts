@@ -2,16 +2,17 @@
  * Combines requests for small blobs: those made to one peer in the same turn of the event loop share a request. While earlier requests
  * to it are in flight, further ones are gathered for a few milliseconds, but never for a round trip.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { TimerClock } from '../../../protocol/runtime/clock.js'
+
+import type { Digest } from '../../../protocol/contract/records/files.js'
 import {
   type BundleAsk,
   type BundledBlob,
   MAX_BUNDLE_BLOBS,
   MAX_BUNDLE_BYTES,
   type SwarmAsk,
-} from '../../../protocol/wire/swarm.js'
+} from '../../../protocol/contract/wire/swarm.js'
+import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /**
  * Yields blobs in the order in which the peer sends them; `place` is an index into the request's digests. `bytes` is the size of all of

@@ -10,7 +10,7 @@
  */
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
 
 /** Where other nodes are, seen from one node. */
 export interface Topology {

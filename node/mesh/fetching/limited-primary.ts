@@ -1,9 +1,10 @@
 /** The primary as one more source: its bytes count against the bandwidth limits, and small blobs come from it in bundles. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../../protocol/runtime/clock.js'
 import { deadlineBy } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { BandwidthLimits } from '../bandwidth-limits.js'
 import { BundledRequests } from './bundles.js'
 import type { PrimaryBytes, ProbedPrimary } from './primary-bytes.js'

@@ -4,16 +4,16 @@
  * fails or falls silent, and a node that does not reach the primary at last asks peers that may reach it.
  */
 
-import { leavesOf } from '../../../protocol/blobs/hashing.js'
-import { verifyPiece } from '../../../protocol/blobs/piece.js'
-import type { Bytes } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { HASH_BYTES, isRoot, rootOf } from '../../../protocol/log/merkle.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import { HASH_BYTES, isRoot, rootOf } from '../../../protocol/contract/log/merkle.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { PieceAnswer, PieceAsk } from '../../../protocol/contract/wire/swarm.js'
 import { deadlineBy } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { patientClock } from '../../../protocol/runtime/patient-clock.js'
 import { type Attempt, staggered } from '../../../protocol/runtime/staggered.js'
-import type { PieceAnswer, PieceAsk } from '../../../protocol/wire/swarm.js'
+import { leavesOf } from '../../../protocol/stores/blobs/hashing.js'
+import { verifyPiece } from '../../../protocol/stores/blobs/piece.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import { blobUnavailable } from './blob-unavailable.js'
 import { homes, homesNearFirst, standIns } from './homes.js'
 import type { LimitedPrimary } from './limited-primary.js'

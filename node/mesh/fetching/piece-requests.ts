@@ -1,8 +1,9 @@
 /** The requests of one transfer that are in flight. Every piece is verified before it is kept, and peers that fail are dropped. */
-import type { verifyPiece } from '../../../protocol/blobs/piece.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { verifyPiece } from '../../../protocol/stores/blobs/piece.js'
 import type { MemoryBudget } from './memory-budget.js'
 import { type Geometry, spanOf } from './pieces.js'
 import type { PrimarySource } from './primary-source.js'

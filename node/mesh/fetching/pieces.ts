@@ -1,5 +1,5 @@
 /** How a blob is divided into pieces. All nodes divide alike: 256 KiB up to 64 MiB, 512 KiB up to 512 MiB, 1 MiB beyond. */
-import { LEAF_BYTES, leafCount } from '../../../protocol/log/merkle.js'
+import { LEAF_BYTES, leafCount } from '../../../protocol/contract/log/merkle.js'
 
 export interface Geometry {
   size: number

@@ -1,6 +1,6 @@
 /** The primary as a source of blob bytes. Callers verify them like bytes from peers. */
-import type { StoredBlob } from '../../../protocol/records/files.js'
-import type { BundleAsk, BundledBlob } from '../../../protocol/wire/swarm.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { BundleAsk, BundledBlob } from '../../../protocol/contract/wire/swarm.js'
 
 /** A primary that is waited for and sends nothing at all for this long may be away. A full line does not make it that quiet. */
 export const PRIMARY_SILENT_MS = 3000

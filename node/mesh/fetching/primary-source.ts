@@ -2,12 +2,13 @@
  * The primary as a source for a transfer: fetches runs of pieces, each run with one range request, and checks them against the blob's leaf
  * hashes.
  */
-import { leavesOf } from '../../../protocol/blobs/hashing.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { HASH_BYTES } from '../../../protocol/log/merkle.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+
+import { HASH_BYTES } from '../../../protocol/contract/log/merkle.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import { abortable } from '../../../protocol/runtime/abortable.js'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { leavesOf } from '../../../protocol/stores/blobs/hashing.js'
 import { type Geometry, spanOf } from './pieces.js'
 import { PRIMARY_SILENT_MS, type PrimaryRanges } from './primary-bytes.js'
 import type { VerifiedPiece } from './received-pieces.js'

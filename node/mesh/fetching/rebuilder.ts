@@ -1,5 +1,5 @@
 /** The way by which a transfer gets pieces without fetching them: from a patch (../../patches/). */
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { VerifiedPiece } from './received-pieces.js'
 import type { Demand } from './request-plan.js'
 import type { Swarm } from './swarm.js'

@@ -2,9 +2,10 @@
  * The verified pieces of a blob that is still incomplete. A piece can be read, and sent to peers with its proof, as soon as it is verified,
  * even while it is being written to disk; `arrivals` and have-maps list only written pieces.
  */
-import type { BlobPiece } from '../../../protocol/blobs/piece.js'
-import { HASH_BYTES, MerkleTree } from '../../../protocol/log/merkle.js'
+
+import { HASH_BYTES, MerkleTree } from '../../../protocol/contract/log/merkle.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
+import type { BlobPiece } from '../../../protocol/stores/blobs/piece.js'
 import type { IncomingBlob } from '../../cache/store.js'
 import { Bitmap } from './bitmap.js'
 import { type Geometry, spanOf } from './pieces.js'

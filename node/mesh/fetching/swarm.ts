@@ -3,13 +3,7 @@
  * simulation can implement as well, and its implementation over the mesh.
  */
 
-import { RegistryError } from '../../../protocol/errors.js'
-import { collect } from '../../../protocol/runtime/chunks.js'
-import type { TimerClock } from '../../../protocol/runtime/clock.js'
-import { deadlineBy } from '../../../protocol/runtime/deadline.js'
-import { patientClock } from '../../../protocol/runtime/patient-clock.js'
-import { Slots } from '../../../protocol/runtime/slots.js'
-import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
+import type { NodeCertificate } from '../../../protocol/contract/trust/certificate.js'
 import {
   BUNDLE_OVERHEAD_BYTES,
   type BundleAsk,
@@ -25,7 +19,13 @@ import {
   type PieceAsk,
   type SwarmAsk,
   type SwarmNews,
-} from '../../../protocol/wire/swarm.js'
+} from '../../../protocol/contract/wire/swarm.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
+import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { deadlineBy } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { patientClock } from '../../../protocol/runtime/patient-clock.js'
+import { Slots } from '../../../protocol/runtime/slots.js'
 import { BandwidthLimits } from '../bandwidth-limits.js'
 import type { ConnectedPeer } from '../mesh.js'
 import type { Neighbours } from '../neighbours.js'

@@ -2,11 +2,12 @@
  * The peers that take part in a transfer: which ones this node subscribes to, which of them is the home, and which to try next. What they
  * report goes into the request plan.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { SwarmAsk, SwarmNews } from '../../../protocol/contract/wire/swarm.js'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { hash32 } from '../../../protocol/runtime/hash32.js'
-import type { SwarmAsk, SwarmNews } from '../../../protocol/wire/swarm.js'
 import { Bitmap } from './bitmap.js'
 import { homes, homesNearFirst, outranks, standIns, successors } from './homes.js'
 import type { Geometry } from './pieces.js'

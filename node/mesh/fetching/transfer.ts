@@ -22,11 +22,11 @@
  * Small blobs skip the transfer (piece-fetcher.ts).
  */
 import { setMaxListeners } from 'node:events'
-import type { BlobPiece, verifyPiece } from '../../../protocol/blobs/piece.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Pulse } from '../../../protocol/runtime/pulse.js'
+import type { BlobPiece, verifyPiece } from '../../../protocol/stores/blobs/piece.js'
 import type { IncomingBlob } from '../../cache/store.js'
 import { blobUnavailable } from './blob-unavailable.js'
 import { isHomeSlow, LongestStall } from './helping.js'

@@ -3,18 +3,10 @@
  * own records list in that scope. It can make this node fetch a blob only if this node is the blob's home or stands in for it, and the
  * number of concurrent pieces is limited.
  */
-import { bundle } from '../../../protocol/blobs/bundle.js'
-import type { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import type { Bytes } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { leafCount, pieceLevel } from '../../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
-import { collect } from '../../../protocol/runtime/chunks.js'
-import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
-import { KeyCounts } from '../../../protocol/runtime/key-counts.js'
-import { Slots } from '../../../protocol/runtime/slots.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
-import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
+
+import { leafCount, pieceLevel } from '../../../protocol/contract/log/merkle.js'
+import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { NodeCertificate } from '../../../protocol/contract/trust/certificate.js'
 import {
   type BundleAsk,
   decodeBundleAsk,
@@ -26,7 +18,16 @@ import {
   type PieceAnswer,
   type PieceAsk,
   type SwarmAsk,
-} from '../../../protocol/wire/swarm.js'
+} from '../../../protocol/contract/wire/swarm.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
+import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { KeyCounts } from '../../../protocol/runtime/key-counts.js'
+import { Slots } from '../../../protocol/runtime/slots.js'
+import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
+import { bundle } from '../../../protocol/stores/blobs/bundle.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
+import type { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import type { GuessedBlobs } from '../../cache/guessed-blobs.js'
 import type { BandwidthLimits } from '../bandwidth-limits.js'
 import { outranks } from '../fetching/homes.js'

@@ -1,7 +1,7 @@
 /** Caches which blobs a peer may have until a record changes: a transfer checks this hundreds of times. */
 import { LRUCache } from 'lru-cache'
-import type { StoredBlob } from '../../../protocol/records/files.js'
-import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { NodeCertificate } from '../../../protocol/contract/trust/certificate.js'
 import type { EntitlementCheck } from './blob-server.js'
 
 const REMEMBERED = 4096

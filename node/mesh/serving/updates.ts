@@ -1,9 +1,10 @@
 /** What a node tells a peer that follows a blob: its pieces, other nodes that want the blob, and that it is still fetching. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import { encodeSwarmNews } from '../../../protocol/contract/wire/swarm.js'
 import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
-import { encodeSwarmNews } from '../../../protocol/wire/swarm.js'
 import { geometryOf } from '../fetching/pieces.js'
 import type { Transfer } from '../fetching/transfer.js'
 import type { Roster } from './rosters.js'

@@ -1,5 +1,5 @@
 /** The contents of one backup, whether it is sealed (sealed-backup.ts) or an unencrypted copy (earlier-copy.ts). */
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { KeyFiles } from '../rescue/key-files.js'
 import type { VaultTable } from './manifest.js'
 

@@ -3,9 +3,15 @@
  * primary's disk is lost, the folder alone is enough, and a script can restore it. Whoever wants to keep the key elsewhere uses
  * `CAIRN_BACKUP`, whose backups are sealed to the recovery key of the registry.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import { newRecoveryKey, parseRecoveryKey, publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
+
+import {
+  newRecoveryKey,
+  parseRecoveryKey,
+  publicHalves,
+  type RecoveryKey,
+} from '../../../protocol/contract/recovery/key.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { textOf } from '../place/files.js'
 import { withVaultLock } from '../place/lock.js'
 import { keyName, type Vault, type VaultBackup } from '../vault.js'

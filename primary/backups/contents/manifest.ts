@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
-import type { backupShape } from '../../../protocol/api/shapes/backups.js'
-import { isDigest } from '../../../protocol/blobs/layout.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { backupShape } from '../../../protocol/rest/shapes/backups.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { jsonIn } from '../../../protocol/runtime/reading/json-in.js'
+import { isDigest } from '../../../protocol/stores/blobs/layout.js'
 
 export const digestShape = z.string().refine((text): text is Digest => isDigest(text))
 export const migrationsShape = z.array(z.object({ name: z.string().regex(/^\d{4}_\w+\.sql$/), sha256: z.string() }))

@@ -1,8 +1,9 @@
 /** Finds blobs in the packs of a backup (sealed-packs.ts). Their tables are read when the first small blob is needed, into 24 bytes for each. */
-import { PACKED_BYTES } from '../../../protocol/blobs/layout.js'
-import { ENTRY_BYTES, HEADER_BYTES, positionAt } from '../../../protocol/blobs/packs/format.js'
-import { type IndexedPack, RecordIndex } from '../../../protocol/blobs/packs/record-index.js'
+
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { PACKED_BYTES } from '../../../protocol/stores/blobs/layout.js'
+import { ENTRY_BYTES, HEADER_BYTES, positionAt } from '../../../protocol/stores/packs/format.js'
+import { type IndexedPack, RecordIndex } from '../../../protocol/stores/packs/record-index.js'
 import type { VaultFiles } from '../place/files.js'
 import { blobPath } from '../vault.js'
 import type { RecordedBlob } from './backup-contents.js'

@@ -1,8 +1,9 @@
 /** Reads the encrypted files of one backup. Everybody can find damage; the contents need the key to which they are sealed. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
+
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { publicHalves, type RecoveryKey } from '../../../protocol/contract/recovery/key.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { KeyFiles } from '../rescue/key-files.js'
 import { ahead, verified } from '../streams.js'
 import { blobPath, keyName, rowsPath, type Vault, type VaultBackup } from '../vault.js'

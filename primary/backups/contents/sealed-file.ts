@@ -20,8 +20,8 @@ import {
   randomBytes,
 } from 'node:crypto'
 import { crc32 } from 'node:zlib'
-import { RegistryError } from '../../../protocol/errors.js'
-import { publicOf, rawOf } from '../../../protocol/recovery/sealed.js'
+import { publicOf, rawOf } from '../../../protocol/contract/recovery/sealed.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const FRAME_BYTES = 1024 * 1024
 /** New memory for larger pieces comes from the system, page by page, which takes longer than their encryption. */

@@ -1,12 +1,16 @@
 /**
  * The packs of a backup, in which small blobs share a file and its sync. They have the format of the store's packs
- * (protocol/blobs/packs/format.ts). A record is named by the digest of its blob, and holds the sealed file that the blob would otherwise
+ * (protocol/stores/packs/format.ts). A record is named by the digest of its blob, and holds the sealed file that the blob would otherwise
  * have to itself, so each is checked and opened alone, and a flipped bit costs one blob at most.
  *
  * Like every file of a backup, a pack is written whole and never changed. A blob may be in several packs.
  */
 import { randomBytes } from 'node:crypto'
 import { crc32 } from 'node:zlib'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import {
   blobAt,
   decodeFooter,
@@ -19,11 +23,7 @@ import {
   positionAt,
   scanRecords,
   TRAILER_BYTES,
-} from '../../../protocol/blobs/packs/format.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import { collect } from '../../../protocol/runtime/chunks.js'
-import { failpoint } from '../../../protocol/runtime/failpoint.js'
+} from '../../../protocol/stores/packs/format.js'
 import type { ListedVaultFile, VaultFiles } from '../place/files.js'
 
 /** A pack is written once it has this size. Pruning needs as much free space. */

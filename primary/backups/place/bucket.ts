@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { guard } from '../../network/guard.js'
 import { isMissing, S3Bucket, type S3BucketOptions } from '../../storage/s3/bucket.js'
 import { bucketLocation } from '../../storage/s3/location.js'

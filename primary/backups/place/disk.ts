@@ -7,9 +7,9 @@ import * as fs from 'node:fs'
 import { release } from 'node:os'
 import { promisify } from 'node:util'
 import { isMainThread } from 'node:worker_threads'
-import { type Sync, syncToDisk } from '../../../protocol/blobs/descriptor.js'
-import type { BufferPool } from '../../../protocol/blobs/writing.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { type Sync, syncToDisk } from '../../../protocol/stores/blobs/descriptor.js'
+import type { BufferPool } from '../../../protocol/stores/disk/writing.js'
 import type { VaultRange } from './files.js'
 
 interface DiskCalls {

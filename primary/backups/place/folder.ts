@@ -2,9 +2,9 @@
 import { randomUUID } from 'node:crypto'
 import { access, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { type Sync, syncFolder, syncToDisk } from '../../../protocol/blobs/descriptor.js'
-import { BufferPool, READ_BYTES } from '../../../protocol/blobs/writing.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { type Sync, syncFolder, syncToDisk } from '../../../protocol/stores/blobs/descriptor.js'
+import { BufferPool, READ_BYTES } from '../../../protocol/stores/disk/writing.js'
 import { chunksOf, disk, groupedSync, LARGE_BYTES } from './disk.js'
 import type { ListedVaultFile, VaultFiles, VaultRange } from './files.js'
 

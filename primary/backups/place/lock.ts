@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto'
 import { readlink } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { RegistryError } from '../../../protocol/errors.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isAlive } from '../../database/postgres/process.js'
 import type { VaultFiles } from './files.js'
 

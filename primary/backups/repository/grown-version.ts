@@ -2,12 +2,13 @@
  * Brings files back into a version that is still there, but has other files than in the backup. What the version has gained since stays,
  * and nothing changes if no file is missing.
  */
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { MergeSupport, VersionMerge } from '../../../protocol/format/growth.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import { recordedFiles } from '../../../protocol/retention.js'
-import { withholds } from '../../../protocol/rules/review.js'
+import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
+import { withholds } from '../../../protocol/registry/rules/review.js'
 import { includesFile } from '../../packages/admission/versions.js'
 import { undated } from '../../packages/repositories/version-files.js'
 

@@ -2,8 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
-import { parseRecoveryKey, type RecoveryKey } from '../../../protocol/recovery/key.js'
+import { parseRecoveryKey, type RecoveryKey } from '../../../protocol/contract/recovery/key.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { jobKind } from '../../jobs/job.js'
 import type { JobRecord } from '../../jobs/job-table.js'

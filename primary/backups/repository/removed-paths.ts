@@ -2,11 +2,12 @@
  * Keeps the paths of removed files reserved for their bytes when a repository is created again. A `hold` step records the file as it is
  * given, so every release of Cairn makes a tombstone of it. Publishing and removing the file would announce it to webhooks instead.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import { type Rows, rowKey, type Tables } from '../../../protocol/contract/records/rows.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import { type Rows, rowKey, type Tables } from '../../../protocol/metadata/rows.js'
-import type { Step } from '../../../protocol/records/changes.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import type { BackedUpRepository } from './records.js'
 
 export interface PathReservation {

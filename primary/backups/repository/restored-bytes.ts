@@ -1,9 +1,9 @@
 /** Makes sure that the content store has the bytes of restored files. It takes them from the store itself, the backup or the nodes. */
 import type pg from 'pg'
-import type { ContentStore } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type PieceRequests, piecesFromNodes } from '../../storage/content/piece-requests.js'
 import type { SealedBackup } from '../contents/sealed-backup.js'
 

@@ -1,6 +1,7 @@
 /** Copies one log from several nodes, of which each may lack entries, see only a part, or lie. */
-import { RegistryError } from '../../../protocol/errors.js'
-import { leafOf } from '../../../protocol/log/entry.js'
+
+import { leafOf } from '../../../protocol/contract/log/entry.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { RescuedLog } from '../../database/log/rescued-log.js'
 import { isUnanswered, type RescueLogPage, type RescueSource } from './source.js'
 

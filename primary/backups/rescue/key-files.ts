@@ -3,7 +3,7 @@ import type { KeyObject } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { base64Of, keysIn, LOG_KEY_FILE, privateKeys } from '../../database/log/signing.js'
 
 /** Contents by name, base64. */

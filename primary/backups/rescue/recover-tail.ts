@@ -3,10 +3,10 @@
  * (log/tail.ts), which are added here. Changes that follow a gap cannot be added; they are reported to the operator as lost.
  */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import { decodeChange, type LogItem } from '../../../protocol/log/entry.js'
-import { MetadataState } from '../../../protocol/metadata/state.js'
-import type { Change } from '../../../protocol/records/changes.js'
+import { decodeChange, type LogItem } from '../../../protocol/contract/log/entry.js'
+import type { Change } from '../../../protocol/contract/records/changes.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import type { RescuedLog } from '../../database/log/rescued-log.js'
 import type { LogTail } from '../../database/log/tail.js'
 import { PostgresRows } from '../../database/postgres/rows.js'

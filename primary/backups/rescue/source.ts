@@ -1,15 +1,15 @@
 /** A node as a source of the log for a rescue. The recovery key proves to it who asks. Its answers are verified by the caller. */
 
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { LogItem } from '../../../protocol/log/entry.js'
-import type { RecoveryKey } from '../../../protocol/recovery/key.js'
-import { RESCUE, RESCUE_HEADER, RESCUE_LOG, signChallenge } from '../../../protocol/recovery/request.js'
-import { openSealed } from '../../../protocol/recovery/sealed.js'
+import type { LogItem } from '../../../protocol/contract/log/entry.js'
+import type { RecoveryKey } from '../../../protocol/contract/recovery/key.js'
+import { RESCUE, RESCUE_HEADER, RESCUE_LOG, signChallenge } from '../../../protocol/contract/recovery/request.js'
+import { openSealed } from '../../../protocol/contract/recovery/sealed.js'
+import { decodeFrames } from '../../../protocol/contract/wire/feed.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
-import { jsonIn } from '../../../protocol/runtime/json-in.js'
-import { decodeFrames } from '../../../protocol/wire/feed.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { jsonIn } from '../../../protocol/runtime/reading/json-in.js'
 
 /** A part of the log, up to a checkpoint. */
 export interface RescueLogPage {

@@ -1,12 +1,12 @@
 /** The blobs that restored records name, removed files included, since these can be restored for some time. */
 
 import type pg from 'pg'
-import { isUnreadable } from '../../../protocol/blobs/descriptor.js'
-import type { ContentStore } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { MetadataState } from '../../../protocol/metadata/state.js'
-import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
+import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
+import { isUnreadable } from '../../../protocol/stores/blobs/descriptor.js'
+import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
+import { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { PostgresRows } from '../../database/postgres/rows.js'
 import type { BackupContents } from '../contents/backup-contents.js'

@@ -1,7 +1,7 @@
 /** Begins the epoch in which a restored log goes on. Nodes take back what they know beyond its beginning. */
 import type pg from 'pg'
-import { LogKeys } from '../../../protocol/log/keys.js'
-import type { RecoveryKey } from '../../../protocol/recovery/key.js'
+import { LogKeys } from '../../../protocol/contract/log/keys.js'
+import type { RecoveryKey } from '../../../protocol/contract/recovery/key.js'
 import { RescuedLog } from '../../database/log/rescued-log.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import { inTransaction } from '../../database/postgres/transaction.js'

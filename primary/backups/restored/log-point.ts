@@ -1,6 +1,7 @@
 /** Finds the change of a backed up log to which a restore goes back. */
-import { RegistryError } from '../../../protocol/errors.js'
-import { decodeChange } from '../../../protocol/log/entry.js'
+
+import { decodeChange } from '../../../protocol/contract/log/entry.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { BackupContents } from '../contents/backup-contents.js'
 import type { VaultManifest, VaultTable } from '../contents/manifest.js'
 

@@ -1,7 +1,7 @@
 /** A trial copy runs beside the original, so it must neither share the original's bucket, nor tell anybody anything in its name. */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { guard } from '../../network/guard.js'
 import { DISK, readPlace } from '../../storage/content/place.js'
 import { S3Bucket } from '../../storage/s3/bucket.js'

@@ -3,8 +3,8 @@
  * mounted, and creating it again would put the backups on the primary's own disk without anybody noticing.
  */
 import { readdir } from 'node:fs/promises'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { BackupSettings } from '../../../protocol/settings.js'
+import type { BackupSettings } from '../../../protocol/process/settings.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isBucket, Vault } from '../vault.js'
 
 /** Throws `unavailable` for a saved folder that is gone. */

@@ -1,7 +1,7 @@
 /** REST for the settings of backups. */
-import type { ApiEndpoint } from '../../../protocol/api/endpoint.js'
-import { backupSettingsResource } from '../../../protocol/resources/backup-settings.js'
-import { endpointsOf } from '../../../protocol/resources/endpoints.js'
+import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
+import { backupSettingsResource } from '../../../protocol/rest/resources/backup-settings.js'
+import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import type { BackupWatch } from '../jobs.js'
 import type { BackupSetup } from './setup.js'
 

@@ -1,15 +1,16 @@
 /** Sets up backups while the primary runs. A change takes effect with the next job; one that is running keeps its place. */
-import { RegistryError } from '../../../protocol/errors.js'
-import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+
+import { errorFields, type Logger } from '../../../protocol/process/observe/log.js'
+import type { BackupSettings } from '../../../protocol/process/settings.js'
 import {
   DEFAULT_ALARM_HOURS,
   DEFAULT_KEEP,
   keepText,
   type ShownBackupSettings,
   type WantedBackupSettings,
-} from '../../../protocol/resources/backup-settings.js'
+} from '../../../protocol/rest/resources/backup-settings.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
-import type { BackupSettings } from '../../../protocol/settings.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { bucketLocation } from '../../storage/s3/location.js'

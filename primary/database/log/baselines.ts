@@ -1,12 +1,11 @@
 /**
- * Makes baselines of the records for new nodes, which would take long to replay the log (protocol/log/baseline.ts). The first one is made
+ * Makes baselines of the records for new nodes, which would take long to replay the log (protocol/contract/log/baseline.ts). The first one is made
  * when the log is long enough, each further one when it has grown by a quarter, so that a change is written into a few baselines at most.
  * Their blobs are in the content store.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
-import type { Blobs } from '../../../protocol/blobs/store.js'
 import {
   type BaselinePart,
   type BaselineRow,
@@ -15,16 +14,17 @@ import {
   encodeRows,
   openPart,
   signPart,
-} from '../../../protocol/log/baseline.js'
-import { Frontier } from '../../../protocol/log/merkle.js'
-import { rowKey, TABLE_NAMES } from '../../../protocol/metadata/rows.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET, type Position } from '../../../protocol/records/changes.js'
-import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+} from '../../../protocol/contract/log/baseline.js'
+import { Frontier } from '../../../protocol/contract/log/merkle.js'
+import { FLEET, type Position } from '../../../protocol/contract/records/changes.js'
+import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { rowKey, TABLE_NAMES } from '../../../protocol/contract/records/rows.js'
+import type { SignedJson } from '../../../protocol/contract/trust/signed.js'
+import { MAX_REPLY_BYTES } from '../../../protocol/contract/wire/borrowed-rows.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
-import type { SignedJson } from '../../../protocol/trust/signed.js'
-import { MAX_REPLY_BYTES } from '../../../protocol/wire/borrowed-rows.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { replaceFile } from './keys.js'
 import type { SigningKeys } from './signing.js'
 

@@ -1,7 +1,8 @@
 /** What the doctor and the log say about leaps of the primary's clock (clock.ts). */
-import { advice, type Diagnosis, failure, timeSpan, warning } from '../../../protocol/doctor/examine.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { LeaseRecord } from '../../../protocol/records/fleet.js'
+
+import type { LeaseRecord } from '../../../protocol/contract/records/fleet.js'
+import { advice, type Diagnosis, failure, timeSpan, warning } from '../../../protocol/process/doctor/examine.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { PrimaryClock } from './clock.js'
 
 const DAY_MS = 86_400_000

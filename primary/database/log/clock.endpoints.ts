@@ -1,8 +1,8 @@
 /** An administrator settles a doubt about the primary's clock (clock.ts). */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
-import { time } from '../../../protocol/api/shapes.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { time } from '../../../protocol/rest/shapes/records.js'
 import type { PrimaryClock } from './clock.js'
 
 export function confirmClockEndpoint({ clock }: { clock: Pick<PrimaryClock, 'confirm' | 'dateMs'> }): ApiEndpoint {

@@ -1,9 +1,9 @@
 /** Reads entries of the log from Postgres. One entry can have 16 MiB, so a page is limited in bytes as well as in entries. */
 import type pg from 'pg'
-import { decodeChange, type LogItem } from '../../../protocol/log/entry.js'
-import { openGroupEnd } from '../../../protocol/log/groups.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { Change } from '../../../protocol/records/changes.js'
+import { decodeChange, type LogItem } from '../../../protocol/contract/log/entry.js'
+import { openGroupEnd } from '../../../protocol/contract/log/groups.js'
+import type { Change } from '../../../protocol/contract/records/changes.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 
 export interface ScopedLogItem {
   scope: string

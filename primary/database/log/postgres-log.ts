@@ -1,7 +1,7 @@
 /** Reads the log from Postgres, for proofs about entries and for nodes that request a range. */
 import type pg from 'pg'
-import type { ProvableLog } from '../../../protocol/log/prover.js'
-import type { RangeLog } from '../../../protocol/log/ranges.js'
+import type { ProvableLog } from '../../../protocol/stores/proofs/prover.js'
+import type { RangeLog } from '../../../protocol/stores/proofs/ranges.js'
 import { readLog, readLogPage } from './entries.js'
 import type { Signer } from './signer.js'
 import { storedTree } from './tiles.js'

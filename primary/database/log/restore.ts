@@ -3,9 +3,9 @@
  * The log is the same afterwards, so nodes notice nothing. Tables that do not follow from the log stay as old as the database.
  */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import { isSuccession, type LogKeys } from '../../../protocol/log/keys.js'
-import type { MetadataState } from '../../../protocol/metadata/state.js'
+import { isSuccession, type LogKeys } from '../../../protocol/contract/log/keys.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import { RescuedLog } from './rescued-log.js'
 import type { LogTail } from './tail.js'
 

@@ -5,11 +5,11 @@
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { RegistryError } from '../../../protocol/errors.js'
-import { type Checkpoint, cosign, rawPublicKey, signCheckpoint } from '../../../protocol/log/checkpoint.js'
-import { LogKeys, signSuccession } from '../../../protocol/log/keys.js'
-import type { MetadataState } from '../../../protocol/metadata/state.js'
-import type { SuccessionRecord } from '../../../protocol/records/recovery.js'
+import { type Checkpoint, cosign, rawPublicKey, signCheckpoint } from '../../../protocol/contract/log/checkpoint.js'
+import { LogKeys, signSuccession } from '../../../protocol/contract/log/keys.js'
+import type { SuccessionRecord } from '../../../protocol/contract/records/recovery.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import { replaceFile } from './keys.js'
 
 export interface SigningKeysOptions {

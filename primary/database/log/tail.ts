@@ -12,10 +12,10 @@ import { mkdir, rename, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
-import { type Checkpoint, parseNote } from '../../../protocol/log/checkpoint.js'
-import type { LogItem } from '../../../protocol/log/entry.js'
-import { Frontier } from '../../../protocol/log/merkle.js'
-import type { Position } from '../../../protocol/records/changes.js'
+import { type Checkpoint, parseNote } from '../../../protocol/contract/log/checkpoint.js'
+import type { LogItem } from '../../../protocol/contract/log/entry.js'
+import { Frontier } from '../../../protocol/contract/log/merkle.js'
+import type { Position } from '../../../protocol/contract/records/changes.js'
 
 /** Some entries of the log, in order, and the checkpoint that covers them. */
 export interface SignedPart {

@@ -1,10 +1,10 @@
 /**
- * Stores the roots of the log's complete tiles (protocol/log/tree.ts), so that the first proof after a start does not read the whole log. A
+ * Stores the roots of the log's complete tiles (protocol/contract/log/tree.ts), so that the first proof after a start does not read the whole log. A
  * root is written in the transaction that reads its leaves, so the table agrees with the database's own log, also after a failover.
  */
 import type pg from 'pg'
-import { countOf } from '../../../protocol/log/merkle.js'
-import { LogTree, TILE, tileRoots } from '../../../protocol/log/tree.js'
+import { countOf } from '../../../protocol/contract/log/merkle.js'
+import { LogTree, TILE, tileRoots } from '../../../protocol/contract/log/tree.js'
 
 type Queries = Pick<pg.Pool, 'query'>
 

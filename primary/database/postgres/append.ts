@@ -2,8 +2,8 @@
  * Appends entries to the log and writes the records that follow from them, in one statement. Does nothing if the log has grown meanwhile.
  */
 import type pg from 'pg'
-import type { RowKey, RowWrite } from '../../../protocol/metadata/rows.js'
-import type { Position } from '../../../protocol/records/changes.js'
+import type { Position } from '../../../protocol/contract/records/changes.js'
+import type { RowKey, RowWrite } from '../../../protocol/contract/records/rows.js'
 
 /** A row of the log. */
 export interface Appended {

@@ -1,5 +1,5 @@
 /** Explains in one sentence why the embedded Postgres cannot be used, from the output of its programs and errors of the system. */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { whyNotRunnable } from './binaries.js'
 
 const DISK_FULL = /No space left on device|Disk quota exceeded|Check free disk space/

@@ -4,7 +4,7 @@
  * each file again, so a condition here may let too much through, but never too little.
  */
 import type pg from 'pg'
-import type { FileQuestion, FindFiles } from '../../../protocol/api/search.js'
+import type { FileQuestion, FindFiles } from '../../../protocol/rest/api/search.js'
 
 /** Adds a value to a query, and returns its placeholder. */
 type AddValue = (value: unknown) => string

@@ -1,5 +1,5 @@
 import type pg from 'pg'
-import { type FindHolders, MAX_HOLDERS } from '../../../protocol/api/search.js'
+import { type FindHolders, MAX_HOLDERS } from '../../../protocol/rest/api/search.js'
 
 /** Finds the visible files with a given digest. */
 export function holdersIn(pool: Pick<pg.Pool, 'query'>): FindHolders {

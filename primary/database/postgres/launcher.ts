@@ -8,7 +8,7 @@
  */
 import { lchown, readdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { whyNotRunnable } from './binaries.js'
 import { type Command, run } from './run.js'
 

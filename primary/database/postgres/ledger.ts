@@ -16,10 +16,14 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay, setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import { changeOf, type GroupLedger, type Ledger, type Proposal } from '../../../protocol/ledger.js'
-import { decodeChange, encodeChange, type LogEntry, leafOf, SALT_BYTES } from '../../../protocol/log/entry.js'
-import { addedBytes, addedFiles, ChangeBatch } from '../../../protocol/metadata/batch.js'
+import { decodeChange, encodeChange, type LogEntry, leafOf, SALT_BYTES } from '../../../protocol/contract/log/entry.js'
+import { type Change, FLEET, type Position, type Step } from '../../../protocol/contract/records/changes.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from '../../../protocol/contract/records/rows.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { failpoint } from '../../../protocol/runtime/failpoint.js'
+import { Pulse } from '../../../protocol/runtime/pulse.js'
+import { addedBytes, addedFiles, ChangeBatch } from '../../../protocol/stores/metadata/batch.js'
 import {
   checkQuota,
   conditionKeys,
@@ -29,16 +33,12 @@ import {
   refuseIfChanged,
   refuseIfLeased,
   stepsToLog,
-} from '../../../protocol/metadata/conditions.js'
-import { requiredRows } from '../../../protocol/metadata/reduce.js'
-import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'
-import { refuseIfSealed } from '../../../protocol/metadata/sealed-stage.js'
-import type { MetadataState } from '../../../protocol/metadata/state.js'
-import { type Change, FLEET, type Position, type Step } from '../../../protocol/records/changes.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
-import { failpoint } from '../../../protocol/runtime/failpoint.js'
-import { Pulse } from '../../../protocol/runtime/pulse.js'
-import { refuseSnapshot } from '../../../protocol/snapshots/snapshot.js'
+} from '../../../protocol/stores/metadata/conditions.js'
+import { changeOf, type GroupLedger, type Ledger, type Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import { requiredRows } from '../../../protocol/stores/metadata/reduce.js'
+import { refuseIfSealed } from '../../../protocol/stores/metadata/sealed-stage.js'
+import type { MetadataState } from '../../../protocol/stores/metadata/state.js'
+import { refuseSnapshot } from '../../../protocol/stores/snapshots/snapshot.js'
 import { readWholeGroups } from '../log/entries.js'
 import { isBefore } from '../log/tail.js'
 import { append, BatchUsage } from './append.js'

@@ -5,7 +5,7 @@
  */
 import { Socket } from 'node:net'
 import pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { withLibpqSslMode } from './tls.js'
 
 export interface PoolOptions {

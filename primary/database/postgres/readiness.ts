@@ -1,5 +1,5 @@
 /** Asks a service that a primary needs whether it works, for `/ready`. */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const PATIENCE_MS = 2_000
 

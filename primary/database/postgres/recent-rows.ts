@@ -4,7 +4,7 @@
  * shows that no other process has changed a row.
  */
 import { LRUCache } from 'lru-cache'
-import type { RowKey, RowWrite, Table, Tables } from '../../../protocol/metadata/rows.js'
+import type { RowKey, RowWrite, Table, Tables } from '../../../protocol/contract/records/rows.js'
 
 type Value = Tables[Table]
 

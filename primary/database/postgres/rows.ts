@@ -1,6 +1,7 @@
 /** Reads rows from Postgres, as they are or as they were at an earlier position of the log. */
 import { setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
+import type { Position } from '../../../protocol/contract/records/changes.js'
 import {
   isInScan,
   LARGE_ROW,
@@ -10,10 +11,9 @@ import {
   rowKey,
   type Table,
   type Tables,
-} from '../../../protocol/metadata/rows.js'
-import { FEW_ROWS, pace } from '../../../protocol/reading/pace.js'
-import type { Position } from '../../../protocol/records/changes.js'
+} from '../../../protocol/contract/records/rows.js'
 import { byBytes } from '../../../protocol/runtime/byte-order.js'
+import { FEW_ROWS, pace } from '../../../protocol/runtime/reading/pace.js'
 import type { RecentRows } from './recent-rows.js'
 
 const PAGE = 1000

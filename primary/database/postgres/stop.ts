@@ -2,7 +2,7 @@
 import { rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { shortDirectory } from './endpoint.js'
 import { ownerOf, readPostmaster } from './postmaster.js'
 import { isRunning } from './process.js'

@@ -3,7 +3,7 @@
  * while that fails. Its URL stays the same, so connection pools find it again by themselves.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type EmbeddedPostgres, openEmbedded } from './embedded.js'
 import { databaseDiskFull } from './pool.js'
 import { isAlive, isRunning } from './process.js'

@@ -5,7 +5,7 @@
  */
 import { chown, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { binariesOf } from './binaries.js'
 import { fillDatabase, isUsed, rowsOf, shapeOf, withSnapshot } from './contents.js'
 import { type EmbeddedPostgres, openEmbedded } from './embedded.js'

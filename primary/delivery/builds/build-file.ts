@@ -1,10 +1,11 @@
 /** An input or output of a build, with the version that it belongs to. Indexes and layers of images do not count as inputs or outputs. */
-import { packageKey } from '../../../protocol/advisories/advisory.js'
-import { canonicalName } from '../../../protocol/advisories/affects.js'
+
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface BuildFile extends VersionKey {
   scope: string

@@ -4,8 +4,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { parseBody } from '../../../protocol/api/body.js'
-import { reader } from '../../../protocol/reading/reader.js'
+import { parseBody } from '../../../protocol/http/body.js'
+import { reader } from '../../../protocol/runtime/reading/reader.js'
 import type { BuildReport } from './report.js'
 
 const text = z

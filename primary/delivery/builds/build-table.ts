@@ -3,7 +3,7 @@
  * their owner has too many.
  */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'

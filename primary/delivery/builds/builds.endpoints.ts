@@ -1,12 +1,12 @@
 /** REST endpoints for build records: reports, lists, and the builds of a version. */
 import { z } from 'zod'
-import { accessRefused, refuseStale } from '../../../protocol/access/refusal.js'
-import { packageKey } from '../../../protocol/advisories/advisory.js'
-import { requireJson } from '../../../protocol/api/body.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { noPackage } from '../../../protocol/api/packages.js'
-import { afterNumber, limit, numberedPage, packageName } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
+import { requireJson } from '../../../protocol/http/body.js'
+import { accessRefused, refuseStale } from '../../../protocol/registry/access/refusal.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { noPackage } from '../../../protocol/rest/api/packages.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import {
   buildDetailsShape,
   buildInputList,
@@ -15,11 +15,11 @@ import {
   buildReport,
   recordedBuildShape,
   versionBuildsShape,
-} from '../../../protocol/api/shapes/builds.js'
-import { CatalogueView, type ViewParts } from '../../../protocol/catalogue/view.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Principal } from '../../../protocol/ports.js'
-import { clientOf } from '../../../protocol/reading/reader.js'
+} from '../../../protocol/rest/shapes/builds.js'
+import { afterNumber, limit, numberedPage, packageName } from '../../../protocol/rest/shapes/page.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { clientOf } from '../../../protocol/runtime/reading/reader.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { readBuildInfo } from './build-info.reader.js'
 import type { OpenBuilds } from './open.js'
 import { BuildReader, type SeenBuild, type StoredInput } from './reader.js'

@@ -5,10 +5,10 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { scopesOf } from '../../../protocol/access/ownership.js'
-import { cleanFacts } from '../../../protocol/builds.js'
-import type { TokenRecord, UserRecord } from '../../../protocol/records/people.js'
-import { BUILD_FACTS, type BuildFact, type BuildFacts } from '../../../protocol/records/workload.js'
+import type { TokenRecord, UserRecord } from '../../../protocol/contract/records/people.js'
+import { BUILD_FACTS, type BuildFact, type BuildFacts } from '../../../protocol/contract/records/workload.js'
+import { cleanFacts } from '../../../protocol/contract/wire/build-step.js'
+import { scopesOf } from '../../../protocol/registry/access/ownership.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 
 export interface BuildHead {

@@ -1,8 +1,8 @@
 /** Opens the build records: their table, which is pruned regularly, and the ledger that links publishes to them. */
 import { formats } from '../../../formats/index.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+import { errorFields, type Logger } from '../../../protocol/process/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { BuildTable } from './build-table.js'
 import { linkingPublishes } from './publishes.js'

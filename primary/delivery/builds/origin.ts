@@ -1,12 +1,12 @@
 /** Reads from the log how a file came into a repository: by somebody's publish, or by a promotion from an earlier stage. */
 
 import type pg from 'pg'
-import { existedAt } from '../../../protocol/access/ownership.js'
-import { decodeChange } from '../../../protocol/log/entry.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Change } from '../../../protocol/records/changes.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { decodeChange } from '../../../protocol/contract/log/entry.js'
+import type { Change } from '../../../protocol/contract/records/changes.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { existedAt } from '../../../protocol/registry/access/ownership.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface OriginParts {
   pool: Pick<pg.Pool, 'query'>

@@ -2,11 +2,12 @@
  * Links a publish to its build at the moment of the commit, if its token comes from the exchange or it came through `cairn run`. The log
  * names only the account, which parallel builds share. Other publishes pass untouched, and no publish fails for its record.
  */
-import type { Ledger, Proposal } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Position, Step } from '../../../protocol/records/changes.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+
+import type { Position, Step } from '../../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Ledger, Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type BuildFileParts, buildFilesOf } from './build-file.js'
 import type { BuildTable } from './build-table.js'
 import { headOf, stepKeyOf } from './identity.js'

@@ -1,10 +1,10 @@
 /** The builds that have an affected version among their inputs, even if the version has been removed since. */
 
 import type { z } from 'zod'
-import { packageKey } from '../../../protocol/advisories/advisory.js'
-import { canonicalName } from '../../../protocol/advisories/affects.js'
-import { FORMER_BUILD_NAMES, withFormerFields } from '../../../protocol/api/former-names.js'
-import type { usingBuildShape } from '../../../protocol/api/shapes/builds.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
+import type { usingBuildShape } from '../../../protocol/rest/shapes/builds.js'
+import { FORMER_BUILD_NAMES, withFormerFields } from '../../../protocol/rest/shapes/former-names.js'
 import type { AffectedPackage } from '../../protection/who-uses/affected-packages.js'
 import type { FoundUse } from '../../protection/who-uses/uses.js'
 import type { BuildReader, StoredInput } from './reader.js'

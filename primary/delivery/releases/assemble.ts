@@ -1,8 +1,8 @@
 /** Assembles the parts of the release feature. */
 
 import { formats } from '../../../formats/index.js'
-import type { Gate } from '../../../protocol/access/gate.js'
-import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'

@@ -1,5 +1,5 @@
 /** Artifacts that refer to an image enter a stage with it and can hold any file, so they are assessed with it. */
-import type { Format } from '../../../protocol/format.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { AssessedVersion, Assessment } from '../../protection/assessment/assessment.js'
 import type { TaggedRecord } from './stage-repository.js'
 

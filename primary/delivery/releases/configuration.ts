@@ -1,6 +1,6 @@
 /** Stages in configuration files. */
-import { type ConfigurationSection, sectionOf } from '../../../protocol/resources/section.js'
-import { stageResource } from '../../../protocol/resources/stage.js'
+import { type ConfigurationSection, sectionOf } from '../../../protocol/rest/resources/section.js'
+import { stageResource } from '../../../protocol/rest/resources/stage.js'
 import { ReleaseContext, type ReleaseContextParts } from './context.js'
 import type { OpenReleases } from './open.js'
 import { Stages, type StagesParts } from './stages.js'

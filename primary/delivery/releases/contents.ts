@@ -1,12 +1,12 @@
 /** The contents of a release: fixed when it is created, and found again in the stage that a promotion comes from. */
 
-import { shownVersion } from '../../../protocol/catalogue/reader.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { type ReleasedRecord, type ReleasedVersion, recordsOf } from '../../../protocol/contract/records/releases.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import { type ReleasedRecord, type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
-import { recordedFiles } from '../../../protocol/retention.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import { shownVersion } from '../../../protocol/registry/catalogue/reader.js'
+import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { includesFile } from '../../packages/admission/versions.js'
 import type { FixedEntries } from './index-entries.js'

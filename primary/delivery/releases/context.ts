@@ -1,10 +1,11 @@
 /** The dependencies that the operations on releases share. */
-import type { Gate } from '../../../protocol/access/gate.js'
-import { type Format, formatMissingError } from '../../../protocol/format.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { ReleaseAction, ReleaseEntry, StageRecord } from '../../../protocol/resources/release-records.js'
-import type { Registry } from '../../../protocol/serving/registry.js'
+
+import type { ReleaseAction, ReleaseEntry, StageRecord } from '../../../protocol/contract/records/releases.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { type Format, formatMissingError } from '../../../protocol/format/format.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import type { Registry } from '../../../protocol/registry/serving/registry.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Release, ReleaseHistory } from './history.js'
 import { ReleaseRights } from './rights.js'
 import { gapsOfStage } from './stage-gaps.js'

@@ -1,9 +1,10 @@
 /** Makes a release out of the versions that somebody names. Nothing is committed here. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Principal } from '../../../protocol/ports.js'
-import type { StageRecord } from '../../../protocol/resources/release-records.js'
-import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+
+import type { StageRecord } from '../../../protocol/contract/records/releases.js'
+import { type ReleasedVersion, recordsOf } from '../../../protocol/contract/records/releases.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { fingerprintOf, releasedVersion } from './contents.js'
 import type { ReleaseContext } from './context.js'
 import type { Release } from './history.js'

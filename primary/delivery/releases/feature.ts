@@ -1,6 +1,6 @@
 /** Releases, and their promotion through stages. */
 
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import { feature } from '../../feature.js'
 import type { OpenReleasesParts } from './assemble.js'
 import { openReleases } from './open.js'

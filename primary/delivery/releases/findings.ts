@@ -1,11 +1,17 @@
 /** What advisories and blocks say about the versions of a release, and about those that a rollback brings back into use. */
 
-import { bySeverity } from '../../../protocol/advisories/advisory.js'
-import { distinctGaps, type Gap, gapsIn, type Outcome, outcomeOf } from '../../../protocol/advisories/outcome.js'
-import type { Principal } from '../../../protocol/ports.js'
-import { type ReleasedVersion, recordsOf, type StageRecord } from '../../../protocol/resources/release-records.js'
-import { storedConditions } from '../../../protocol/resources/stage.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+import { type ReleasedVersion, recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import { bySeverity } from '../../../protocol/registry/advisories/advisory.js'
+import {
+  distinctGaps,
+  type Gap,
+  gapsIn,
+  type Outcome,
+  outcomeOf,
+} from '../../../protocol/registry/advisories/outcome.js'
+import { storedConditions } from '../../../protocol/rest/resources/stage.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { includesFile, shownAs } from '../../packages/admission/versions.js'
 import type {
   Assess,

@@ -2,14 +2,15 @@
  * Commits an entry in the history of a release together with what it describes: the steps in all repositories, and their indexes. The log
  * and every node apply this group atomically.
  */
-import { changeOf, type GroupLedger, type Proposal } from '../../../protocol/ledger.js'
-import { ChangeBatch } from '../../../protocol/metadata/batch.js'
-import { Overlay } from '../../../protocol/metadata/overlay.js'
-import { requiredRows } from '../../../protocol/metadata/reduce.js'
-import { MetadataState } from '../../../protocol/metadata/state.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { ReleaseEntry } from '../../../protocol/resources/release-records.js'
+
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { ReleaseEntry } from '../../../protocol/contract/records/releases.js'
+import { ChangeBatch } from '../../../protocol/stores/metadata/batch.js'
+import { changeOf, type GroupLedger, type Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { Overlay } from '../../../protocol/stores/metadata/overlay.js'
+import { requiredRows } from '../../../protocol/stores/metadata/reduce.js'
+import { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import type { PostgresRows } from '../../database/postgres/rows.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { Indexer } from '../../packages/index-sets/indexer.js'

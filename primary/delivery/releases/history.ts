@@ -4,15 +4,15 @@
  */
 
 import type pg from 'pg'
-import { existedAt } from '../../../protocol/access/ownership.js'
-import { decodeChange } from '../../../protocol/log/entry.js'
-import type { RowKey, Table, Tables } from '../../../protocol/metadata/rows.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { Change } from '../../../protocol/records/changes.js'
-import { releaseName } from '../../../protocol/resources/release.js'
-import type { ReleasedVersion, ReleaseEntry, StageRecord } from '../../../protocol/resources/release-records.js'
-import { repositoryAfter } from '../../../protocol/restored-repository.js'
+import { decodeChange } from '../../../protocol/contract/log/entry.js'
+import type { Change } from '../../../protocol/contract/records/changes.js'
+import type { ReleasedVersion, ReleaseEntry, StageRecord } from '../../../protocol/contract/records/releases.js'
+import type { RowKey, Table, Tables } from '../../../protocol/contract/records/rows.js'
+import { existedAt } from '../../../protocol/registry/access/ownership.js'
+import { releaseName } from '../../../protocol/rest/resources/release.js'
 import { lru } from '../../../protocol/runtime/lru.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import { repositoryAfter } from '../../../protocol/stores/metadata/restored-repository.js'
 
 /** Its `scopes` are those that the repositories have now, also after a restore. */
 export interface LoggedEntry extends ReleaseEntry {

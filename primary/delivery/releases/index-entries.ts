@@ -5,11 +5,11 @@
  * Properties are no part of this: clients ignore them, and people set them while they test a release.
  */
 
-import { readProperties, writeProperties } from '../../../protocol/api/properties.js'
-import { rowKey } from '../../../protocol/metadata/rows.js'
-import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import { recordsOf } from '../../../protocol/resources/release-records.js'
-import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { readProperties, writeProperties } from '../../../protocol/contract/records/properties.js'
+import { recordsOf } from '../../../protocol/contract/records/releases.js'
+import { rowKey } from '../../../protocol/contract/records/rows.js'
+import { jsonIn } from '../../../protocol/runtime/reading/json-in.js'
 import type { LoggedEntry, Release, ReleaseHistory } from './history.js'
 
 export interface FixedEntries {

@@ -2,10 +2,11 @@
  * The versions that retention rules must leave in the repository of a stage: for each package, those of the newest release that has it,
  * and those that a rollback of that release would bring back into use.
  */
-import { rowKey } from '../../../protocol/metadata/rows.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { recordsOf } from '../../../protocol/resources/release-records.js'
+
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { recordsOf } from '../../../protocol/contract/records/releases.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { rowKey } from '../../../protocol/contract/records/rows.js'
 import type { ReleaseContext } from './context.js'
 import type { ReleaseHistory } from './history.js'
 import { readPromotion } from './rollback-plan.js'

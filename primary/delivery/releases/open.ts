@@ -1,7 +1,8 @@
 /** Releases and stages of a primary. Their code is loaded when it is first needed. */
-import type { Principal } from '../../../protocol/ports.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { OpenReleasesParts } from './assemble.js'
 import type { AwaitedApproval } from './awaiting.js'
 import type { Releases } from './releases.js'

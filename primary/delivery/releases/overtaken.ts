@@ -1,6 +1,7 @@
 /** A promotion or rollback is planned again when a publish has changed one of its packages before it could be committed. */
-import { RegistryError } from '../../../protocol/errors.js'
-import { inTurn, type ScopedPackage } from '../../../protocol/kinds/change-package.js'
+
+import { inTurn, type ScopedPackage } from '../../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { RepositoryChange } from './package-change.js'
 
 /** Each attempt checks the conditions and asks the validators again, while other changes of releases wait. */

@@ -1,6 +1,6 @@
 /** What promotions and rollbacks have in common: they change several packages of a repository, and leave each one consistent. */
-import type { Step } from '../../../protocol/records/changes.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { StageRepository } from './stage-repository.js'
 
 /** The steps for one repository. */

@@ -3,12 +3,12 @@
  * copied. A version that the target has with the same bytes is left alone.
  */
 
-import type { Step } from '../../../protocol/records/changes.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import { recordedFiles } from '../../../protocol/retention.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
-import { withholds } from '../../../protocol/rules/review.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
+import { withholds } from '../../../protocol/registry/rules/review.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { freeingSteps, isPart } from '../../packages/admission/parts.js'
 import { includesFile, isAdmitted, shownAs } from '../../packages/admission/versions.js'

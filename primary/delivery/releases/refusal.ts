@@ -1,5 +1,5 @@
 /** Decides from the checked conditions whether a promotion is refused, and says why. */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { CheckedCondition } from './checked.js'
 
 /** An error names this many reasons, each with one example. A dry run lists everything. */

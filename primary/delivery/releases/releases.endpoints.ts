@@ -1,9 +1,7 @@
 /** REST endpoints that create, approve, promote and roll back releases. rights.ts decides who may do so. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { afterNumber, limit } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
-import type { Metadata } from '../../../protocol/ports.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import {
   promotionShape,
   releaseList,
@@ -11,8 +9,10 @@ import {
   releaseShape,
   rollbackShape,
   versionReleasesShape,
-} from '../../../protocol/resources/release.js'
-import { stageName } from '../../../protocol/resources/stage.js'
+} from '../../../protocol/rest/resources/release.js'
+import { stageName } from '../../../protocol/rest/resources/stage.js'
+import { afterNumber, limit } from '../../../protocol/rest/shapes/page.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { OpenReleases } from './open.js'
 
 const MOST_VERSIONS = 1000

@@ -2,12 +2,13 @@
  * Everything that can be done with releases, on behalf of a principal. Changes happen one at a time, so each is decided on the history as
  * it is. promotion.md says what they mean; promotion.ts and rollback.ts plan them, and group.ts commits them.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { RefusalTally } from '../../../protocol/observe/refusal-tally.js'
-import type { Principal } from '../../../protocol/ports.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
-import { type ReleaseEntry, recordsOf, type StageRecord } from '../../../protocol/resources/release-records.js'
+
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { type ReleaseEntry, recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
+import type { RefusalTally } from '../../../protocol/registry/rules/refusal-tally.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Assess } from '../../protection/assessment/assessment.js'
 import { type AwaitedApproval, awaitedApprovals } from './awaiting.js'
 import type { CheckedCondition } from './checked.js'

@@ -1,20 +1,20 @@
 /** Releases as REST shows them. */
 
 import type { z } from 'zod'
-import { gapsIn } from '../../../protocol/advisories/outcome.js'
-import type { Principal } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { type ReleasedVersion, recordsOf } from '../../../protocol/contract/records/releases.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { gapsIn } from '../../../protocol/registry/advisories/outcome.js'
 import type {
   promotionShape,
   releaseList,
   releaseShape,
   rollbackShape,
   versionReleasesShape,
-} from '../../../protocol/resources/release.js'
-import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
-import { storedConditions } from '../../../protocol/resources/stage.js'
+} from '../../../protocol/rest/resources/release.js'
+import { storedConditions } from '../../../protocol/rest/resources/stage.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
 import { type ReleasedOutcome, withheldIn } from './findings.js'
 import { hasApproved, placesOf, type Release } from './history.js'

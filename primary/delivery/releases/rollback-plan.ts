@@ -2,12 +2,13 @@
  * Plans the steps that roll back a promotion in one repository. The log says what the promotion did, and the past rows say what was there
  * before. The rollback leaves alone anything that has been changed since, and anything that other versions or releases need.
  */
+
+import type { Change, Step } from '../../../protocol/contract/records/changes.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { type RowKey, rowKey } from '../../../protocol/contract/records/rows.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import { type RowKey, rowKey } from '../../../protocol/metadata/rows.js'
-import type { Change, Step } from '../../../protocol/records/changes.js'
-import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import { recordedFiles } from '../../../protocol/retention.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
 import { matchesWithExceptions } from '../../../protocol/runtime/glob.js'
 import { includesFile, isAdmitted, shownAs } from '../../packages/admission/versions.js'
 import { currentScope, type LoggedEntry, type PastRows, type ReleaseHistory } from './history.js'

@@ -1,9 +1,9 @@
 /** The REST endpoint for the SBOM of a release. */
 
 import { z } from 'zod'
-import type { ApiEndpoint } from '../../../protocol/api/endpoint.js'
-import { endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
+import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import { sbomFormatQuery } from '../../protection/sbom/sbom.endpoints.js'
 import type { ReleaseSbomParts } from './sbom.js'
 

@@ -3,12 +3,12 @@
  * bytes and that the reader may see. If there is no such stage, only the name and hashes that the release has recorded are listed.
  */
 
-import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
-import { CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import type { ReleasedVersion } from '../../../protocol/contract/records/releases.js'
 import type { SbomKind } from '../../../protocol/format/attachment.js'
 import type { Reply } from '../../../protocol/http/reply.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { ReleasedVersion } from '../../../protocol/resources/release-records.js'
+import type { ShownVersion } from '../../../protocol/registry/catalogue/reader.js'
+import { CatalogueView, ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { SbomSource } from '../../protection/sbom/found.js'
 import type { LargeSbomTurn } from '../../protection/sbom/large-sboms.js'
 import type { SbomCall, SbomParts } from '../../protection/sbom/replies.js'

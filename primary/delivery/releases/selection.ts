@@ -3,13 +3,14 @@
  *
  *     npm-dev/web@1.4.0     images-dev/shop:1.4     files-dev/docs/manual.pdf     pkg:npm/web@1.4.0     web@1.4.0
  */
-import { inFull, readPackage } from '../../../protocol/catalogue/reader.js'
-import { RegistryError } from '../../../protocol/errors.js'
+
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { packageUrl } from '../../../protocol/format/purl.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { retainable } from '../../../protocol/retention.js'
+import { inFull, readPackage } from '../../../protocol/registry/catalogue/reader.js'
+import { retainable } from '../../../protocol/registry/retention/retention.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
 import type { StageRepository } from './stage-repository.js'
 

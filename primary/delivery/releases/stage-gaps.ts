@@ -1,8 +1,9 @@
 /** The ways in which versions reach the clients of a stage without meeting its conditions. */
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { StageRecord } from '../../../protocol/resources/release-records.js'
-import { hasConditions } from '../../../protocol/resources/stage.js'
+
+import type { StageRecord } from '../../../protocol/contract/records/releases.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { hasConditions } from '../../../protocol/rest/resources/stage.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Stages } from './stages.js'
 
 export interface StageGapParts {

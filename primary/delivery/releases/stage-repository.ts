@@ -1,12 +1,13 @@
 /** A repository of a stage, as one request reads it. What a package says about its records is read once. */
-import { judgeOf } from '../../../protocol/catalogue/refused.js'
+
+import type { VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { RecordRelations } from '../../../protocol/format/promotion.js'
-import type { Format } from '../../../protocol/format.js'
-import { usableVersions } from '../../../protocol/kinds/usable.js'
-import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { SingleRepository } from '../../../protocol/repository.js'
-import type { Registry } from '../../../protocol/serving/registry.js'
+import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { judgeOf } from '../../../protocol/registry/catalogue/refused.js'
+import { usableVersions } from '../../../protocol/registry/kinds/usable.js'
+import type { Registry } from '../../../protocol/registry/serving/registry.js'
 
 /** A record, and the tags that go with it to another repository. */
 export interface TaggedRecord {

@@ -2,11 +2,12 @@
  * Asks the validators of a repository about versions that a promotion brings, as a publish would. A version that would be quarantined for review
  * stops the promotion, since clients would otherwise see only a part of the release.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import { recordedFiles } from '../../../protocol/retention.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
-import { reasonsOf } from '../../../protocol/rules/review.js'
+
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
+import { reasonsOf } from '../../../protocol/registry/rules/review.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { type PackageView, packageView } from '../../packages/admission/package-view.js'

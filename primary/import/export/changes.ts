@@ -1,7 +1,7 @@
 /** Finds what has changed in a repository after a position in the log. Rows are never overwritten, so their log numbers show it. */
 import type pg from 'pg'
-import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import type { Tables } from '../../../protocol/metadata/rows.js'
+import type { Tables } from '../../../protocol/contract/records/rows.js'
+import { unmarked } from '../../../protocol/stores/metadata/review-mark.js'
 
 type Pool = Pick<pg.Pool, 'query'>
 

@@ -3,14 +3,14 @@
  * and the exporter may still download it. `cairn export` makes the patches.
  */
 import type pg from 'pg'
-import { bestBase } from '../../../protocol/deltas/best-base.js'
-import { LEAST_PATCHED_BYTES, type SimilarFilesParts, similarFiles } from '../../../protocol/deltas/similar-files.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { crossingFingerprint } from '../../../protocol/export/crossed-files.js'
-import type { ExportedFile } from '../../../protocol/export/manifest.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import type { Repository } from '../../../protocol/repository.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import type { Repository } from '../../../protocol/format/repository.js'
+import { LEAST_PATCHED_BYTES, type SimilarFilesParts, similarFiles } from '../../../protocol/registry/similar-files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { bestBase } from '../../../protocol/stores/deltas/best-base.js'
+import { crossingFingerprint } from '../../../protocol/stores/export/crossed-files.js'
+import type { ExportedFile } from '../../../protocol/stores/export/manifest.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import { isFileUnchanged } from './changes.js'
 

@@ -1,31 +1,31 @@
 /**
- * Writes the manifest of an export (protocol/export/manifest.ts) as a stream. It shows the repositories as they were at one place in the
+ * Writes the manifest of an export (protocol/stores/export/manifest.ts) as a stream. It shows the repositories as they were at one place in the
  * log, and has only versions that the principal may download.
  */
 
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
-import { deniedCopyOf } from '../../../protocol/access/denied-copies.js'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { readProperties } from '../../../protocol/api/properties.js'
-import { judgeOf } from '../../../protocol/catalogue/refused.js'
+import { verifierKey } from '../../../protocol/contract/log/checkpoint.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Package, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { readProperties } from '../../../protocol/contract/records/properties.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { signed } from '../../../protocol/contract/trust/signed.js'
+import { type Format, formatMissingError } from '../../../protocol/format/format.js'
+import { isIndexSet } from '../../../protocol/format/index-set.js'
+import type { RepositoryMember } from '../../../protocol/format/repository.js'
+import { deniedCopyOf } from '../../../protocol/registry/access/denied-copies.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { judgeOf } from '../../../protocol/registry/catalogue/refused.js'
+import { matchesAny } from '../../../protocol/runtime/glob.js'
 import {
   type ExportedFile,
   type ExportedVersion,
   type ExportHead,
   type ExportLine,
   SIGNATURE_CONTEXT,
-} from '../../../protocol/export/manifest.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
-import { type Format, formatMissingError } from '../../../protocol/format.js'
-import { verifierKey } from '../../../protocol/log/checkpoint.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Package, VersionRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../../protocol/repository.js'
-import { matchesAny } from '../../../protocol/runtime/glob.js'
-import { signed } from '../../../protocol/trust/signed.js'
+} from '../../../protocol/stores/export/manifest.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { SigningKeys } from '../../database/log/signing.js'
 import { laterFileDates } from '../../packages/repositories/version-files.js'
 import { ImportedRecords } from '../imported-records.js'

@@ -1,7 +1,7 @@
 /** The table `imported_access`: what the last round took from a source. A round compares with it, and so leaves changes made here alone. */
 import type pg from 'pg'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { TokenRecord } from '../../../protocol/records/people.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { TokenRecord } from '../../../protocol/contract/records/people.js'
 
 export interface AppliedUser {
   /** `SourceUser.id`. */

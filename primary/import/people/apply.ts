@@ -4,8 +4,8 @@
  * and users that it has lost are disabled. A round that was interrupted is completed by the next.
  */
 import type pg from 'pg'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
 import type { PrimaryAccounts } from '../../people/accounts/accounts.js'
 import { foreignCheck } from '../../people/accounts/foreign/hash.js'
 import { type Applied, type AppliedUser, readApplied, writeApplied } from './applied.js'

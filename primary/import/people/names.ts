@@ -3,7 +3,7 @@
  * `user.OLD=NEW` and `group.OLD=NEW` choose another name, or join an account or group that exists.
  */
 
-import { isService } from '../../../protocol/access/rule.js'
+import { isService } from '../../../protocol/registry/access/rule.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Directory } from '../../people/accounts/directory.js'
 import { isUserName } from '../../people/accounts/users.js'

@@ -1,5 +1,5 @@
 /** People and rights as a source gives them, under their names there. A source lists no right that is wider than the one it has read. */
-import type { Action } from '../../../protocol/records/people.js'
+import type { Action } from '../../../protocol/contract/records/people.js'
 
 export interface SourcePeople {
   users: SourceUser[]

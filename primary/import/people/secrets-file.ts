@@ -2,9 +2,10 @@
  * Reads a file of password hashes and tokens, which no registry's API gives away: an htpasswd file, or CSV with the columns of the old
  * registry's own tables. `cairn import secrets --help` has the queries. Sentences about the file name lines, and never quote them.
  */
-import { hintedTokenId, type TokenHint } from '../../../protocol/access/imported.js'
-import { tokenHash, tokenId } from '../../../protocol/access/token.js'
-import type { TokenRecord } from '../../../protocol/records/people.js'
+
+import type { TokenRecord } from '../../../protocol/contract/records/people.js'
+import { hintedTokenId, type TokenHint } from '../../../protocol/registry/access/imported.js'
+import { tokenHash, tokenId } from '../../../protocol/registry/access/token.js'
 import { foreignCheck } from '../../people/accounts/foreign/hash.js'
 
 export type ImportedToken = Pick<TokenRecord, 'id' | 'hash' | 'name' | 'scopes' | 'expiresAt' | 'imported'>

@@ -4,9 +4,9 @@
  * revoked here does not come back.
  */
 
-import type { Step } from '../../../protocol/records/changes.js'
-import type { TokenRecord } from '../../../protocol/records/people.js'
-import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { TokenRecord } from '../../../protocol/contract/records/people.js'
+import { DAY_MS } from '../../../protocol/registry/rules/minimum-age.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { readImportedTokens, readPastTokens, writeImportedTokens } from './applied.js'
 import type { PeopleImport } from './apply.js'

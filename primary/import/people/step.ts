@@ -1,6 +1,7 @@
 /** People and rights as a step of a plan and of a round. Rights reach only repositories that hold nothing but what this import brings. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { GrantRecord } from '../../../protocol/records/people.js'
+
+import type { GrantRecord } from '../../../protocol/contract/records/people.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { urlOf } from '../connect.js'
 import { Journal } from '../journal.js'
 import type { ImportParts } from '../parts.js'

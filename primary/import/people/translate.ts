@@ -5,8 +5,9 @@
  * A source's exception limits only its own right, while a deny here overrides every grant. So members who hold the excepted paths by
  * another right are kept away from the deny.
  */
-import { beginsWith, literalPrefix } from '../../../protocol/access/path.js'
-import type { Action, GrantRecord, Subject } from '../../../protocol/records/people.js'
+
+import type { Action, GrantRecord, Subject } from '../../../protocol/contract/records/people.js'
+import { beginsWith, literalPrefix } from '../../../protocol/registry/access/path.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { groupNamer, type NamedUser, type Naming, nameUsers } from './names.js'
 import type { RightHolder, RightPath, SourceGroup, SourcePeople, SourceRight } from './people.js'

@@ -5,8 +5,10 @@
  */
 import { createHash } from 'node:crypto'
 import { basename, dirname } from 'node:path'
-import type { Bytes } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { lru } from '../../../protocol/runtime/lru.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import {
   BY_DIGEST,
   type ExportedRecord,
@@ -16,9 +18,7 @@ import {
   type PlacedFile,
   placesOf,
   UNFINISHED,
-} from '../../../protocol/export/manifest.js'
-import { lru } from '../../../protocol/runtime/lru.js'
-import { sha256 } from '../../../protocol/runtime/sha256.js'
+} from '../../../protocol/stores/export/manifest.js'
 import type { RebuildStore, Source, SourceFolder, SourceItem, SourceKind, SourceRepository } from '../source.js'
 import { needsBase, rebuildFiles } from './bundle/rebuilt-files.js'
 import { SignedManifest } from './bundle/signed-manifest.js'

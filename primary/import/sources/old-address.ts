@@ -1,8 +1,8 @@
 /** Works out how clients reach a single repository after the switch, at the URL under which it was imported. */
 
+import type { Format } from '../../../protocol/format/format.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
-import type { Format } from '../../../protocol/format.js'
-import { addressOf } from '../../../protocol/serving/url-forms.js'
+import { addressOf } from '../../../protocol/registry/serving/url-forms.js'
 import type { SourceSettings } from '../source.js'
 
 interface OldAddress extends Pick<SourceSettings, 'hosts' | 'formerNames'> {

@@ -1,7 +1,8 @@
 /** Any registry that speaks a format's own protocol and can list itself. The format says how (`Format.inventory`). */
-import { RegistryError } from '../../../protocol/errors.js'
+
+import type { Format } from '../../../protocol/format/format.js'
 import type { Inventory, OtherRegistry, OtherRepository } from '../../../protocol/format/inventory.js'
-import type { Format } from '../../../protocol/format.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Source, SourceAddress, SourceKind, SourceRepository } from '../source.js'
 import { refusalOf, type SourceRequest } from '../source-http.js'
 import { oldAddress } from './old-address.js'

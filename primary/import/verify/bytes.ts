@@ -1,9 +1,9 @@
 /** Compares the bytes that both registries serve at one address. */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import type { FindingPlace } from './findings.js'
 import { fileRequest, type RepositoryPair } from './pair.js'

@@ -2,9 +2,10 @@
  * Signs each user in at both registries before anything is compared. Two refusals of a wrong password would otherwise look like agreement,
  * and could lock the account.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import { commonCredentials } from '../../../protocol/format.js'
-import type { Principal } from '../../../protocol/ports.js'
+
+import { commonCredentials } from '../../../protocol/format/format.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { authorizationOf, type UpstreamCredential } from '../../packages/upstream/credentials.js'
 import { readDocument } from '../../packages/upstream/document.js'
 import type { SourceHttp } from '../source-http.js'

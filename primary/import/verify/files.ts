@@ -3,14 +3,14 @@
  * Cairn's bytes are read from its storage, so neither the journal nor a recorded digest is taken on trust.
  */
 
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import type { RevisionSupport } from '../../../protocol/format/imported-file.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
+import type { Repository } from '../../../protocol/format/repository.js'
 import { encodePath } from '../../../protocol/http/path.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import type { Repository } from '../../../protocol/repository.js'
+import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Fingerprints } from '../../../protocol/runtime/fingerprints.js'
 import { urlOf } from '../connect.js'
 import { fileNameOf, placeItem } from '../placed-item.js'

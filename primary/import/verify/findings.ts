@@ -5,9 +5,9 @@ import {
   noCounts,
   type VerifyLine,
   type VerifyNote,
-} from '../../../protocol/api/shapes/import-verification.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { pace } from '../../../protocol/reading/pace.js'
+} from '../../../protocol/rest/shapes/import-verification.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { type ImportPlan, isAccepted } from '../plan.js'
 
 export interface FindingPlace {

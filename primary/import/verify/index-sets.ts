@@ -1,8 +1,9 @@
 /** Compares an index over a whole repository by the files that it lists. The format's inventory reads it on both sides. */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import type { InventoryFile } from '../../../protocol/format/inventory.js'
-import { pace } from '../../../protocol/reading/pace.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { Fingerprints } from '../../../protocol/runtime/fingerprints.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { fileNameOf } from '../placed-item.js'
 import type { RepositoryPair } from './pair.js'
 import { askEveryone } from './question.js'

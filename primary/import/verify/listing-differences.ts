@@ -1,6 +1,7 @@
 /** The differences between two listings of a package that a client would notice: versions, tags, files, checksums, deprecations and yanks. */
-import type { OfferedVersion, PackageListing } from '../../../protocol/kinds/listing.js'
-import type { PromisedHashes } from '../../../protocol/records/files.js'
+
+import type { PromisedHashes } from '../../../protocol/contract/records/files.js'
+import type { OfferedVersion, PackageListing } from '../../../protocol/contract/records/listing.js'
 import { DIGITS, fileNameOf } from '../placed-item.js'
 import { isPublishable, type RepositoryPair } from './pair.js'
 

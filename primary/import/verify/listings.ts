@@ -3,9 +3,9 @@
  * dates and addresses do not matter.
  */
 import { documentSources, pagesFrom } from '../../../formats/text/inventory.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { PackageListing } from '../../../protocol/contract/records/listing.js'
 import type { OtherDocument, OtherRegistry } from '../../../protocol/format/inventory.js'
-import type { PackageListing } from '../../../protocol/kinds/listing.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { listingDifferences } from './listing-differences.js'
 import type { RepositoryPair } from './pair.js'
 import { askEveryone } from './question.js'

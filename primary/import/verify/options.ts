@@ -1,6 +1,6 @@
 /** What an administrator may ask of a verification. The credentials in it are never stored. */
 import { z } from 'zod'
-import { REPLAY } from '../../../protocol/api/shapes/import-verification.js'
+import { REPLAY } from '../../../protocol/rest/shapes/import-verification.js'
 import { upstreamAuth } from '../../packages/repositories/repositories.endpoints.js'
 
 export const verifyOptions = z.strictObject({

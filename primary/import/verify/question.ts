@@ -1,5 +1,5 @@
 /** Puts one question to both registries as every caller, and tells what is missing on one side from what a user may not read there. */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { FindingPlace } from './findings.js'
 import type { RepositoryPair } from './pair.js'
 import type { VerifyCaller, VerifyRun } from './run.js'

@@ -2,7 +2,7 @@
  * Repeats the reads of an access log. A log is outside input: only its paths are used, only by GET, and only those that lie in a repository
  * of this import. Queries are sent but never reported, because they may hold secrets.
  */
-import type { RequestTarget } from '../../../protocol/serving/resolver.js'
+import type { RequestTarget } from '../../../protocol/registry/serving/resolver.js'
 import { bytesQuestion, filesWith, MOVED, type ServedBytes } from './bytes.js'
 import { compareIndexSet } from './index-sets.js'
 import { ListingComparison } from './listings.js'

@@ -2,13 +2,14 @@
  * The two registries, behind one interface. The source is asked over HTTP within the plan's limits. Cairn is asked within this process,
  * with the old host and the user's own credentials, as if the DNS name had been switched already.
  */
-import { ANONYMOUS_TOKEN } from '../../../protocol/access/token.js'
-import { RegistryError } from '../../../protocol/errors.js'
+
 import type { InventoryRequest, OtherRegistry } from '../../../protocol/format/inventory.js'
 import { isConsolePath } from '../../../protocol/http/path.js'
 import { bytesOf, isStream, isWhole, type Reply, text } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
+import { ANONYMOUS_TOKEN } from '../../../protocol/registry/access/token.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { UpstreamReply } from '../../packages/upstream/client.js'
 import { readDocument } from '../../packages/upstream/document.js'
 import type { ImportParts } from '../parts.js'

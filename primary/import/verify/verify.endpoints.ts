@@ -1,9 +1,9 @@
 /** Streams the findings of a verification while it runs. It is no job, so that users' passwords stay in memory and end with the request. */
 import { PassThrough } from 'node:stream'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
-import type { VerifyLine } from '../../../protocol/api/shapes/import-verification.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import type { VerifyLine } from '../../../protocol/rest/shapes/import-verification.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
 import type { LoadImports } from '../open.js'
 import { verifyOptions } from './options.js'

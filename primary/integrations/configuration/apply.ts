@@ -1,7 +1,7 @@
 /** Applies a configuration: rehearses it, repeats the rehearsed calls at the registry, and records which file owns what. */
 import { isDeepStrictEqual } from 'node:util'
-import type { ConfigurationRequest, ConfigurationResult } from '../../../protocol/api/shapes/configuration.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { ConfigurationRequest, ConfigurationResult } from '../../../protocol/rest/shapes/configuration.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { StoredResource } from './bound-section.js'
 import { type Claims, claimKey, type ResourceClaim } from './claims.js'
 import { type FileEntry, MOST_PROBLEMS, problemOf } from './entries.js'

@@ -3,9 +3,9 @@
  * over what other files own.
  */
 import { randomUUID } from 'node:crypto'
-import { RegistryError } from '../../../protocol/errors.js'
-import { errorFields } from '../../../protocol/observe/log.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import { errorFields } from '../../../protocol/process/observe/log.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type ApplyParts, apply } from './apply.js'
 import { claimKey, type ResourceClaim } from './claims.js'
 import { readConfiguration } from './files.js'

@@ -1,14 +1,14 @@
 /** Joins a section with its endpoints, from which its fields, its defaults and the calls for a change follow. */
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
 import type {
   AttachedField,
   ConfigurationSection,
   FieldValues,
   OperationCall,
   SectionField,
-} from '../../../protocol/resources/section.js'
+} from '../../../protocol/rest/resources/section.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Operations } from './operations.js'
 
 export interface StoredResource {

@@ -1,9 +1,8 @@
 /** REST endpoints that export, rehearse and apply the configuration. The code behind them is loaded when it is first needed. */
 import { z } from 'zod'
-import { readJson } from '../../../protocol/api/body.js'
-import { type ApiEndpoint, endpoint, type UntypedCall } from '../../../protocol/api/endpoint.js'
-import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
+import { readJson } from '../../../protocol/http/body.js'
+import { type ApiEndpoint, endpoint, type UntypedCall } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import {
   type ConfigurationResult,
   configurationRequest,
@@ -11,7 +10,8 @@ import {
   MOST_CONFIGURATION_BYTES,
   type OwnedResource,
   ownedResourceList,
-} from '../../../protocol/api/shapes/configuration.js'
+} from '../../../protocol/rest/shapes/configuration.js'
+import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import type { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { ApplyParts } from './apply.js'
 import { claimKey, claimOn, type ResourceClaim } from './claims.js'

@@ -1,6 +1,7 @@
 /** Describes what a task has done to its resource, by comparing the registry's own words before and after. Secrets are hidden. */
-import type { ConfigurationChange } from '../../../protocol/api/shapes/configuration.js'
-import type { FieldValues } from '../../../protocol/resources/section.js'
+
+import type { FieldValues } from '../../../protocol/rest/resources/section.js'
+import type { ConfigurationChange } from '../../../protocol/rest/shapes/configuration.js'
 import { isBlank, isSameValue } from './bound-section.js'
 import { HIDDEN, replacedAt } from './references.js'
 import type { ResourceTask } from './tasks.js'

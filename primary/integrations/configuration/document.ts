@@ -1,7 +1,7 @@
 /** Parses the text of a configuration file, in YAML or JSON, and finds the line of a value. Errors never quote the text, which may hold a secret. */
 import { type Document, isMap, isNode, isScalar, isSeq, parseAllDocuments, stringify, visit } from 'yaml'
 import { placeOfRepeatedKey } from '../../../formats/text/yaml-document.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { parseBlockYaml } from './block-yaml.js'
 import type { ValuePath } from './references.js'
 

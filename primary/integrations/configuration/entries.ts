@@ -1,13 +1,13 @@
 /** Turns the documents of a request into entries: resolves their references, and checks each field against its schema. */
 import type { z } from 'zod'
+import { type FieldValues, isFieldValues } from '../../../protocol/rest/resources/section.js'
 import {
   type ConfigurationProblem,
   type ConfigurationRequest,
   configurationHead,
-} from '../../../protocol/api/shapes/configuration.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import { type FieldValues, isFieldValues } from '../../../protocol/resources/section.js'
+} from '../../../protocol/rest/shapes/configuration.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { asJson, type BoundSection, type StoredResource } from './bound-section.js'
 import { HIDDEN, referenceKey, referencesIn, replacedAt, type ValuePath, valueAt } from './references.js'
 

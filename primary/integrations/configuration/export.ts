@@ -1,5 +1,5 @@
 /** The registry's configuration as a document that applies without a change. Secrets become references to environment variables. */
-import type { FieldValues } from '../../../protocol/resources/section.js'
+import type { FieldValues } from '../../../protocol/rest/resources/section.js'
 import type { BoundSection } from './bound-section.js'
 import { unknownMentions } from './pairing.js'
 import { replacedAt, valueAt } from './references.js'

@@ -1,6 +1,6 @@
 /** Configuration files: `cairn apply`, and the files that a primary applies at its start. It is the last feature, since it uses all others. */
-import { failure } from '../../../protocol/doctor/examine.js'
-import { errorFields } from '../../../protocol/observe/log.js'
+import { failure } from '../../../protocol/process/doctor/examine.js'
+import { errorFields } from '../../../protocol/process/observe/log.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { feature } from '../../feature.js'
 import { Claims } from './claims.js'

@@ -6,9 +6,9 @@ import {
   type ConfigurationProblem,
   type ConfigurationRequest,
   MOST_CONFIGURATION_BYTES,
-} from '../../../protocol/api/shapes/configuration.js'
-import { RegistryError } from '../../../protocol/errors.js'
+} from '../../../protocol/rest/shapes/configuration.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { decodeSavedText } from '../../../protocol/runtime/saved-text.js'
 import { type ParsedDocument, parseDocuments } from './document.js'
 import { referenceKey, referencesIn, valueAt } from './references.js'

@@ -1,5 +1,5 @@
 /** Finds the stored resource that each entry describes, and the names that lead nowhere. */
-import type { FieldValues } from '../../../protocol/resources/section.js'
+import type { FieldValues } from '../../../protocol/rest/resources/section.js'
 import { type BoundSection, isSameValue, type StoredResource } from './bound-section.js'
 import type { FileEntry, StoredState } from './entries.js'
 

@@ -1,12 +1,13 @@
 /** Rehearses a configuration. The result is either its problems, or the calls that bring the registry to the described state. */
+
+import type { FieldValues } from '../../../protocol/rest/resources/section.js'
 import type {
   ConfigurationChange,
   ConfigurationProblem,
   ConfigurationRequest,
-} from '../../../protocol/api/shapes/configuration.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { FieldValues } from '../../../protocol/resources/section.js'
+} from '../../../protocol/rest/shapes/configuration.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { type BoundSection, isSameValue, type StoredResource } from './bound-section.js'
 import { type Claims, claimOn, type ResourceClaim } from './claims.js'
 import { differenceOf } from './difference.js'

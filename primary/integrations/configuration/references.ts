@@ -3,7 +3,7 @@
  * files resolves them (files.ts). The primary looks them up in the request, and never in its own environment or on its disk.
  */
 import { z } from 'zod'
-import { isFieldValues } from '../../../protocol/resources/section.js'
+import { isFieldValues } from '../../../protocol/rest/resources/section.js'
 
 const or_stored = z.boolean().optional().meta({ description: 'If it is not set, the registry keeps its value' })
 export const referenceShape = z.union([

@@ -1,7 +1,7 @@
 /** The JSON schema of a configuration file, for editors. */
 import { z } from 'zod'
-import { configurationHead } from '../../../protocol/api/shapes/configuration.js'
-import { isFieldValues } from '../../../protocol/resources/section.js'
+import { isFieldValues } from '../../../protocol/rest/resources/section.js'
+import { configurationHead } from '../../../protocol/rest/shapes/configuration.js'
 import type { BoundSection } from './bound-section.js'
 import { referenceShape } from './references.js'
 

@@ -1,8 +1,9 @@
 /** Runs the calls of a rehearsal in an order that the handlers accept, and records that order. */
-import { RegistryError } from '../../../protocol/errors.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { OperationCall } from '../../../protocol/resources/section.js'
+
+import type { OperationCall } from '../../../protocol/rest/resources/section.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { matches } from '../../../protocol/runtime/glob.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { BoundSection, StoredResource } from './bound-section.js'
 import type { FileEntry } from './entries.js'
 import type { Operations } from './operations.js'

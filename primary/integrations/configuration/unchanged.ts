@@ -1,5 +1,5 @@
 /** Keeps a run from overwriting an emergency measure that somebody takes between the rehearsal and the change. */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type BoundSection, isSameValue } from './bound-section.js'
 import type { RehearsedCall } from './tasks.js'
 

@@ -3,14 +3,15 @@
  * waits is respected. A person is notified by their own rights, even as a member of a group. A channel uses the rights of the person who
  * subscribed it, for as long as that person administers the repository.
  */
-import type { Gate } from '../../../protocol/access/gate.js'
+
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
-import type { Format } from '../../../protocol/format.js'
-import { withNestedMembers } from '../../../protocol/kinds/nested.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { withNestedMembers } from '../../../protocol/registry/kinds/nested.js'
 import { matches } from '../../../protocol/runtime/glob.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Subscription, WaitingEvent } from './subscription.js'
 
 export interface AudienceParts {

@@ -3,7 +3,7 @@
  * the new position in the log, so a crash loses none and repeats none. A message is sent again if its acceptance could not be recorded.
  */
 import type pg from 'pg'
-import type { Position } from '../../../protocol/records/changes.js'
+import type { Position } from '../../../protocol/contract/records/changes.js'
 import type { DeletionClock } from '../../database/log/clock.js'
 import type { WaitingEvent, WantedEvent } from './subscription.js'
 

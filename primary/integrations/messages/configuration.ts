@@ -1,7 +1,7 @@
 /** The mail server in configuration files. One that the process was started with is not part of it. */
 import type pg from 'pg'
-import { mailServerResource } from '../../../protocol/resources/mail-server.js'
-import { type ConfigurationSection, settingsSectionOf } from '../../../protocol/resources/section.js'
+import { mailServerResource } from '../../../protocol/rest/resources/mail-server.js'
+import { type ConfigurationSection, settingsSectionOf } from '../../../protocol/rest/resources/section.js'
 import { MailSetup, type MailSetupParts } from './mail-setup.js'
 
 type MailConfigurationParts = MailSetupParts & { pool: pg.Pool; mailSetup: MailSetup }

@@ -1,6 +1,6 @@
 /** Messages that people subscribe to, by e-mail or in a chat. */
 
-import { warning } from '../../../protocol/doctor/examine.js'
+import { warning } from '../../../protocol/process/doctor/examine.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import { mailServerEndpoints } from './mail-server.endpoints.js'

@@ -1,7 +1,7 @@
 /** REST for the mail server. */
-import type { ApiEndpoint } from '../../../protocol/api/endpoint.js'
-import { endpointsOf } from '../../../protocol/resources/endpoints.js'
-import { mailServerResource } from '../../../protocol/resources/mail-server.js'
+import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
+import { mailServerResource } from '../../../protocol/rest/resources/mail-server.js'
 import type { MailSetup } from './mail-setup.js'
 
 export function mailServerEndpoints({ mailSetup }: { mailSetup: MailSetup }): ApiEndpoint[] {

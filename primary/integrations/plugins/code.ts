@@ -1,8 +1,8 @@
 /** Obtains the code of a plugin. Code from a URL is run, even to read its manifest, only after its digest or signature was checked. */
 import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../../protocol/errors.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { parseKeys } from '../../packages/openpgp/public-keys.js'
 import { whyUnsigned } from '../../packages/openpgp/verify.js'
 import { fetchFollowing, type PluginTransport } from './fetch.js'

@@ -1,9 +1,9 @@
 /** Plugins in configuration files. A file that has the code itself agrees to it, and needs no digest. */
 
-import type { Metadata } from '../../../protocol/ports.js'
-import { type EmergencyMeasure, stricterSetting, switchedTo } from '../../../protocol/resources/measure.js'
-import { type ConfigurationSection, replacingSettings } from '../../../protocol/resources/section.js'
+import { type EmergencyMeasure, stricterSetting, switchedTo } from '../../../protocol/rest/resources/measure.js'
+import { type ConfigurationSection, replacingSettings } from '../../../protocol/rest/resources/section.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { OpenPlugins } from './open.js'
 import { DEFAULT_CHOICES } from './plugin.js'
 import { Plugins } from './plugins.js'

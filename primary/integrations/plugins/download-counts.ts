@@ -2,10 +2,11 @@
  * Hands a plugin the download counts that the primary writes every few seconds anyway, those of nodes included. Like all statistics, they
  * wait in memory, and a crash loses what is waiting.
  */
-import { type DownloadCount, DownloadTally } from '../../../protocol/observe/tally.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { type DownloadCount, DownloadTally } from '../../../protocol/process/observe/tally.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { retryMs, WorkLoop } from '../../events/work-loop.js'
 import { BACKGROUND_MS, type InstalledPlugin, sees } from './plugin.js'
 import { PluginRunner, type RunnerParts, type RunReport } from './runner.js'

@@ -1,6 +1,6 @@
 /** Plugins: administrators' own code, which runs in a sandbox. */
 
-import { warning } from '../../../protocol/doctor/examine.js'
+import { warning } from '../../../protocol/process/doctor/examine.js'
 import { AT_THE_END, hashOf } from '../../database/feature-state.js'
 import { feature } from '../../feature.js'
 import type { OpenPluginsParts } from './open.js'

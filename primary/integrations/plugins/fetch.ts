@@ -2,8 +2,9 @@
  * Sends the HTTP requests of plugins, and downloads their code. Each redirect is checked like the first request: by the caller, and by the
  * address guard. Errors name only the host, because the rest of a URL may be a credential.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Egress } from '../../network/egress.js'
 import { isPlainUrl } from './settings.js'
 

@@ -3,8 +3,8 @@
  * to stops the run.
  */
 import { z } from 'zod'
-import { validate } from '../../../protocol/api/body.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { validate } from '../../../protocol/http/body.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { AdmissionCandidate } from '../../packages/admission/validator.js'
 import { fetchFollowing, type PluginTransport } from './fetch.js'
 import type { PluginRight } from './manifest.js'

@@ -2,7 +2,7 @@
  * Delivers events to a plugin, in order. The log serves as the outbox: the plugin's position advances only past events that it has handled,
  * and an event is retried until it is handled. After a crash, the events of one page of the log may be delivered again.
  */
-import type { Position } from '../../../protocol/records/changes.js'
+import type { Position } from '../../../protocol/contract/records/changes.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import type { RegistryEvent } from '../../events/event.js'
 import type { Follower } from '../../events/follower.js'

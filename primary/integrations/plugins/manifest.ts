@@ -3,9 +3,9 @@
  * agreed to then.
  */
 import { z } from 'zod'
-import { validate } from '../../../protocol/api/body.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { EVENT_TYPES } from '../../../protocol/resources/event-types.js'
+import { validate } from '../../../protocol/http/body.js'
+import { EVENT_TYPES } from '../../../protocol/rest/resources/event-types.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { Sandbox } from './sandbox/sandbox.js'
 import { isValueOf, SETTING_TYPES } from './settings.js'
 

@@ -1,6 +1,6 @@
 /** Assembles the plugin feature of a primary. Without plugins, this costs one query, and the code that runs them is not loaded. */
 
-import { errorFields } from '../../../protocol/observe/log.js'
+import { errorFields } from '../../../protocol/process/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'

@@ -1,12 +1,12 @@
 /** The facts that plugins add to the page of a version, for everybody who may see that version. */
 import { z } from 'zod'
-import { refuseStale } from '../../../protocol/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { noPackage } from '../../../protocol/api/packages.js'
-import { API } from '../../../protocol/api/reads.js'
-import { pluginFactList } from '../../../protocol/api/shapes/plugins.js'
-import { answeringFor } from '../../../protocol/catalogue/refused.js'
-import { CatalogueView, type ViewParts } from '../../../protocol/catalogue/view.js'
+import { refuseStale } from '../../../protocol/registry/access/refusal.js'
+import { answeringFor } from '../../../protocol/registry/catalogue/refused.js'
+import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { noPackage } from '../../../protocol/rest/api/packages.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { pluginFactList } from '../../../protocol/rest/shapes/plugins.js'
 import type { OpenPlugins } from './open.js'
 
 const NONE = { items: [], is_complete: true }

@@ -1,6 +1,6 @@
 /** Plugins in Postgres, each with its place in the log. */
 import type pg from 'pg'
-import type { Position } from '../../../protocol/records/changes.js'
+import type { Position } from '../../../protocol/contract/records/changes.js'
 import { seal, unseal } from '../../database/sealing.js'
 import type { InstalledPlugin } from './plugin.js'
 

@@ -1,7 +1,7 @@
 /** Installs, configures and removes plugins. Only the active primary has them running; the next one reads them from the database. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { DEFAULT_CHOICES, type InstalledPlugin, type PluginChoices, type PluginCode } from './plugin.js'
 import type { PluginTable } from './plugin-table.js'
 import { keepsSecrets } from './reach.js'

@@ -1,7 +1,7 @@
 /** Calls the functions of one plugin, and checks what they return. Every text that leaves here has passed the censor. */
 
 import { z } from 'zod'
-import { normalLicence } from '../../../protocol/licences/normal.js'
+import { normalLicence } from '../../../protocol/runtime/licences/normal.js'
 import type { AdmissionCandidate, ValidatorVerdict } from '../../packages/admission/validator.js'
 import { censor } from './censor.js'
 import { type GapListener, type HostParts, hostCalls, type VersionFiles } from './host.js'

@@ -1,6 +1,6 @@
 /** The plugins that are enabled, and what is handed to them. */
 
-import type { DownloadCount } from '../../../protocol/observe/tally.js'
+import type { DownloadCount } from '../../../protocol/process/observe/tally.js'
 import type { Validator } from '../../packages/admission/validator.js'
 import type { EnabledPlugin, PluginFailure } from './enabled-plugin.js'
 import type { ShownOnPage } from './page-facts.js'

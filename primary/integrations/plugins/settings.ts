@@ -1,6 +1,6 @@
 /** The settings that a plugin declares, and the values that an administrator gives them. Secrets are kept apart from the other values. */
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export const SETTING_TYPES = ['text', 'number', 'boolean', 'list', 'url', 'secret'] as const
 export type PluginSettingType = (typeof SETTING_TYPES)[number]

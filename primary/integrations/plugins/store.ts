@@ -1,6 +1,6 @@
 /** The small store of a plugin: JSON by key, encrypted in Postgres. */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { seal, unseal } from '../../database/sealing.js'
 import type { PluginStore } from './host.js'
 

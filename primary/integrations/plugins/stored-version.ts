@@ -1,7 +1,8 @@
 /** Lets plugins read the files of stored versions, and approve quarantined ones. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
+
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { type CandidateParts, candidateOf } from '../../packages/admission/candidate.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'

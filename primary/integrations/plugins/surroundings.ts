@@ -1,8 +1,8 @@
 /** Connects plugins to the registry: to the network, the database, the log and the stored versions. Loaded when a plugin first needs it. */
 
 import { archiveReader } from '../../../formats/contents.js'
-import { errorFields, type Logger } from '../../../protocol/observe/log.js'
-import type { Registry } from '../../../protocol/serving/registry.js'
+import { errorFields, type Logger } from '../../../protocol/process/observe/log.js'
+import type { Registry } from '../../../protocol/registry/serving/registry.js'
 import { Egress } from '../../network/egress.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { UpstreamClientOptions } from '../../packages/upstream/client.js'

@@ -2,10 +2,10 @@
 
 import { z } from 'zod'
 import { formats } from '../../../formats/index.js'
-import { validate } from '../../../protocol/api/body.js'
-import { RegistryError } from '../../../protocol/errors.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
+import { validate } from '../../../protocol/http/body.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { censor } from './censor.js'
 import { PLUGIN_FUNCTIONS, type PluginManifest, readManifest } from './manifest.js'
 import { DEFAULT_CHOICES } from './plugin.js'

@@ -3,12 +3,12 @@
  * forgotten, and requests other than GET and HEAD stop the run.
  */
 import { z } from 'zod'
-import type { pluginTrialShape } from '../../../protocol/api/shapes/plugins.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { pluginTrialShape } from '../../../protocol/rest/shapes/plugins.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { matches } from '../../../protocol/runtime/glob.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import type { ValidatorHost } from '../../packages/admission/validator.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'

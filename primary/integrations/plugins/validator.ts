@@ -2,8 +2,9 @@
  * Asks a plugin about versions, within its deadline. If the plugin fails, the administrator's choice is the verdict. A plugin that only
  * reports lets every version pass, and its log says what it would have decided.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { oneLine } from '../../packages/admission/panel.js'
 import type { AdmissionCandidate, ValidatorVerdict } from '../../packages/admission/validator.js'
 import type { InstalledPlugin } from './plugin.js'

@@ -1,9 +1,9 @@
 /** Webhooks in configuration files. */
 
 import type pg from 'pg'
-import { switchedTo } from '../../../protocol/resources/measure.js'
-import { type ConfigurationSection, sectionOf } from '../../../protocol/resources/section.js'
-import { webhookResource } from '../../../protocol/resources/webhook.js'
+import { switchedTo } from '../../../protocol/rest/resources/measure.js'
+import { type ConfigurationSection, sectionOf } from '../../../protocol/rest/resources/section.js'
+import { webhookResource } from '../../../protocol/rest/resources/webhook.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { isSameReceiver } from './webhook.js'
 import { WebhookTable } from './webhook-table.js'

@@ -1,7 +1,7 @@
 /** Webhooks, which send events to other programs. */
 
-import type { Diagnosis } from '../../../protocol/doctor/examine.js'
-import { warning } from '../../../protocol/doctor/examine.js'
+import type { Diagnosis } from '../../../protocol/process/doctor/examine.js'
+import { warning } from '../../../protocol/process/doctor/examine.js'
 import { AT_THE_END } from '../../database/feature-state.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'

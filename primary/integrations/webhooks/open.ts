@@ -1,9 +1,9 @@
 /** Assembles the webhook feature of a primary. */
 
 import { formats } from '../../../formats/index.js'
-import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+import { errorFields, type Logger } from '../../../protocol/process/observe/log.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
 import { Egress } from '../../network/egress.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'

@@ -3,7 +3,7 @@
  * lost; an event whose acceptance could not be noted is sent again, with the same id. Only an event that can never be accepted is given up,
  * so that it does not hold back the others.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { RegistryEvent } from '../../events/event.js'
 import type { Follower } from '../../events/follower.js'

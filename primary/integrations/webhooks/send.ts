@@ -2,8 +2,9 @@
  * Sends one event to its receiver. It connects only to addresses that the guard allows, follows no redirect, and reads a limited part of the
  * reply in limited time. Errors name the host only, because the rest of the URL may be a credential.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { hashedId } from '../../events/event.js'
 import type { Egress } from '../../network/egress.js'
 import { retryAfterMs } from '../../network/retry-after.js'

@@ -1,7 +1,7 @@
 /** Webhooks and their deliveries in Postgres. An event is added to the deliveries together with the new position in the log. */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Position } from '../../../protocol/records/changes.js'
+import type { Position } from '../../../protocol/contract/records/changes.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { DeletionClock } from '../../database/log/clock.js'
 import { seal, unseal } from '../../database/sealing.js'
 import type { Attempt, Delivery, Webhook, WebhookAddress, WebhookSettings } from './webhook.js'

@@ -1,5 +1,5 @@
 /** A webhook as it is configured, and what became of the events that it was sent. */
-import type { Position } from '../../../protocol/records/changes.js'
+import type { Position } from '../../../protocol/contract/records/changes.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import type { EventType, RegistryEvent } from '../../events/event.js'
 import type { WebhookFormat } from './format.js'

@@ -3,7 +3,7 @@
  * each webhook follows the log by itself.
  */
 import { randomUUID } from 'node:crypto'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { cloudEvent, type RegistryEvent } from '../../events/event.js'
 import { Outbox, type OutboxParts } from './outbox.js'
 import type { Sent } from './send.js'

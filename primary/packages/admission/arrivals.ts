@@ -2,14 +2,15 @@
  * Admits a file of an upstream before any client gets a byte of it. A file that passes is recorded, and never judged again. Any other file
  * gets no record, so that no node can serve it; the verdict is recorded as the review of its version.
  */
+
+import type { Position, Step } from '../../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
-import { errorOf } from '../../../protocol/kinds/screened.js'
-import type { Proposal } from '../../../protocol/ledger.js'
-import { markOf } from '../../../protocol/metadata/review-mark.js'
-import type { Position, Step } from '../../../protocol/records/changes.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
-import { AWAITS_APPROVAL, reviewRefusal, withholds } from '../../../protocol/rules/review.js'
+import { errorOf } from '../../../protocol/registry/kinds/screened/screened.js'
+import { AWAITS_APPROVAL, reviewRefusal, withholds } from '../../../protocol/registry/rules/review.js'
+import type { Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import { markOf } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 import { factsForPanel } from './upstream-facts.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'

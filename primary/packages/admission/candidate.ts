@@ -1,13 +1,13 @@
 /** Describes a version to validators. Its files are read from the content store by their digests, so they need no records yet. */
 
-import type { Blobs } from '../../../protocol/blobs/store.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Manifest, Package } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { ArchiveFile, ArchiveReader } from '../../../protocol/format/archives.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
-import type { Format } from '../../../protocol/format.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest, Package } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { PackageView } from './package-view.js'
 import { type AdmissionCandidate, MAX_READ_BYTES } from './validator.js'
 import { includesFile, shownAs, storedFiles } from './versions.js'

@@ -1,8 +1,8 @@
 /** Validators and the quarantine, which stand between new versions and the ledger. */
 
 import { formats } from '../../../formats/index.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import { errorFields } from '../../../protocol/observe/log.js'
+import { errorFields } from '../../../protocol/process/observe/log.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'

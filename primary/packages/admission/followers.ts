@@ -2,10 +2,11 @@
  * Notifies validators of what a proposal has changed (`Validator.afterCommit`). The client is told of a quarantine only if the version is
  * still quarantined afterwards.
  */
-import type { Proposal } from '../../../protocol/ledger.js'
-import type { Position, Step } from '../../../protocol/records/changes.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
-import { isReviewRefusal, withholds } from '../../../protocol/rules/review.js'
+
+import type { Position, Step } from '../../../protocol/contract/records/changes.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { isReviewRefusal, withholds } from '../../../protocol/registry/rules/review.js'
+import type { Proposal } from '../../../protocol/stores/metadata/ledger.js'
 import type { AdmissionContext } from './context.js'
 import { tagsIn, versionOf } from './tags.js'
 import type { CommittedVersion } from './validator.js'

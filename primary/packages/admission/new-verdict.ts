@@ -4,13 +4,14 @@
  * the validators of that moment. A version whose files are recorded already, such as an image, does not arrive again, so it is judged
  * whenever that validator changes.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
-import { markOf } from '../../../protocol/metadata/review-mark.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
-import { AWAITS_APPROVAL, reasonsOf, withholds } from '../../../protocol/rules/review.js'
+import { AWAITS_APPROVAL, reasonsOf, withholds } from '../../../protocol/registry/rules/review.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { markOf } from '../../../protocol/stores/metadata/review-mark.js'
 import { manifestOf } from './arrivals.js'
 import type { AdmissionContext } from './context.js'
 import { approvalSteps, decide, fingerprintOf, type ReviewDecision, type ReviewedVersion } from './decisions.js'

@@ -1,11 +1,12 @@
 /** The records of one package with its quarantined versions: as they are, or as they will be after a proposal. */
-import type { ChangeBatch } from '../../../protocol/metadata/batch.js'
-import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import { type RowKey, type Rows, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Manifest, VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { type RowKey, type Rows, rowKey, type Table, type Tables } from '../../../protocol/contract/records/rows.js'
+import type { ChangeBatch } from '../../../protocol/stores/metadata/batch.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { unmarked } from '../../../protocol/stores/metadata/review-mark.js'
 
 export interface PackageView {
   /** The versions are read only once. */

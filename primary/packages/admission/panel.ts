@@ -1,8 +1,8 @@
 /** The validators of the registry. Those that apply to a repository run concurrently, and their verdicts are combined. */
 
 import { LRUCache } from 'lru-cache'
-import type { ReviewReason } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { ReviewReason } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { type CandidateDraft, type CandidateParts, candidateOf } from './candidate.js'
 import type { Validator } from './validator.js'

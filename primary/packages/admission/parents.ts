@@ -3,11 +3,12 @@
  * parent. Unlike the platform of an image, a parent is a version in its own right, and may have files that the reviewer has not seen.
  * The version also inherits from its base, the nearest approved ancestor, which may have been blocked since the upload.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
-import { NO_RULES, withholds } from '../../../protocol/rules/review.js'
-import { RuleSet } from '../../../protocol/rules/rule-set.js'
+
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import { NO_RULES, withholds } from '../../../protocol/registry/rules/review.js'
+import { RuleSet } from '../../../protocol/registry/rules/rule-set.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { AdmissionContext } from './context.js'
 
 /** Why a parent keeps the version from being approved; undefined: none does. */

@@ -3,14 +3,15 @@
  * part is withheld as long as only withheld or refused versions need it. In a repository that quarantines every new version, a part is withheld from
  * its arrival.
  */
-import type { Format } from '../../../protocol/format.js'
-import type { Proposal } from '../../../protocol/ledger.js'
-import { isMark, markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
-import { rowKey } from '../../../protocol/metadata/rows.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { VersionKey, VersionReview } from '../../../protocol/records/packages.js'
-import { AWAITS_APPROVAL, withholds } from '../../../protocol/rules/review.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { VersionKey, VersionReview } from '../../../protocol/contract/records/packages.js'
+import { rowKey } from '../../../protocol/contract/records/rows.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { AWAITS_APPROVAL, withholds } from '../../../protocol/registry/rules/review.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import { isMark, markOf, REVIEW_PATH } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 import { storedFiles } from './versions.js'
 

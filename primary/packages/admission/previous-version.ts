@@ -1,8 +1,9 @@
 /** Finds what a reviewer compares a quarantined version with. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Manifest, VersionRecord } from '../../../protocol/records/packages.js'
-import type { Repository } from '../../../protocol/repository.js'
-import { withholds } from '../../../protocol/rules/review.js'
+
+import type { Manifest, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { Repository } from '../../../protocol/format/repository.js'
+import { withholds } from '../../../protocol/registry/rules/review.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { AdmissionContext } from './context.js'
 import type { ReviewedVersion } from './decisions.js'
 import { storedVersion } from './stored.js'

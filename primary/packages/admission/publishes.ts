@@ -3,30 +3,30 @@
  * files, so no machine ever has the files without the mark.
  */
 
-import { type ErrorDetails, RegistryError } from '../../../protocol/errors.js'
-import { isAttachment } from '../../../protocol/format/attachment.js'
-import { changeOf, type Proposal } from '../../../protocol/ledger.js'
-import { SIGNATURES_PAGE } from '../../../protocol/manual.js'
-import { ChangeBatch } from '../../../protocol/metadata/batch.js'
-import { overwriteRulesOf, refuseIfChanged } from '../../../protocol/metadata/conditions.js'
-import { marked, markOf, REVIEW_PATH, unmarked } from '../../../protocol/metadata/review-mark.js'
-import { rowKey } from '../../../protocol/metadata/rows.js'
-import type { Position, Step } from '../../../protocol/records/changes.js'
+import type { Position, Step } from '../../../protocol/contract/records/changes.js'
 import type {
   ReviewNote,
   ReviewReason,
   VersionKey,
   VersionRecord,
   VersionReview,
-} from '../../../protocol/records/packages.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+} from '../../../protocol/contract/records/packages.js'
+import { rowKey } from '../../../protocol/contract/records/rows.js'
+import { isAttachment } from '../../../protocol/format/attachment.js'
+import { labelOf } from '../../../protocol/format/reason.js'
 import {
   AWAITS_APPROVAL,
   NEEDS_QUARANTINED,
   reasonsOf,
   reviewRefusal,
   withholds,
-} from '../../../protocol/rules/review.js'
+} from '../../../protocol/registry/rules/review.js'
+import { type ErrorDetails, RegistryError } from '../../../protocol/runtime/errors.js'
+import { SIGNATURES_PAGE } from '../../../protocol/runtime/manual.js'
+import { ChangeBatch } from '../../../protocol/stores/metadata/batch.js'
+import { overwriteRulesOf, refuseIfChanged } from '../../../protocol/stores/metadata/conditions.js'
+import { changeOf, type Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import { marked, markOf, REVIEW_PATH, unmarked } from '../../../protocol/stores/metadata/review-mark.js'
 import type { CandidateDraft } from './candidate.js'
 import type { AdmissionContext } from './context.js'
 import { approvalSteps } from './decisions.js'

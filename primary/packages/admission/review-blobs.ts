@@ -4,9 +4,9 @@
  */
 
 import type pg from 'pg'
-import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { unmarked } from '../../../protocol/stores/metadata/review-mark.js'
 import type { BlobKeeper, KeptBlob } from '../../database/feature-state.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import { includesFile, storedFiles } from './versions.js'

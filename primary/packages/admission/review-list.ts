@@ -1,8 +1,8 @@
 /** Finds the versions of a repository that have a review, by an index that contains no others. */
 import type pg from 'pg'
-import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import type { Tables } from '../../../protocol/metadata/rows.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Tables } from '../../../protocol/contract/records/rows.js'
+import { unmarked } from '../../../protocol/stores/metadata/review-mark.js'
 import { isUnderReview, type ReviewedVersion } from './decisions.js'
 
 export interface ReviewQuery {

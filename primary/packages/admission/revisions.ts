@@ -2,10 +2,11 @@
  * Where versions have revisions (`Grammar.release`), the revisions are quarantined, and a record without files lists the version. That record is
  * withheld until one of the revisions may be used.
  */
-import type { Format } from '../../../protocol/format.js'
-import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { VersionKey, VersionReview } from '../../../protocol/records/packages.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { VersionKey, VersionReview } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { markOf, REVIEW_PATH } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 import { isAbout } from './tags.js'
 

@@ -1,11 +1,12 @@
 /**
  * Lets a validator revise its verdict about a quarantined version. The version is approved when no other reason for the quarantine remains.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import { markOf } from '../../../protocol/metadata/review-mark.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { ReviewReason } from '../../../protocol/records/packages.js'
-import { NEEDS_QUARANTINED, reasonsOf } from '../../../protocol/rules/review.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { ReviewReason } from '../../../protocol/contract/records/packages.js'
+import { NEEDS_QUARANTINED, reasonsOf } from '../../../protocol/registry/rules/review.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { markOf } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 import { approvalSteps, decide, fingerprintOf, needsQuarantined, type ReviewedVersion } from './decisions.js'
 import { oneLine } from './panel.js'

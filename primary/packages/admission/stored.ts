@@ -1,6 +1,6 @@
 /** The versions that a repository has already, with the files that are stored of them. No upstream is asked. */
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Manifest, VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
 import { type CandidateDraft, candidateOf } from './candidate.js'
 import type { AdmissionContext } from './context.js'
 import { factsInFile } from './upstream-facts.js'

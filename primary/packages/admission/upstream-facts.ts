@@ -1,11 +1,12 @@
 /**
- * Gives validators the facts that only the files of an upstream tell (protocol/kinds/file-facts.ts). Other files that a format needs for
+ * Gives validators the facts that only the files of an upstream tell (protocol/registry/kinds/file-facts.ts). Other files that a format needs for
  * that are fetched and admitted like any other, so the caller must not hold the lock of a version.
  */
+
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
-import { readFileFacts, type UpstreamFileSource } from '../../../protocol/kinds/file-facts.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import { isReviewRefusal } from '../../../protocol/rules/review.js'
+import { readFileFacts, type UpstreamFileSource } from '../../../protocol/registry/kinds/file-facts.js'
+import { isReviewRefusal } from '../../../protocol/registry/rules/review.js'
 import type { AdmissionContext } from './context.js'
 
 /** Reads nothing unless a validator of the repository needs the facts. */

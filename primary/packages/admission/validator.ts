@@ -2,12 +2,13 @@
  * Validators decide about a version before anybody can download it. They run at the primary, after the bytes are stored and checked and
  * before the ledger decides. Their supplier enforces deadlines, and chooses the verdict of a validator that is broken or late.
  */
+
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Manifest, VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { ArchiveListing, EntryBeginning } from '../../../protocol/format/archives.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
 import type { Provenance } from '../../../protocol/format/provenance.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { PackageView } from './package-view.js'
 
 export interface Validator {

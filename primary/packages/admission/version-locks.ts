@@ -2,7 +2,7 @@
  * Lets one task at a time decide about a version, so that a reviewer never approves files that are just arriving, and a validator sees
  * the files that were sent in parallel. Only the active primary writes, so locks in its memory suffice.
  */
-import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 
 export class VersionLocks {
   /** The end of the last task that asked for each version. */

@@ -1,9 +1,10 @@
 /** Decides which records count as versions for validators and reviewers, and gives their display names. */
+
+import type { PackageFile, RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Manifest, ReviewNote, VersionKey, VersionReview } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Format } from '../../../protocol/format.js'
-import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest, ReviewNote, VersionKey, VersionReview } from '../../../protocol/records/packages.js'
-import { reasonsOf } from '../../../protocol/rules/review.js'
+import { reasonsOf } from '../../../protocol/registry/rules/review.js'
 
 /** False for indexes, layers, unfinished uploads and other records that only the format uses. A revision counts as a version. */
 export function isAdmitted(format: Format, key: VersionKey): boolean {

@@ -3,10 +3,10 @@
  * validator quarantines it, too. One that blocks it rejects it.
  */
 
-import { markOf } from '../../../protocol/metadata/review-mark.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
-import { AWAITS_APPROVAL } from '../../../protocol/rules/review.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { AWAITS_APPROVAL } from '../../../protocol/registry/rules/review.js'
+import { markOf } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 import { approvalSteps, decide, findUnderReview, needsQuarantined, type ReviewedVersion, reject } from './decisions.js'
 

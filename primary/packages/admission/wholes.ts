@@ -2,9 +2,10 @@
  * An upstream's image arrives piece by piece: its index first, and its platforms and signatures when clients ask for them. A reviewer
  * decides about the image once, so these pieces need no approval of their own. Validators still judge each of them.
  */
+
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { Composition } from '../../../protocol/format/composition.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import { AWAITS_APPROVAL, withholds } from '../../../protocol/rules/review.js'
+import { AWAITS_APPROVAL, withholds } from '../../../protocol/registry/rules/review.js'
 import type { AdmissionContext } from './context.js'
 
 /** Whether a usable version contains the one that arrives with these tags, or is described by it. */

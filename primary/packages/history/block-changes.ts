@@ -3,9 +3,9 @@
  * differences are computed once and cached.
  */
 import type pg from 'pg'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { enforcedBlocks } from '../../../protocol/rules/review.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { BlockRule, RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { enforcedBlocks } from '../../../protocol/registry/rules/review.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 
 export interface BlockChange {

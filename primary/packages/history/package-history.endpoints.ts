@@ -1,13 +1,13 @@
 /** The REST endpoint for the history of a package. Everybody who may see a version may read its history. */
 import type pg from 'pg'
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { afterNumber, limit, packageName } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
-import { historyList } from '../../../protocol/api/shapes/history.js'
-import { CatalogueView, type ViewParts } from '../../../protocol/catalogue/view.js'
-import type { Prover } from '../../../protocol/log/prover.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { historyList } from '../../../protocol/rest/shapes/history.js'
+import { afterNumber, limit, packageName } from '../../../protocol/rest/shapes/page.js'
+import type { Prover } from '../../../protocol/stores/proofs/prover.js'
 import { PackageHistories } from './history.js'
 
 export interface PackageHistoryOptions extends ViewParts {

@@ -3,10 +3,10 @@
  * of the rows lead to the package's entries in the log, however long that is.
  */
 import type pg from 'pg'
-import { clearestTag } from '../../../protocol/catalogue/newest.js'
-import type { Format } from '../../../protocol/format.js'
-import { decodeChange } from '../../../protocol/log/entry.js'
-import type { Manifest, VersionRecord } from '../../../protocol/records/packages.js'
+import { decodeChange } from '../../../protocol/contract/log/entry.js'
+import type { Manifest, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { clearestTag } from '../../../protocol/registry/catalogue/newest.js'
 import type { LoggedChange } from '../../database/log/entries.js'
 import { isDigest } from '../../events/sentence.js'
 

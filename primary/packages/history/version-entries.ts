@@ -1,11 +1,11 @@
 /** Writes what a change did to a version (events/actions.ts) as an entry of the history that one reader sees. */
 import type { z } from 'zod'
-import type { historyEntryShape } from '../../../protocol/api/shapes/history.js'
-import { isVersion } from '../../../protocol/catalogue/reader.js'
-import type { Format } from '../../../protocol/format.js'
-import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import type { Change } from '../../../protocol/records/changes.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { Change } from '../../../protocol/contract/records/changes.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { isVersion } from '../../../protocol/registry/catalogue/reader.js'
+import type { historyEntryShape } from '../../../protocol/rest/shapes/history.js'
+import { unmarked } from '../../../protocol/stores/metadata/review-mark.js'
 import type { LoggedChange } from '../../database/log/entries.js'
 import {
   actionOf,

@@ -3,10 +3,11 @@
  * such a set would show private packages to everybody. It is removed wherever its replacement depends on an upstream, or never comes.
  * Elsewhere the next generation keeps none of its lists.
  */
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { BY, notesOf } from './generation.js'
 import { recordedSets } from './packages.js'
 

@@ -2,9 +2,10 @@
  * The record of an index set. Each generation replaces the one before, but files that are named by their digests stay readable for some
  * generations: a client that read the documents of a set some time ago still finds the lists that they name.
  */
+
+import type { PackageFile, RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Manifest } from '../../../protocol/contract/records/packages.js'
 import type { MemberNotes } from '../../../protocol/format/index-set.js'
-import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest } from '../../../protocol/records/packages.js'
 
 /** What a generation was made from. */
 export interface GenerationNotes extends MemberNotes {

@@ -4,15 +4,15 @@
  * not started earlier for them, because two generations never have the same second, and clients refuse dates in the future.
  */
 import { setTimeout } from 'node:timers/promises'
+import type { Change } from '../../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
-import type { Proposal } from '../../../protocol/ledger.js'
-import { changedPackage } from '../../../protocol/metadata/reduce.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Change } from '../../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { REPLACED_FILES } from '../../../protocol/registry/kinds/remote/replaced.js'
+import { type IndexProgress, indexPatience } from '../../../protocol/registry/serving/index-progress.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
-import { type IndexProgress, indexPatience } from '../../../protocol/serving/index-progress.js'
+import type { Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { changedPackage } from '../../../protocol/stores/metadata/reduce.js'
 import type { RepositoryIndex } from './repository-index.js'
 
 export interface IndexerOptions {

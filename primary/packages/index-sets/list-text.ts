@@ -6,13 +6,13 @@
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { constants, crc32, deflateRaw } from 'node:zlib'
-import type { Bytes } from '../../../protocol/blobs/store.js'
-import { unpackList } from '../../../protocol/catalogue/unpack-list.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { ListEntry, ListFrame } from '../../../protocol/format/index-set.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import { unpackList } from '../../../protocol/registry/kinds/unpack-list.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { fnv1a } from '../../../protocol/runtime/hash32.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 
 const deflate = promisify(deflateRaw)
 

@@ -1,6 +1,4 @@
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { entriesOfList } from '../../../protocol/catalogue/list-entries.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type {
   EntryShape,
   IndexSetSupport,
@@ -9,11 +7,13 @@ import type {
   StoredList,
   UpstreamSet,
 } from '../../../protocol/format/index-set.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
-import type { SingleRepository } from '../../../protocol/repository.js'
+import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { entriesOfList } from '../../../protocol/registry/kinds/list-entries.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { compressPiece, GZIP_HEADER, ListText, PlainText } from './list-text.js'
 import { RivalLists, type RivalNames } from './rival-lists.js'
 import { detached, isShort, isUsed, listsIn, readableForm, type UpstreamList } from './upstream-lists.js'

@@ -1,20 +1,20 @@
 /** The part of upstreams in the index sets of a virtual repository: which packages they add, and which of them are hidden here. */
 
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type {
   IndexSetSupport,
   MemberNotes,
   MergeSupport,
   UpstreamIndexSupport,
 } from '../../../protocol/format/index-set.js'
-import { AWAY, isOutage, unlessLate } from '../../../protocol/kinds/checks.js'
-import { addsNothing } from '../../../protocol/kinds/merged-sets.js'
-import { unlessSilent } from '../../../protocol/kinds/silence.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { SingleRepository } from '../../../protocol/repository.js'
+import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { AWAY, isOutage, unlessLate } from '../../../protocol/registry/kinds/checks.js'
+import { unlessSilent } from '../../../protocol/registry/kinds/silence.js'
+import { addsNothing } from '../../../protocol/registry/kinds/virtual/merged-sets.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { WebPageError } from '../upstream/web-page.js'
 import type { ListText } from './list-text.js'
 import { MergedLists, type MergedListsParts, type MergePlan } from './merged-lists.js'

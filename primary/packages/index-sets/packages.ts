@@ -1,12 +1,13 @@
 /** The packages that the indexes of a repository list: its own, or those of its members as the virtual repository shows them. */
+
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { type IndexSetSupport, isIndexSet } from '../../../protocol/format/index-set.js'
-import { type ReadableBlobs, RecordedRepository } from '../../../protocol/kinds/recorded.js'
-import { usableVersions } from '../../../protocol/kinds/usable.js'
-import { VirtualRepository } from '../../../protocol/kinds/virtual.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { Repository, RepositoryMember } from '../../../protocol/repository.js'
+import type { Repository, RepositoryMember } from '../../../protocol/format/repository.js'
+import { type ReadableBlobs, RecordedRepository } from '../../../protocol/registry/kinds/recorded.js'
+import { usableVersions } from '../../../protocol/registry/kinds/usable.js'
+import { VirtualRepository } from '../../../protocol/registry/kinds/virtual/virtual.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 /** Versions that rules forbid are left out, the others are in order of publication. */
 export interface PackageSource {

@@ -1,8 +1,8 @@
 /** RSA keys in PEM and their bare signatures (PKCS #1 v1.5), for ecosystems that sign indexes without OpenPGP. */
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
 import { promisify } from 'node:util'
-import { RegistryError } from '../../../protocol/errors.js'
 import type { PemSignedDocument, PemSigningKey } from '../../../protocol/format/index-set.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const BEGIN = '-----BEGIN PUBLIC KEY-----'
 const MOST_KEYS = 64

@@ -3,7 +3,9 @@
  * when the lists had to make room for others, it reads all packages once.
  */
 import { createHash } from 'node:crypto'
-import type { Blobs } from '../../../protocol/blobs/store.js'
+import type { HashName, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import {
   type DerivedFile,
   type IndexFile,
@@ -13,13 +15,11 @@ import {
   type StoredList,
   type UpstreamSet,
 } from '../../../protocol/format/index-set.js'
-import type { Ledger, Proposal } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { HashName, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Ledger, Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Keyring } from '../openpgp/keyring.js'
 import { listsFormerMember, removeSets } from './former-members.js'
 import { BY, type GenerationNotes, isMadeFrom, newestFiles, nextGeneration, notesOf } from './generation.js'

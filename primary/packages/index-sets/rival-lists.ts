@@ -5,10 +5,11 @@
  * A distribution has dozens of long lists, for architectures that nobody here may use. Such a list is read only once a client has used it,
  * or if a rival is for the same architecture.
  */
-import { entriesOfList } from '../../../protocol/catalogue/list-entries.js'
+
 import type { ListAudience, MergeSupport } from '../../../protocol/format/index-set.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { SingleRepository } from '../../../protocol/repository.js'
+import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { entriesOfList } from '../../../protocol/registry/kinds/list-entries.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { ListText } from './list-text.js'
 import { detached, isShort, isUsed, readableForm, type UpstreamList } from './upstream-lists.js'
 

@@ -6,11 +6,11 @@
  *     sealed = {privateKey, createdAt, userId, former: [{privateKey, createdAt, userId, until}, …]}
  */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { SigningKeyType } from '../../../protocol/format/index-set.js'
-import { SigningKey, type StoredSigningKey } from '../../../protocol/openpgp/signing-key.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { firstScope } from '../../../protocol/restored-repository.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { SigningKey, type StoredSigningKey } from '../../../protocol/runtime/openpgp/signing-key.js'
+import { firstScope } from '../../../protocol/stores/metadata/restored-repository.js'
 import { seal, unseal } from '../../database/sealing.js'
 import { Keyring } from '../openpgp/keyring.js'
 

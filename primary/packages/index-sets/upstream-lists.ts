@@ -1,7 +1,8 @@
 /** The lists of packages in the sets of upstreams. An upstream may offer one list in several forms, such as with gzip and with xz. */
-import { easiestForm } from '../../../protocol/catalogue/unpack-list.js'
+
 import type { MergeSupport } from '../../../protocol/format/index-set.js'
-import { ignoreMissing } from '../../../protocol/kinds/checks.js'
+import { ignoreMissing } from '../../../protocol/registry/kinds/checks.js'
+import { easiestForm } from '../../../protocol/registry/kinds/unpack-list.js'
 import type { RecordedSet } from './upstream-sets.js'
 
 export interface UpstreamList {

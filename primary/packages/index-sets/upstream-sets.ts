@@ -1,6 +1,6 @@
 /** Reads the index sets that remote members of a virtual repository have recorded. Only whole generations are recorded. */
 
-import { RegistryError } from '../../../protocol/errors.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import {
   isListOfFiles,
   isNamedList,
@@ -8,11 +8,11 @@ import {
   type UpstreamIndexSupport,
   type UpstreamSet,
 } from '../../../protocol/format/index-set.js'
-import { ignoreMissing } from '../../../protocol/kinds/checks.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { SingleRepository } from '../../../protocol/repository.js'
+import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { ignoreMissing } from '../../../protocol/registry/kinds/checks.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { OtherListError } from '../upstream/other-list.js'
 import { WebPageError } from '../upstream/web-page.js'
 

@@ -2,11 +2,12 @@
  * Finds the packages of an upstream that a minimum age or the emergency stop withholds, so that merged lists can leave them out. Where the
  * upstream's list has no dates, a package's date is known only after a client has asked for it.
  */
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import type { SingleRepository } from '../../../protocol/repository.js'
-import type { VersionRefusal } from '../../../protocol/rules/reason.js'
+
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import type { VersionRefusal } from '../../../protocol/format/reason.js'
+import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 type DatedPackage = Pick<FileRecord, 'package' | 'version' | 'publishedAt' | 'upstreamAt'>
 

@@ -3,7 +3,7 @@
  * and a new export: a revocation in any copy counts, and so does the newest self-signature. Cairn asks no key server.
  */
 import type { KeyObject } from 'node:crypto'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { checkOf, readSignature, type SignaturePacket } from './signature-packet.js'
 
 const SignatureType = { SubkeyBinding: 0x18, DirectKey: 0x1f, KeyRevocation: 0x20, SubkeyRevocation: 0x28 } as const

@@ -3,8 +3,8 @@
  * clients that know only one of them accept the indexes.
  */
 import type { IndexSigner, PemSigningKey } from '../../../protocol/format/index-set.js'
-import { armour } from '../../../protocol/openpgp/packets.js'
-import { SigningKey, type StoredSigningKey } from '../../../protocol/openpgp/signing-key.js'
+import { armour } from '../../../protocol/runtime/openpgp/packets.js'
+import { SigningKey, type StoredSigningKey } from '../../../protocol/runtime/openpgp/signing-key.js'
 import { pemSigningKey } from '../index-sets/pem-keys.js'
 
 export class Keyring {

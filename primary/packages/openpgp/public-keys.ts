@@ -1,6 +1,6 @@
 /** Reads the OpenPGP keys that an administrator trusts: version 4, with RSA, Ed25519 or ECDSA. */
 import { createHash, createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto'
-import { PacketTag, uint16, uint32 } from '../../../protocol/openpgp/packets.js'
+import { PacketTag, uint16, uint32 } from '../../../protocol/runtime/openpgp/packets.js'
 import { type KeyPacket, KeyStatements, type KeyValidity, type SignedPart } from './key-validity.js'
 import { malformed, multiPrecisionAt, numberAt, packetsIn, unarmour } from './read-packets.js'
 import { KeyAlgorithm } from './signature-packet.js'

@@ -1,5 +1,5 @@
 /** Reads OpenPGP packets and their ASCII armour (RFC 9580, sections 3, 4 and 6). */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export interface Packet {
   tag: number

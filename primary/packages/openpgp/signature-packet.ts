@@ -1,6 +1,6 @@
 /** Reads one OpenPGP signature of version 4, or of version 3 as older RPM packages have it, and checks it with one key. */
 import { createHash, createVerify, type KeyObject, verify } from 'node:crypto'
-import { uint32 } from '../../../protocol/openpgp/packets.js'
+import { uint32 } from '../../../protocol/runtime/openpgp/packets.js'
 import { lengthAt, malformed, multiPrecisionAt, numberAt } from './read-packets.js'
 
 export const KeyAlgorithm = { Rsa: 1, RsaSign: 3, Ecdsa: 19, EdDsa: 22, Ed25519: 27 } as const

@@ -1,7 +1,7 @@
 /** Checks OpenPGP signatures with trusted keys. A signature counts if it uses SHA-2, and neither it nor its key has lapsed. */
 
-import { amount } from '../../../protocol/amount.js'
-import { PacketTag } from '../../../protocol/openpgp/packets.js'
+import { amount } from '../../../protocol/runtime/amount.js'
+import { PacketTag } from '../../../protocol/runtime/openpgp/packets.js'
 import { dayOf, lapseOf } from './key-validity.js'
 import type { TrustedKey } from './public-keys.js'
 import { malformed, packetsIn, unarmour } from './read-packets.js'

@@ -1,18 +1,18 @@
-/** What the primary needs to look ahead (protocol/ahead/): the memory of builds, which it keeps in a file, and its way of making guesses. */
+/** What the primary needs to look ahead (protocol/registry/ahead/): the memory of builds, which it keeps in a file, and its way of making guesses. */
 
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { archiveReader } from '../../../formats/contents.js'
-import type { AheadOptions } from '../../../protocol/ahead/open.js'
-import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { FileLicences } from '../../../protocol/kinds/file-facts.js'
-import { unopened } from '../../../protocol/kinds/guessing.js'
-import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
-import { onlyHere } from '../../../protocol/kinds/recorded.js'
-import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import { PastBuilds } from '../../../protocol/registry/ahead/past-builds.js'
+import { FileLicences } from '../../../protocol/registry/kinds/file-facts.js'
+import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'
+import { onlyHere } from '../../../protocol/registry/kinds/recorded.js'
+import { unopened } from '../../../protocol/registry/kinds/remote/guessing.js'
+import type { AheadOptions } from '../../../protocol/registry/serving/open.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
+import { jsonIn } from '../../../protocol/runtime/reading/json-in.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { UpstreamOrigin } from '../upstream/origin.js'
 
 export interface PrimaryAheadParts {

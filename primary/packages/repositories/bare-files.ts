@@ -3,18 +3,18 @@
  * (`Format.bareFiles`). The principal needs the same rights as for these requests.
  */
 
-import { RegistryError } from '../../../protocol/errors.js'
+import type { Digest, ScopedPath, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { asRequest, type BareFile } from '../../../protocol/format/bare-file.js'
-import type { Format } from '../../../protocol/format.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { Repository } from '../../../protocol/format/repository.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
 import { kindOf } from '../../../protocol/http/status.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { Digest, ScopedPath, StoredBlob } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { Repository } from '../../../protocol/repository.js'
-import { QUARANTINE_HEADER } from '../../../protocol/serving/quarantine-notice.js'
-import type { Registry } from '../../../protocol/serving/registry.js'
+import { QUARANTINE_HEADER } from '../../../protocol/registry/serving/quarantine-notice.js'
+import type { Registry } from '../../../protocol/registry/serving/registry.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface BareFilesOptions {
   formats: readonly Format[]

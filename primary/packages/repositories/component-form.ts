@@ -3,12 +3,13 @@
  * a file, `raw.asset1.filename` is about that file, and `raw.directory` is about all files. They come in any order, so the files are stored
  * first and named afterwards.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { BareFileSupport } from '../../../protocol/format/bare-file.js'
 import { boundaryOf, readParts } from '../../../protocol/http/multipart.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { ReceivedFile } from './bare-files.js'
 
 const LIMITS = { parts: 400, header: 8192 }

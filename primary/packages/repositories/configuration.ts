@@ -3,15 +3,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
 import { z } from 'zod'
-import { repositoryJson } from '../../../protocol/api/shapes.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import {
   addedEntries,
   addedWithin,
@@ -22,13 +18,17 @@ import {
   switchedTo,
   withdrawnEntries,
   withdrawnSwitch,
-} from '../../../protocol/resources/measure.js'
+} from '../../../protocol/rest/resources/measure.js'
 import {
   type ConfigurationSection,
   type FieldValues,
   type OperationCall,
   replacingSettings,
-} from '../../../protocol/resources/section.js'
+} from '../../../protocol/rest/resources/section.js'
+import { repositoryJson } from '../../../protocol/rest/shapes/records.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { PostgresCredentials, type RepositoryCredentials } from '../upstream/credentials.js'
 import type { Repositories } from './repositories.js'

@@ -4,9 +4,9 @@
  * Former memberships are read from the replaced records of repositories.
  */
 import type pg from 'pg'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 
 type NamedRepository = Pick<RepositoryRecord, 'scope' | 'key' | 'createdAt'>

@@ -1,9 +1,9 @@
 /** Records the users who downloaded each file, by day. Nothing is kept for longer than the registry's safeguards say, and by default nothing at all. */
 
 import type pg from 'pg'
-import { type DownloadCount, type Downloader, DownloadTally } from '../../../protocol/observe/tally.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+import { type DownloadCount, type Downloader, DownloadTally } from '../../../protocol/process/observe/tally.js'
+import { DAY_MS } from '../../../protocol/registry/rules/minimum-age.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeletionClock } from '../../database/log/clock.js'
 
 export interface DownloadersParts {

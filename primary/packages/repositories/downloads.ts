@@ -3,7 +3,7 @@
  * batches. A download never waits for them, and a crash may lose the last few seconds. They are statistics, not changes in the log.
  */
 import type pg from 'pg'
-import { type DownloadCount, type Downloader, DownloadTally } from '../../../protocol/observe/tally.js'
+import { type DownloadCount, type Downloader, DownloadTally } from '../../../protocol/process/observe/tally.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Downloaders } from './downloaders.js'
 

@@ -1,15 +1,16 @@
 /** What can be set on a new repository or changed on an existing one, and which combinations are refused. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Grammar } from '../../../protocol/format/grammar.js'
-import type { Metadata } from '../../../protocol/ports.js'
+
 import type {
   RepositoryRecord,
   RepositoryRules,
   RepositoryType,
   RetentionPolicy,
-} from '../../../protocol/records/repositories.js'
-import { Retention } from '../../../protocol/retention.js'
-import { RuleSet } from '../../../protocol/rules/rule-set.js'
+} from '../../../protocol/contract/records/repositories.js'
+import type { Grammar } from '../../../protocol/format/grammar.js'
+import { Retention } from '../../../protocol/registry/retention/retention.js'
+import { RuleSet } from '../../../protocol/registry/rules/rule-set.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { OtherCredentialChanges, UpstreamCredential } from '../upstream/credentials.js'
 import { MAX_MEMBERS } from './members.js'
 import type { NameChanges } from './other-names.js'

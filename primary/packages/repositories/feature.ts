@@ -1,8 +1,8 @@
 /** Repositories: their settings, the registry that serves them, uploads and removals by REST, and the care for their bytes. */
 
-import { observeDownloads } from '../../../protocol/observe/part-metrics.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import { openCaches } from '../../../protocol/serving/caches.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { observeDownloads } from '../../../protocol/process/observe/part-metrics.js'
+import { openCaches } from '../../../protocol/registry/serving/caches.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import { openAhead } from './ahead.js'

@@ -4,10 +4,10 @@
  */
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { GrantRecord } from '../../../protocol/records/people.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { GrantRecord } from '../../../protocol/contract/records/people.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 
 export interface FormerRepository {

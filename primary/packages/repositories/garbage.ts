@@ -9,11 +9,11 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
-import type { ContentStore } from '../../../protocol/blobs/store.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
 import { GivingWay } from '../../../protocol/runtime/giving-way.js'
+import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { isAmong } from '../../database/postgres/among.js'
 

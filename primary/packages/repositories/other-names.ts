@@ -1,8 +1,9 @@
-/** Checks what a repository is called besides its key, so that every address leads to one repository (protocol/serving/addresses.ts). */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { EVERY_HOST } from '../../../protocol/serving/other-names.js'
+/** Checks what a repository is called besides its key, so that every address leads to one repository (protocol/registry/serving/addresses.ts). */
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { EVERY_HOST } from '../../../protocol/registry/serving/other-names.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const FIELDS = ['formerNames', 'hosts', 'mirrorOf'] as const
 const NAME = /^(?!v2$)[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/

@@ -4,9 +4,9 @@
  * index leaves it out, is not counted.
  */
 import type pg from 'pg'
-import { type RefusalCount, RefusalTally } from '../../../protocol/observe/refusal-tally.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+import { DAY_MS } from '../../../protocol/registry/rules/minimum-age.js'
+import { type RefusalCount, RefusalTally } from '../../../protocol/registry/rules/refusal-tally.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeletionClock } from '../../database/log/clock.js'
 
 export interface StoppedVersion extends Omit<RefusalCount, 'scope'> {

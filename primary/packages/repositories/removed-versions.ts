@@ -1,8 +1,8 @@
 /** Lists the versions that were removed from a repository, the newest removal first. They can be restored for some days. */
 
 import type pg from 'pg'
-import { isMark } from '../../../protocol/metadata/review-mark.js'
-import type { Tables } from '../../../protocol/metadata/rows.js'
+import type { Tables } from '../../../protocol/contract/records/rows.js'
+import { isMark } from '../../../protocol/stores/metadata/review-mark.js'
 
 export interface RemovedVersion {
   package: string

@@ -4,16 +4,19 @@
  */
 
 import { z } from 'zod'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { ownFormatName } from '../../../protocol/format/own-name.js'
+import { siteUrl } from '../../../protocol/http/request.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API, seenMembers } from '../../../protocol/rest/api/reads.js'
 import {
   asReadField,
   FORMER_RULE_NAMES,
   withCurrentNames,
   withEditedNames,
-} from '../../../protocol/api/former-names.js'
-import { API, seenMembers } from '../../../protocol/api/reads.js'
-import { changedRules, checkNewRules, givesRules, ruleFields } from '../../../protocol/api/rules.js'
+} from '../../../protocol/rest/shapes/former-names.js'
 import {
   addressFields,
   memberList,
@@ -21,13 +24,10 @@ import {
   publishTo,
   repositoryJson,
   repositoryShape,
-} from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { ownFormatName } from '../../../protocol/format/own-name.js'
-import type { Format } from '../../../protocol/format.js'
-import { siteUrl } from '../../../protocol/http/request.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+} from '../../../protocol/rest/shapes/records.js'
+import { changedRules, checkNewRules, givesRules, ruleFields } from '../../../protocol/rest/shapes/rule-fields.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { parsePemKeys } from '../index-sets/pem-keys.js'
 import { parseKeys } from '../openpgp/public-keys.js'
 import type { OtherCredentialChanges, UpstreamCredential } from '../upstream/credentials.js'

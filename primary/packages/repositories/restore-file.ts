@@ -3,14 +3,14 @@
  * version's entry said about them. It passes the same rules as an upload of these files.
  */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import { changePackage } from '../../../protocol/kinds/change-package.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { RemovedFile, VersionRecord } from '../../../protocol/records/packages.js'
-import { recordedFiles } from '../../../protocol/retention.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { RemovedFile, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { changePackage } from '../../../protocol/registry/kinds/change-package.js'
+import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { undated } from './version-files.js'
 
 export interface RestoreFileParts {

@@ -1,9 +1,10 @@
 /** Brings back removed versions, with everything that their format wants restored beside them, and files that were deleted singly. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { PublishTarget, Repository } from '../../../protocol/repository.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { PublishTarget, Repository } from '../../../protocol/format/repository.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { type RestoreFileParts, restoreFile } from './restore-file.js'
 
 export interface RestoreParts extends RestoreFileParts {

@@ -1,12 +1,13 @@
 /**
  * Writes the copies of inherited rules into the log, for nodes of the previous version of Cairn, which know no other rules
- * (protocol/rules/inherited.ts). A few copies are part of the commit that changes a rule. Many follow in the background when the rules have
+ * (protocol/stores/metadata/inherited-rules.ts). A few copies are part of the commit that changes a rule. Many follow in the background when the rules have
  * stopped changing, so that a series of blocks rewrites each repository only once.
  */
-import { RuleInheritance } from '../../../protocol/metadata/inheritance.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { RuleInheritance } from '../../../protocol/stores/metadata/inheritance.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 /** The size of one commit, counted in rules. It is about 300 kB of the log. */
 const COMMIT_SIZE = 2500

@@ -1,7 +1,8 @@
 /** Changes to the settings that a format offers for its local repositories. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format, FormatSetting } from '../../../protocol/format.js'
-import type { FormatSettings } from '../../../protocol/records/repositories.js'
+
+import type { FormatSettings } from '../../../protocol/contract/records/repositories.js'
+import type { Format, FormatSetting } from '../../../protocol/format/format.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /** null removes a setting. */
 export type SettingChanges = Readonly<Record<string, string | number | null>>

@@ -4,9 +4,9 @@
  */
 
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { type JobKind, jobKind } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'

@@ -3,11 +3,11 @@
  * does not stop the others.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { Repository } from '../../../protocol/repository.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { Repository } from '../../../protocol/format/repository.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import { lastFileTimes, type VersionFilesParts } from './version-files.js'
 

@@ -5,15 +5,15 @@
  * and are never younger than that. Only records are read, and no upstream is asked.
  */
 import type pg from 'pg'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { FileRecord, VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { VersionFolder } from '../../../protocol/format/growth.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { FileRecord, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { recordedFiles } from '../../../protocol/retention.js'
+import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface VersionFilesParts {
   pool: Pick<pg.Pool, 'query'>

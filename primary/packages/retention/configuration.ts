@@ -1,6 +1,7 @@
 /** In configuration files, retention rules are a field of their repository or project. */
-import type { Metadata } from '../../../protocol/ports.js'
-import type { AttachedField } from '../../../protocol/resources/section.js'
+
+import type { AttachedField } from '../../../protocol/rest/resources/section.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { policyJson } from './retention.endpoints.js'
 
 export function sections({ metadata }: { metadata: Metadata }): AttachedField[] {

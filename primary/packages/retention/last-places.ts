@@ -3,9 +3,9 @@
  * the clients of that place, the version is as young as that change.
  */
 import type pg from 'pg'
-import type { Format } from '../../../protocol/format.js'
-import { decodeChange } from '../../../protocol/log/entry.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
+import { decodeChange } from '../../../protocol/contract/log/entry.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
 
 interface EntryChange {
   version: string

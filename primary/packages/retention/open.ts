@@ -1,7 +1,7 @@
 /** The retention of a running primary, with its jobs. */
 
 import { formats } from '../../../formats/index.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'

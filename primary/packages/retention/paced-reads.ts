@@ -2,7 +2,7 @@
  * Reads for a job that gives way (protocol/runtime/giving-way.ts). Judging a package reads all its versions several times, and looks up
  * thousands of rows at once, which would hold the main thread, and stand before the lookups of requests.
  */
-import type { PackageRecords } from '../../../protocol/repository.js'
+import type { PackageRecords } from '../../../protocol/format/repository.js'
 import type { GivingWay } from '../../../protocol/runtime/giving-way.js'
 
 const LOOKUPS_AT_ONCE = 64

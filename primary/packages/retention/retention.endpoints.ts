@@ -2,14 +2,18 @@
 
 import { z } from 'zod'
 import { formats } from '../../../formats/index.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { afterNumber, limit, numberedPage } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
-import { policyShape, removalList, restoreJobShape, victimList } from '../../../protocol/api/shapes/retention.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { ProjectRecord } from '../../../protocol/records/people.js'
-import type { RepositoryRecord, RetentionPolicy, RetentionRule } from '../../../protocol/records/repositories.js'
-import { Retention } from '../../../protocol/retention.js'
+import type { ProjectRecord } from '../../../protocol/contract/records/people.js'
+import type {
+  RepositoryRecord,
+  RetentionPolicy,
+  RetentionRule,
+} from '../../../protocol/contract/records/repositories.js'
+import { Retention } from '../../../protocol/registry/retention/retention.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { afterNumber, limit, numberedPage } from '../../../protocol/rest/shapes/page.js'
+import { policyShape, removalList, restoreJobShape, victimList } from '../../../protocol/rest/shapes/retention.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import { seenBy, type UsageEndpointsParts } from '../../storage/usage/usage.endpoints.js'
 import type { Repositories } from '../repositories/repositories.js'

@@ -1,4 +1,4 @@
-/** A tag whose image is withheld stays with the last allowed image that it named (protocol/rules/whole-versions.ts), so that image is in use. */
+/** A tag whose image is withheld stays with the last allowed image that it named (protocol/registry/rules/whole-versions.ts), so that image is in use. */
 import type { LabelledVersion } from '../../../protocol/format/retainable.js'
 
 /** The usable versions that clients get for the tags of unusable ones. */

@@ -6,8 +6,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
-import { UNCOUNTED_PATHS } from '../../../protocol/observe/tally.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { UNCOUNTED_PATHS } from '../../../protocol/process/observe/tally.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import { lastLossMs } from '../../database/log/last-loss.js'
 import { type DownloadWay, type DownloadWays, STILL_OPEN } from '../repositories/download-ways.js'

@@ -1,11 +1,12 @@
 /** Finds the versions of a repository that advisories block at the moment. */
+
+import type { FrozenRefusals } from '../../../protocol/contract/records/repositories.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
-import { ScreenedRepository } from '../../../protocol/kinds/screened.js'
-import { usableVersions } from '../../../protocol/kinds/usable.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { FrozenRefusals } from '../../../protocol/records/repositories.js'
-import type { SingleRepository } from '../../../protocol/repository.js'
-import type { ReasonSource } from '../../../protocol/rules/reason.js'
+import type { ReasonSource } from '../../../protocol/format/reason.js'
+import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { ScreenedRepository } from '../../../protocol/registry/kinds/screened/screened.js'
+import { usableVersions } from '../../../protocol/registry/kinds/usable.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface AdvisedParts {
   metadata: Pick<Metadata, 'allVersions' | 'names'>

@@ -3,17 +3,18 @@
  * merges those of upstreams is built only when somebody reads it, and leaves out a member whose upstream has never answered. This file
  * therefore builds the indexes first, asks such upstreams once more, and refuses the snapshot if one of them still cannot be read.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
+import { ALL_PACKAGES } from '../../../protocol/contract/records/listing.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { IndexSetSupport } from '../../../protocol/format/index-set.js'
-import type { Format } from '../../../protocol/format.js'
-import { ignoreOutage } from '../../../protocol/kinds/checks.js'
-import { ALL_PACKAGES } from '../../../protocol/kinds/listing.js'
-import { notesIn } from '../../../protocol/kinds/merged-sets.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../../protocol/repository.js'
+import type { RepositoryMember } from '../../../protocol/format/repository.js'
+import { ignoreOutage } from '../../../protocol/registry/kinds/checks.js'
+import { notesIn } from '../../../protocol/registry/kinds/virtual/merged-sets.js'
+import type { Registry } from '../../../protocol/registry/serving/registry.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
-import type { Registry } from '../../../protocol/serving/registry.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { notesOf } from '../index-sets/generation.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import { recordedSets } from '../index-sets/packages.js'

@@ -2,7 +2,7 @@
  * Snapshots share what is remembered about their source's upstream, above all the URLs of files. A snapshot gets its own copy of a document
  * just before the source forgets one of these URLs.
  */
-import type { Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Documents, UpstreamDocument } from '../upstream/documents.js'
 
 export class SharedDocuments implements Documents {

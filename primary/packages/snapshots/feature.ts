@@ -1,7 +1,7 @@
 /** Snapshots: frozen copies of repositories. The code that takes one is loaded when it is first needed. */
 
 import { formats } from '../../../formats/index.js'
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'

@@ -5,20 +5,20 @@
  */
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { RegistryError } from '../../../protocol/errors.js'
-import { withNestedMembers } from '../../../protocol/kinds/nested.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { hasHadScope, repositoryAfter } from '../../../protocol/restored-repository.js'
-import { fingerprintOf, withoutInherited } from '../../../protocol/rules/inherited.js'
-import { hasReviews, NO_RULES, ownBlocks, withReviews } from '../../../protocol/rules/review.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { BlockRule, RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { withNestedMembers } from '../../../protocol/registry/kinds/nested.js'
+import { hasReviews, NO_RULES, ownBlocks, withReviews } from '../../../protocol/registry/rules/review.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { fingerprintOf, withoutInherited } from '../../../protocol/stores/metadata/inherited-rules.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { hasHadScope, repositoryAfter } from '../../../protocol/stores/metadata/restored-repository.js'
 import {
   isSnapshot,
   NOT_FOR_OLDER_NODES,
   readOnlySentence,
   type SnapshotRecord,
-} from '../../../protocol/snapshots/snapshot.js'
+} from '../../../protocol/stores/snapshots/snapshot.js'
 
 type Configuration = Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'accessAll'>
 

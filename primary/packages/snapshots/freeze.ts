@@ -1,11 +1,11 @@
-/** Writes the rows of a repository into the blob of a snapshot (protocol/snapshots/frozen-rows.ts), without holding them in memory. */
+/** Writes the rows of a repository into the blob of a snapshot (protocol/stores/snapshots/frozen-rows.ts), without holding them in memory. */
 
 import type pg from 'pg'
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import type { Table, Tables } from '../../../protocol/metadata/rows.js'
-import type { PagedBlob, RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { DIGEST_DIGITS, frozenKey } from '../../../protocol/snapshots/frozen-rows.js'
-import { type PagedEntry, writePages } from '../../../protocol/snapshots/pages.js'
+import type { PagedBlob, RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Table, Tables } from '../../../protocol/contract/records/rows.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import { DIGEST_DIGITS, frozenKey } from '../../../protocol/stores/snapshots/frozen-rows.js'
+import { type PagedEntry, writePages } from '../../../protocol/stores/snapshots/pages.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 
 type Client = Pick<pg.PoolClient, 'query'>

@@ -1,9 +1,9 @@
 /** The blobs that snapshots keep: their rows, and the files that these name, for as long as the snapshot exists. */
 
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import {
   type BlobKeeper,
   type KeepingMetadata,

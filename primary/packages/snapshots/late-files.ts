@@ -1,12 +1,12 @@
 /** Files that the snapshot of a remote repository lists, and that are fetched on their first use. */
 
-import type { Blobs } from '../../../protocol/blobs/store.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
-import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
+import type { OriginFileRequest, OwningVersion } from '../../../protocol/registry/kinds/origin.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
 import { OfferedFiles, type OfferedFilesParts } from './offered.js'
 
 export interface LateFilesParts extends OfferedFilesParts {

@@ -3,17 +3,17 @@
  * manifest names the file. Where listings name no files, as in Maven, the file must be immutable and belong to a version that was known.
  */
 import { LRUCache } from 'lru-cache'
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { entriesOfList } from '../../../protocol/catalogue/list-entries.js'
-import { recordedLists } from '../../../protocol/catalogue/offers.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { isListOfFiles, type OfferSupport } from '../../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
-import type { ListingCache } from '../../../protocol/kinds/listings.js'
-import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { recordedLists } from '../../../protocol/registry/catalogue/offers.js'
+import { entriesOfList } from '../../../protocol/registry/kinds/list-entries.js'
+import type { OriginFileRequest, OwningVersion } from '../../../protocol/registry/kinds/origin.js'
+import type { ListingCache } from '../../../protocol/registry/kinds/remote/listings.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface OfferedFilesParts {
   metadata: Metadata

@@ -1,18 +1,22 @@
-/** Takes the snapshot of a repository (protocol/snapshots/snapshot.ts). All members of a virtual one are read at the same moment. */
+/** Takes the snapshot of a repository (protocol/stores/snapshots/snapshot.ts). All members of a virtual one are read at the same moment. */
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { type Format, formatMissingError } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { FrozenRefusals, RepositoryRecord, RepositorySnapshot } from '../../../protocol/records/repositories.js'
-import { withoutInherited } from '../../../protocol/rules/inherited.js'
-import { enforcedBlocks, hasReviews, NO_RULES, withReviews } from '../../../protocol/rules/review.js'
-import { safeguardsFor } from '../../../protocol/rules/safeguards.js'
+import type {
+  FrozenRefusals,
+  RepositoryRecord,
+  RepositorySnapshot,
+} from '../../../protocol/contract/records/repositories.js'
+import { type Format, formatMissingError } from '../../../protocol/format/format.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
+import { enforcedBlocks, hasReviews, NO_RULES, withReviews } from '../../../protocol/registry/rules/review.js'
+import { safeguardsFor } from '../../../protocol/registry/rules/safeguards.js'
+import type { Registry } from '../../../protocol/registry/serving/registry.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
-import type { Registry } from '../../../protocol/serving/registry.js'
-import { NOT_FOR_OLDER_NODES, type SnapshotRecord } from '../../../protocol/snapshots/snapshot.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import { withoutInherited } from '../../../protocol/stores/metadata/inherited-rules.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { NOT_FOR_OLDER_NODES, type SnapshotRecord } from '../../../protocol/stores/snapshots/snapshot.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import type { Repositories } from '../repositories/repositories.js'

@@ -1,5 +1,5 @@
 /** Where an upstream has its files: at their paths below its address, unless a document of the upstream named another URL. */
-import type { Format } from '../../../protocol/format.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { UpstreamDocument } from './documents.js'
 
 /**

@@ -5,8 +5,8 @@
  * turns.ts decides which request runs next.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { RegistryError } from '../../../protocol/errors.js'
 import { abortable } from '../../../protocol/runtime/abortable.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import type { HostLoad } from './health.js'
 import { type TurnRequest, Turns } from './turns.js'

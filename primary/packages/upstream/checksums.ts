@@ -1,7 +1,7 @@
 /** Verifies the length and the checksums of a body while it is read. A wrong body fails at its end, so none of it is stored. */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { PromisedHashes } from '../../../protocol/records/files.js'
+import type { PromisedHashes } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const NAMES = ['sha512', 'sha256', 'sha1', 'md5'] as const
 const HEX_LENGTH = { sha512: 128, sha256: 64, sha1: 40, md5: 32 }

@@ -8,9 +8,9 @@
  * be reached, or asks for a pause, is spared as a whole.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { RegistryError } from '../../../protocol/errors.js'
-import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
-import { interruption } from '../../../protocol/kinds/resumed.js'
+import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { interruption } from '../../../protocol/stores/blobs/resumed.js'
 import { Egress, type EgressOptions } from '../../network/egress.js'
 import { retryAfterMs } from '../../network/retry-after.js'
 import { BUDGET, type BudgetOptions, HostBudget } from './budget.js'

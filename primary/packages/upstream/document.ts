@@ -2,8 +2,8 @@
 
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
-import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { tooSlow, type UpstreamReply } from './client.js'
 
 const inflate = promisify<Uint8Array, { maxOutputLength: number }, Buffer>(gunzip)

@@ -3,7 +3,7 @@
  * files. It never leaves the primary.
  */
 import type pg from 'pg'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 
 export interface UpstreamDocument {
   /** The upstream that it was fetched from. */

@@ -3,9 +3,10 @@
  * A further reply counts only if its validator and size are those of the first. Without a validator, a checksum must be known, which the
  * caller verifies; otherwise there is only the first reply.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import type { ByteRange } from '../../../protocol/http/range.js'
-import { resumed } from '../../../protocol/kinds/resumed.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { resumed } from '../../../protocol/stores/blobs/resumed.js'
 import { brokeOff, type UpstreamReply } from './client.js'
 import { contentLengthOf, contentRangeOf } from './reply.js'
 import { TurnClaim } from './turns.js'

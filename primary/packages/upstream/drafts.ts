@@ -1,10 +1,12 @@
 /**
- * Makes the primary's drafts (protocol/kinds/drafts.ts). The code that fetches a listing or file for a client runs unchanged, but over a
+ * Makes the primary's drafts (protocol/registry/kinds/remote/drafts.ts). The code that fetches a listing or file for a client runs unchanged, but over a
  * ledger and a store that only keep its result in memory.
  */
-import { BufferedBytes } from '../../../protocol/blobs/disk-bytes.js'
-import { Hasher } from '../../../protocol/blobs/hashing.js'
-import type { Blobs } from '../../../protocol/blobs/store.js'
+
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'
+import type { OriginCheck, OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
 import {
   type AgedDraft,
   DRAFT_MS,
@@ -14,14 +16,13 @@ import {
   LARGEST_FILE_DRAFT,
   type ListingDraft,
   listingDraftMs,
-} from '../../../protocol/kinds/drafts.js'
-import { ListingCache } from '../../../protocol/kinds/listings.js'
-import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
-import type { OriginCheck, OriginFileRequest } from '../../../protocol/kinds/origin.js'
-import type { Proposal } from '../../../protocol/ledger.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+} from '../../../protocol/registry/kinds/remote/drafts.js'
+import { ListingCache } from '../../../protocol/registry/kinds/remote/listings.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { Hasher } from '../../../protocol/stores/blobs/hashing.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import { BufferedBytes } from '../../../protocol/stores/disk/disk-bytes.js'
+import type { Proposal } from '../../../protocol/stores/metadata/ledger.js'
 import type { Documents, UpstreamDocument } from './documents.js'
 import { UpstreamFiles, type UpstreamFilesParts } from './files.js'
 import type { ListingCheck, PackageListingParts } from './listing.js'

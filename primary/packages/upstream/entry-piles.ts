@@ -1,7 +1,7 @@
 /** Divides the entries of a huge index among numbered piles on disk, so that each pile can be read alone, whatever the order of the index. */
 import type { FileHandle } from 'node:fs/promises'
-import { pastLimit } from '../../../protocol/reading/budget.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import { pastLimit } from '../../../protocol/runtime/reading/budget.js'
 
 interface EntryPile {
   /** The entries that are not in the file yet, each after its length. */

@@ -1,7 +1,7 @@
 /** Upstreams: the other registries from which remote repositories get their packages. */
 
-import { failedWith } from '../../../protocol/doctor/examine.js'
-import { checkReverseProxy } from '../../../protocol/doctor/machine.js'
+import { failedWith } from '../../../protocol/process/doctor/examine.js'
+import { checkReverseProxy } from '../../../protocol/process/doctor/machine.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import { checkOutgoingProxy, checkUpstreams } from './checks.js'

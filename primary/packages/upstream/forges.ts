@@ -1,6 +1,7 @@
 /** Archives that an upstream only points to, and that a forge at another host packs on request (`UpstreamProtocol.mayBeGenerated`). */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { UpstreamReply } from './client.js'
 import type { UpstreamRequests } from './requests.js'
 

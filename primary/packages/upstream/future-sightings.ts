@@ -1,17 +1,17 @@
 /**
  * A version without a date from its upstream waits for its minimum age from when it was first seen here. If the primary's clock was ahead
- * then, that date lies in the future. Once the clock has been corrected (protocol/log/signed-time.ts), such dates are set to the present.
+ * then, that date lies in the future. Once the clock has been corrected (protocol/contract/log/signed-time.ts), such dates are set to the present.
  */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { PackageFile } from '../../../protocol/contract/records/files.js'
+import type { OfferedVersion } from '../../../protocol/contract/records/listing.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Format } from '../../../protocol/format.js'
-import { earliest } from '../../../protocol/kinds/dates.js'
-import type { OfferedVersion } from '../../../protocol/kinds/listing.js'
-import { marked } from '../../../protocol/metadata/review-mark.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { PackageFile } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { earliest } from '../../../protocol/registry/kinds/dates.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { marked } from '../../../protocol/stores/metadata/review-mark.js'
 import { CLOCK_TOLERANCE_MS } from '../../database/log/clock.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import { type ListingParts, storeListing } from './listing.js'

@@ -1,23 +1,23 @@
 import { setTimeout } from 'node:timers/promises'
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import {
   isListOfFiles,
   isNamedList,
   type NamedList,
   type UpstreamIndexSupport,
 } from '../../../protocol/format/index-set.js'
-import { ignoreMissing } from '../../../protocol/kinds/checks.js'
-import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { ignoreMissing } from '../../../protocol/registry/kinds/checks.js'
+import { REPLACED_FILES } from '../../../protocol/registry/kinds/remote/replaced.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { nextGeneration, notesOf } from '../index-sets/generation.js'
 import { recordedSets } from '../index-sets/packages.js'
 import { isSignedByAny, parsePemKeys } from '../index-sets/pem-keys.js'

@@ -3,19 +3,24 @@
  * listing makes no entry in the log. A document that is too large for memory is processed one version at a time.
  */
 
-import type { Blobs } from '../../../protocol/blobs/store.js'
+import type { StoredBlob, UpstreamFile } from '../../../protocol/contract/records/files.js'
+import {
+  encodeAbout,
+  encodeListing,
+  encodeOffer,
+  type OfferedVersion,
+} from '../../../protocol/contract/records/listing.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../../protocol/format/upstream.js'
-import { earliest } from '../../../protocol/kinds/dates.js'
-import { encodeAbout, encodeListing, encodeOffer, type OfferedVersion } from '../../../protocol/kinds/listing.js'
-import type { ListingCache } from '../../../protocol/kinds/listings.js'
-import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
-import type { OriginCheck } from '../../../protocol/kinds/origin.js'
-import type { Ledger, Proposal } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { StoredBlob, UpstreamFile } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { earliest } from '../../../protocol/registry/kinds/dates.js'
+import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'
+import type { OriginCheck } from '../../../protocol/registry/kinds/origin.js'
+import type { ListingCache } from '../../../protocol/registry/kinds/remote/listings.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Ledger, Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import type { Documents, UpstreamDocument } from './documents.js'

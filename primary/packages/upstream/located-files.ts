@@ -1,9 +1,10 @@
 /** Files whose address only a further document of the upstream tells (`UpstreamProtocol.locateFile`). Addresses may expire, so none is kept. */
-import type { Blobs } from '../../../protocol/blobs/store.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { FileLocator, LocatedFile } from '../../../protocol/format/upstream.js'
-import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { OriginFileRequest, OwningVersion } from '../../../protocol/registry/kinds/origin.js'
 import { copiedChunks, singleChunk } from '../../../protocol/runtime/chunks.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'

@@ -3,8 +3,9 @@
  * is absent. If the second were taken for that, a virtual repository would get private names from a public upstream. Cairn therefore asks
  * again for what the upstream has served, without downloading it. It cannot tell for an upstream that has never served anything.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { REFUSALS } from './reply.js'
 import type { ServedAddress, ServedAddresses } from './served-addresses.js'

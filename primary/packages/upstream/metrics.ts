@@ -1,5 +1,5 @@
 /** The metrics of upstreams, by host. Only auditors see the hosts; others get the sums. */
-import type { Metrics } from '../../../protocol/observe/metrics.js'
+import type { Metrics } from '../../../protocol/process/observe/metrics.js'
 import type { UpstreamClient } from './client.js'
 import type { HostTraffic } from './health.js'
 

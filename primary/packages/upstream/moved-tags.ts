@@ -1,9 +1,10 @@
 /** Dates the file that a version gets when its tag moves (`listing.hasMovableTags`), so that it waits for a minimum age like a new version. */
-import { earliest } from '../../../protocol/kinds/dates.js'
-import type { OfferedVersion, ReadableListing } from '../../../protocol/kinds/listing.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { UpstreamFile } from '../../../protocol/records/files.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
+
+import type { UpstreamFile } from '../../../protocol/contract/records/files.js'
+import type { OfferedVersion, ReadableListing } from '../../../protocol/contract/records/listing.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import { earliest } from '../../../protocol/registry/kinds/dates.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 
 /** `before`: the previous listing. `seen`: the date of the new one. Undated versions are left to `firstSightings`. */
 export async function withMovedTagsDated(

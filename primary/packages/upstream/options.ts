@@ -1,7 +1,7 @@
 /** Turns the settings of the primary into options of its HTTP client for upstreams. */
 import { readFile } from 'node:fs/promises'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { guard } from '../../network/guard.js'
 import type { UpstreamClientOptions } from './client.js'
 

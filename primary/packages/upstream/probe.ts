@@ -3,11 +3,11 @@
  * An upstream counts as usable only if one of its documents has shown that.
  */
 import { constants, gunzipSync } from 'node:zlib'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { UpstreamProbe, UpstreamProtocol } from '../../../protocol/format/upstream.js'
-import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { REPLACED_FILES } from '../../../protocol/registry/kinds/remote/replaced.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { recordedSets } from '../index-sets/packages.js'
 import type { UpstreamReply } from './client.js'
 import { ANSWER_MS, bodyWithin, codingOf, invalidReply, readDocument } from './document.js'

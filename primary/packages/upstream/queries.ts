@@ -4,11 +4,15 @@
  */
 
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { UpstreamAnswer, UpstreamGateway, UpstreamQuestion } from '../../../protocol/serving/upstream-questions.js'
-import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type {
+  UpstreamAnswer,
+  UpstreamGateway,
+  UpstreamQuestion,
+} from '../../../protocol/registry/serving/upstream-questions.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
 import { folderOf } from './addresses.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient } from './client.js'

@@ -6,15 +6,22 @@
  */
 
 import type pg from 'pg'
-import type { Blobs, Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Arrival } from '../../../protocol/kinds/arrival.js'
-import type { RepositoryOrigin } from '../../../protocol/kinds/origin.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Change } from '../../../protocol/records/changes.js'
-import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Change } from '../../../protocol/contract/records/changes.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { RepositoryOrigin } from '../../../protocol/registry/kinds/origin.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Arrival } from '../../../protocol/stores/arrival.js'
+import type {
+  Blobs,
+  Bytes,
+  ContentStore,
+  ListedBlob,
+  Upload,
+  WriteOptions,
+} from '../../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { isMutable } from './mutable.js'
 

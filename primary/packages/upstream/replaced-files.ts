@@ -1,22 +1,27 @@
 /**
  * Compares an upstream's new index with the files that are stored, and notes those that it describes with other sums
- * (protocol/kinds/replaced.ts). The note is committed before the index, so no client gets the new index and then the old file.
+ * (protocol/registry/kinds/remote/replaced.ts). The note is committed before the index, so no client gets the new index and then the old file.
  */
 
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { PromisedHashes, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { ReadableListing } from '../../../protocol/contract/records/listing.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { isIndexSet, type UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
-import { filesInList, listsOfFiles } from '../../../protocol/kinds/listed-files.js'
-import type { ReadableListing } from '../../../protocol/kinds/listing.js'
-import type { ListingCache } from '../../../protocol/kinds/listings.js'
-import { encodeReplaced, REPLACED_FILES, type ReplacedFile, readReplaced } from '../../../protocol/kinds/replaced.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { PromisedHashes, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { ListingCache } from '../../../protocol/registry/kinds/remote/listings.js'
+import {
+  encodeReplaced,
+  REPLACED_FILES,
+  type ReplacedFile,
+  readReplaced,
+} from '../../../protocol/registry/kinds/remote/replaced.js'
+import { filesInList, listsOfFiles } from '../../../protocol/registry/kinds/virtual/listed-files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface ReplacedFilesParts {
   metadata: Pick<Metadata, 'file' | 'files' | 'package'>

@@ -1,6 +1,7 @@
 /** Reads the status and headers of upstreams' replies, and builds conditional requests from them. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { UpstreamGetOptions, UpstreamReply } from './client.js'
 import { invalidReply } from './document.js'
 import type { UpstreamDocument } from './documents.js'

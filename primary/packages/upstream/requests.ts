@@ -3,13 +3,13 @@
  * with a token where the format's registries demand one.
  */
 
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import { notGuessed } from '../../../protocol/kinds/not-guessed.js'
-import { SILENT_MS } from '../../../protocol/kinds/silence.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'
+import { SILENT_MS } from '../../../protocol/registry/kinds/silence.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
 import type { Guard } from '../../network/guard.js'
 import { baseAddress } from './addresses.js'
 import { quotaOf } from './budget.js'

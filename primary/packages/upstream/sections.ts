@@ -7,24 +7,24 @@
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { LRUCache } from 'lru-cache'
-import { unpackStream } from '../../../protocol/catalogue/unpack-list.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import { ALL_PACKAGES, encodeAbout, Listing } from '../../../protocol/contract/records/listing.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { SectionSupport } from '../../../protocol/format/sections.js'
-import { ALL_PACKAGES, encodeAbout, Listing } from '../../../protocol/kinds/listing.js'
-import type { OriginCheck } from '../../../protocol/kinds/origin.js'
+import type { OriginCheck } from '../../../protocol/registry/kinds/origin.js'
 import {
   packText,
   readSectionDirectory,
   recordedSections,
   type SectionDirectory,
   shelfName,
-} from '../../../protocol/kinds/outlines/stored-section.js'
-import { Budget } from '../../../protocol/reading/budget.js'
-import { waitingRoom } from '../../../protocol/reading/waiting-room.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+} from '../../../protocol/registry/kinds/remote/stored-section.js'
+import { unpackStream } from '../../../protocol/registry/kinds/unpack-list.js'
 import { hashed, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { Budget } from '../../../protocol/runtime/reading/budget.js'
+import { waitingRoom } from '../../../protocol/runtime/reading/waiting-room.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { fileUrl, folderOf } from './addresses.js'
 import type { UpstreamReply } from './client.js'

@@ -2,10 +2,11 @@
  * Remembers a few addresses at which each upstream has served something lately, for lockout.ts. They are stored among the documents, so
  * they outlast a restart. Until the first one is stored, the addresses of recorded listings stand in for them.
  */
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { lru } from '../../../protocol/runtime/lru.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type Documents, documentOf } from './documents.js'
 
 export interface ServedAddress {

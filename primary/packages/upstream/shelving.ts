@@ -1,22 +1,23 @@
 /**
- * Turns the index of an upstream's section into shelves (protocol/kinds/outlines/stored-section.ts). The index is first cut into entries
+ * Turns the index of an upstream's section into shelves (protocol/registry/kinds/remote/stored-section.ts). The index is first cut into entries
  * without being parsed. Only shelves whose entries have changed are then made again.
  */
-import type { Blobs } from '../../../protocol/blobs/store.js'
+
+import { encodeListing, type OfferedVersion } from '../../../protocol/contract/records/listing.js'
 import type { SectionReader } from '../../../protocol/format/sections.js'
-import { encodeListing, type OfferedVersion } from '../../../protocol/kinds/listing.js'
 import {
   packText,
   type SectionDirectory,
   type ShelvedPackage,
   type StoredShelf,
   shelfOf,
-} from '../../../protocol/kinds/outlines/stored-section.js'
-import { Budget } from '../../../protocol/reading/budget.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import { waitingRoom } from '../../../protocol/reading/waiting-room.js'
+} from '../../../protocol/registry/kinds/remote/stored-section.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { Budget } from '../../../protocol/runtime/reading/budget.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import { waitingRoom } from '../../../protocol/runtime/reading/waiting-room.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import { EntryPiles, entriesOfPile } from './entry-piles.js'
 
 export interface ShelvingJob {

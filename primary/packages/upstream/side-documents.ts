@@ -3,8 +3,8 @@
  * remembered, and the further pages of a long document.
  */
 import { LRUCache } from 'lru-cache'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { DocumentSource, LookupSource, SummarizeDocument } from '../../../protocol/format/upstream.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply, readDocument } from './document.js'
 import { GONE, nextLinkIn, nextPageOf, requireFound } from './reply.js'

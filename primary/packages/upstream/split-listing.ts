@@ -2,9 +2,10 @@
  * Reads a package whose versions the upstream divides among several documents (`listing.askMore`), and records them as one listing. Any of
  * the documents may be absent. Each is revalidated by itself, and all are read again when one has changed.
  */
+
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { DocumentRequest, UpstreamListing } from '../../../protocol/format/upstream.js'
-import type { OriginCheck } from '../../../protocol/kinds/origin.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { OriginCheck } from '../../../protocol/registry/kinds/origin.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { documentOf, type UpstreamDocument } from './documents.js'

@@ -10,7 +10,7 @@
  * If the realm gives out no token for a package, or the token does not suffice, the caller gets the 401 reply.
  */
 
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import type { Guard } from '../../network/guard.js'
 import { quotaOf } from './budget.js'

@@ -2,8 +2,9 @@
  * Remembers for each repository that the last answer of its upstream could not be used, although the host has answered. The health of
  * hosts (health.ts) cannot show that, because it knows only statuses, and because several repositories may share a host.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export interface UnusableAnswer {
   /** ISO 8601. */

@@ -1,20 +1,20 @@
 /** REST endpoints for the upstreams of remote repositories: their health, the limits for requests, and a check on demand. */
 
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { FORMER_RULE_NAMES, withFormerFields } from '../../../protocol/api/former-names.js'
-import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { enforcedBlocks } from '../../../protocol/registry/rules/review.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { FORMER_RULE_NAMES, withFormerFields } from '../../../protocol/rest/shapes/former-names.js'
+import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import {
   type hostShape,
   type states,
   upstreamCheckShape,
   upstreamList,
-} from '../../../protocol/api/shapes/upstreams.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { enforcedBlocks } from '../../../protocol/rules/review.js'
+} from '../../../protocol/rest/shapes/upstreams.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { UpstreamClient } from './client.js'
 import type { PostgresCredentials } from './credentials.js'
 import type { HostStatus } from './health.js'

@@ -3,8 +3,8 @@
  * Other texts in place of a file are found only by a checksum.
  */
 import { constants, gunzipSync } from 'node:zlib'
-import { RegistryError } from '../../../protocol/errors.js'
 import { contentTypeOf } from '../../../protocol/http/mime.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { UpstreamReply } from './client.js'
 import { codingOf } from './document.js'
 

@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import { ALL_PACKAGES } from '../../../protocol/kinds/listing.js'
-import type { OriginCheck } from '../../../protocol/kinds/origin.js'
-import type { Step } from '../../../protocol/records/changes.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import { ALL_PACKAGES } from '../../../protocol/contract/records/listing.js'
+import type { OriginCheck } from '../../../protocol/registry/kinds/origin.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { readDocument } from './document.js'
 import { firstSightings, type ListingCheck, type ListingParts, requestDocument, storeListing } from './listing.js'

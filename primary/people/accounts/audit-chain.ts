@@ -7,8 +7,8 @@
  */
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
-import type { AuditEntry } from '../../../protocol/api/serve.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { AuditEntry } from '../../../protocol/rest/api/serve.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/)
 

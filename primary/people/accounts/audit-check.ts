@@ -1,7 +1,7 @@
 /**
  * Verifies the hash chain of the whole audit trail in the database, up to the recorded head. Concurrent callers share one run.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Audit } from './audit.js'
 import { ChainCheck, exportedShape } from './audit-chain.js'
 

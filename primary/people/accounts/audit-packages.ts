@@ -5,7 +5,7 @@
  */
 
 import type pg from 'pg'
-import type { Position } from '../../../protocol/records/changes.js'
+import type { Position } from '../../../protocol/contract/records/changes.js'
 import { extended } from '../../../protocol/runtime/extended.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { isImplied, isSameUpload } from '../../events/actions.js'

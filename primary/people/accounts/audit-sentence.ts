@@ -1,5 +1,5 @@
 /** A row of the audit trail as an English sentence: 'dora published left 1.0.0 to npm-local', 'ann tried to remove user bob'. */
-import { auditPhrase } from '../../../protocol/resources/audit.js'
+import { auditPhrase } from '../../../protocol/rest/resources/audit.js'
 import { isEventType } from '../../events/event.js'
 import { sentenceOf } from '../../events/sentence.js'
 import type { AuditRow } from './audit.js'

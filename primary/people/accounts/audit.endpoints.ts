@@ -3,11 +3,11 @@
  * hash chain.
  */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { afterNumber, limit, numberedPage } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
-import { auditCheckShape, auditList, type auditShape } from '../../../protocol/api/shapes/audit.js'
-import { typedMoment } from '../../../protocol/api/shapes.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { auditCheckShape, auditList, type auditShape } from '../../../protocol/rest/shapes/audit.js'
+import { afterNumber, limit, numberedPage } from '../../../protocol/rest/shapes/page.js'
+import { typedMoment } from '../../../protocol/rest/shapes/records.js'
 import type { Audit, AuditFilter, AuditRow } from './audit.js'
 import { AuditCheck } from './audit-check.js'
 import { auditSentence } from './audit-sentence.js'

@@ -4,8 +4,8 @@
  * one transaction. What happened to packages is added after the fact (audit-packages.ts), so rows are listed by their time.
  */
 import pg from 'pg'
-import type { AuditEntry } from '../../../protocol/api/serve.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { AuditEntry } from '../../../protocol/rest/api/serve.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { extended } from '../../../protocol/runtime/extended.js'
 import { CHAIN_START, chainedText, type ExportedAuditRow } from './audit-chain.js'
 

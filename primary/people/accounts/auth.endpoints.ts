@@ -1,12 +1,12 @@
 /** Logging in and out. Refusals are identical for unknown users, wrong passwords and disabled accounts. */
 
 import { z } from 'zod'
-import { refuseRestricted } from '../../../protocol/access/ownership.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
-import { time } from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
+import { refuseRestricted } from '../../../protocol/registry/access/ownership.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { time } from '../../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { PrimaryAccounts } from './accounts.js'
 import type { Session } from './sessions.js'
 

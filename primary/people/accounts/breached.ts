@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { open } from 'node:fs/promises'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { COMMON_PASSWORDS } from './common-passwords.js'
 
 const MARK_BYTES = 6

@@ -1,5 +1,5 @@
 /** Ends the sessions that began while the primary's clock was ahead, as soon as the log corrects that time. They could last for years. */
-import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+import { errorFields, type Logger } from '../../../protocol/process/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { PrimaryStorage } from '../../storage/open.js'

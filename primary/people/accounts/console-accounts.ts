@@ -1,9 +1,9 @@
 /** Implements the console's port to the accounts. Every log-in, logout and refusal is recorded in the audit trail. */
 import type { ConsoleAccounts } from '../../../admin/console-accounts.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { IdentityProviders } from '../identity/providers.js'
 import type { PrimaryAccounts } from './accounts.js'
 import type { Audit } from './audit.js'

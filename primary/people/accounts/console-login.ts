@@ -5,9 +5,9 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { LoginStep, OpenedSession } from '../../../admin/console-accounts.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import type { ConsoleSessions } from './console-sessions.js'
 import type { Directory } from './directory.js'

@@ -1,22 +1,23 @@
 /** Shared by all parts of the accounts: the replicated records, a way to change them, and a lock for changes. */
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
+
 import {
   FLEET,
   type FleetRecordKind,
   type FleetRecords,
   type Position,
   type Step,
-} from '../../../protocol/records/changes.js'
+} from '../../../protocol/contract/records/changes.js'
 import type {
   GroupRecord,
   ProjectRecord,
   RoleRecord,
   TokenRecord,
   UserRecord,
-} from '../../../protocol/records/people.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+} from '../../../protocol/contract/records/people.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export class Directory {
   /** Serializes changes. Code that checks something before it writes runs inside. */

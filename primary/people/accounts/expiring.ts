@@ -5,8 +5,8 @@
  */
 import { readFile } from 'node:fs/promises'
 import type pg from 'pg'
-import { isService } from '../../../protocol/access/rule.js'
-import type { TokenRecord } from '../../../protocol/records/people.js'
+import type { TokenRecord } from '../../../protocol/contract/records/people.js'
+import { isService } from '../../../protocol/registry/access/rule.js'
 import { certificateExpiry, type Expiry } from '../identity/expiry.js'
 import type { Directory } from './directory.js'
 

@@ -1,7 +1,7 @@
 /** Grants in configuration files. A grant is named by its effect, its subject, its repository and its path. Denies for single tokens are left out. */
-import { grantSource } from '../../../protocol/access/rule.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { ConfigurationSection } from '../../../protocol/resources/section.js'
+import { grantSource } from '../../../protocol/registry/access/rule.js'
+import type { ConfigurationSection } from '../../../protocol/rest/resources/section.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export function grantSection(metadata: Metadata): ConfigurationSection {
   return {

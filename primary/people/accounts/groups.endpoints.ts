@@ -1,10 +1,10 @@
 /** REST endpoints for groups and roles. */
-import type { ApiEndpoint } from '../../../protocol/api/endpoint.js'
-import { pageFrom } from '../../../protocol/api/page.js'
-import { endpointsOf } from '../../../protocol/resources/endpoints.js'
-import { groupResource } from '../../../protocol/resources/group.js'
-import { roleResource, type ShownRole } from '../../../protocol/resources/role.js'
-import { replyFrom } from '../../../protocol/resources/stored.js'
+import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
+import { groupResource } from '../../../protocol/rest/resources/group.js'
+import { roleResource, type ShownRole } from '../../../protocol/rest/resources/role.js'
+import { replyFrom } from '../../../protocol/rest/resources/stored.js'
+import { pageFrom } from '../../../protocol/rest/shapes/page.js'
 import type { Group, Groups } from './groups.js'
 import type { RoleDraft, Roles } from './roles.js'
 

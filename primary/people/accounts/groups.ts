@@ -1,8 +1,9 @@
 /** Groups. Membership is stored only in the users' records; a group's own record only describes it. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { GroupRecord, UserRecord } from '../../../protocol/records/people.js'
+
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { GroupRecord, UserRecord } from '../../../protocol/contract/records/people.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Directory } from './directory.js'
 import { dropRights } from './removal-steps.js'
 

@@ -4,7 +4,7 @@
  */
 import type { ScryptOptions } from 'node:crypto'
 import { Worker } from 'node:worker_threads'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export interface ScryptRequest {
   password: string

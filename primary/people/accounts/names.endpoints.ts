@@ -1,11 +1,11 @@
 /** Names that exist, for forms and shells that complete them. */
 import { z } from 'zod'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { accessRefused } from '../../../protocol/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
-import { nameKinds, nameList } from '../../../protocol/api/shapes/names.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { accessRefused } from '../../../protocol/registry/access/refusal.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { nameKinds, nameList } from '../../../protocol/rest/shapes/names.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Groups } from './groups.js'
 import type { Roles } from './roles.js'
 

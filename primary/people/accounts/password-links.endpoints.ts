@@ -1,8 +1,8 @@
 /** Links with which users choose their own password, so that no administrator has to know it. */
 import { z } from 'zod'
 import { PASSWORD_LINK } from '../../../admin/password-link.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import type { PrimaryAccounts } from './accounts.js'
 import { LONGEST_LINK_DAYS } from './password-links.js'
 

@@ -4,10 +4,10 @@
  */
 
 import { createHmac } from 'node:crypto'
-import { isService } from '../../../protocol/access/rule.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
-import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import { isService } from '../../../protocol/registry/access/rule.js'
+import { DAY_MS } from '../../../protocol/registry/rules/minimum-age.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Directory } from './directory.js'

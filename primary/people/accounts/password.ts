@@ -4,8 +4,8 @@
  * its old registry after the prefix `imported:` until its first log-in, and its checks take that much longer.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto'
-import { TOKEN_PREFIX } from '../../../protocol/access/token.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { TOKEN_PREFIX } from '../../../protocol/registry/access/token.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { BreachedPasswords } from './breached.js'
 import { KeyDerivation } from './key-derivation.js'
 

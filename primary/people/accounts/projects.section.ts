@@ -1,10 +1,10 @@
 /** Projects and their service accounts in configuration files. A service account names its own role, and is not among the `members`. */
 
 import { z } from 'zod'
-import { userJson } from '../../../protocol/api/shapes.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { switchedTo } from '../../../protocol/resources/measure.js'
-import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/resources/section.js'
+import { switchedTo } from '../../../protocol/rest/resources/measure.js'
+import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/rest/resources/section.js'
+import { userJson } from '../../../protocol/rest/shapes/records.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 const name = z.string().min(1).max(128)
 const member = z

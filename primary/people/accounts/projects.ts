@@ -2,10 +2,11 @@
  * Projects: their members, and the service accounts that they own. A service account is a user without a password, who logs in
  * only with tokens and is removed together with the project.
  */
-import { BUILT_IN_ROLES } from '../../../protocol/access/roles.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { ProjectMember, ProjectRecord, UserRecord } from '../../../protocol/records/people.js'
-import type { RetentionPolicy } from '../../../protocol/records/repositories.js'
+
+import type { ProjectMember, ProjectRecord, UserRecord } from '../../../protocol/contract/records/people.js'
+import type { RetentionPolicy } from '../../../protocol/contract/records/repositories.js'
+import { BUILT_IN_ROLES } from '../../../protocol/registry/access/roles.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Directory } from './directory.js'
 import type { Users } from './users.js'
 

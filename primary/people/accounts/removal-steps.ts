@@ -2,8 +2,8 @@
  * Steps that remove the rights of removed users, groups and tokens, so that a later holder of the same name does not inherit
  * them.
  */
-import type { Step } from '../../../protocol/records/changes.js'
-import type { Subject } from '../../../protocol/records/people.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { Subject } from '../../../protocol/contract/records/people.js'
 import { type Directory, dropToken } from './directory.js'
 
 /** Steps that remove users with their tokens, and all rights of both. */

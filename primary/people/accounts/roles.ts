@@ -1,8 +1,9 @@
 /** Custom roles. A change to a role applies to everyone who has it. A role in use cannot be removed. */
-import { BUILT_IN_ROLES } from '../../../protocol/access/roles.js'
-import { isEverybody, isForEverybody } from '../../../protocol/access/rule.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Action, RoleRecord } from '../../../protocol/records/people.js'
+
+import type { Action, RoleRecord } from '../../../protocol/contract/records/people.js'
+import { BUILT_IN_ROLES } from '../../../protocol/registry/access/roles.js'
+import { isEverybody, isForEverybody } from '../../../protocol/registry/access/rule.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Directory } from './directory.js'
 
 export interface RoleDraft {

@@ -2,9 +2,10 @@
  * Decides whether a password alone is enough: whether the account needs a second factor, and whether a given code satisfies
  * it.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
-import type { SecondFactorDemand } from '../../../protocol/settings.js'
+
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import type { SecondFactorDemand } from '../../../protocol/process/settings.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Directory } from './directory.js'
 import type { Passkeys } from './passkeys.js'
 import type { SecondFactor } from './second-factor.js'

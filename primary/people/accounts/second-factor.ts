@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { Secret, TOTP } from 'otpauth'
 import type pg from 'pg'
 import type { NewFactor } from '../../../admin/console-accounts.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { seal, unseal } from '../../database/sealing.js'
 import type { RecoveryCodes } from './recovery-codes.js'
 

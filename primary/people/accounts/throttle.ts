@@ -3,7 +3,7 @@
  * buckets refill, and an address that has logged in to an account before is not affected by other clients' failures.
  */
 
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 
 interface Rate {

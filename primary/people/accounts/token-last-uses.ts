@@ -3,7 +3,7 @@
  * heartbeats, and are written to Postgres in batches, never to the log.
  */
 import type pg from 'pg'
-import { type TokenUse, TokenUses } from '../../../protocol/access/uses.js'
+import { type TokenUse, TokenUses } from '../../../protocol/registry/access/uses.js'
 import type { Directory } from './directory.js'
 
 export class TokenLastUses {

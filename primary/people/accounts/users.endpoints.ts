@@ -1,16 +1,16 @@
 /** Users, for administrators. All users can read their own record and change their own password. */
 
 import { z } from 'zod'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { refuseRestricted } from '../../../protocol/access/ownership.js'
-import { accessRefused } from '../../../protocol/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
-import { passkeyList } from '../../../protocol/api/shapes/passkeys.js'
-import { userJson, userList, userShape } from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { refuseRestricted } from '../../../protocol/registry/access/ownership.js'
+import { accessRefused } from '../../../protocol/registry/access/refusal.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
+import { passkeyList } from '../../../protocol/rest/shapes/passkeys.js'
+import { userJson, userList, userShape } from '../../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { PrimaryAccounts } from './accounts.js'
 
 const email = z.union([z.literal(''), z.email().max(254)])

@@ -2,12 +2,12 @@
 
 import type pg from 'pg'
 import { z } from 'zod'
-import { userJson } from '../../../protocol/api/shapes.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import { switchedTo, withdrawnSwitch } from '../../../protocol/resources/measure.js'
-import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/resources/section.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import { switchedTo, withdrawnSwitch } from '../../../protocol/rest/resources/measure.js'
+import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/rest/resources/section.js'
+import { userJson } from '../../../protocol/rest/shapes/records.js'
 import { extended } from '../../../protocol/runtime/extended.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { PrimaryAccounts } from './accounts.js'
 import { isUserName } from './users.js'
 

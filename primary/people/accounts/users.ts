@@ -4,10 +4,10 @@
  */
 
 import type pg from 'pg'
-import { isService } from '../../../protocol/access/rule.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import { isService } from '../../../protocol/registry/access/rule.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { BreachedPasswords } from './breached.js'

@@ -5,7 +5,7 @@
  */
 import type { JWTPayload } from 'jose'
 import type { z } from 'zod'
-import type { trustRule } from '../../../protocol/api/shapes/trust.js'
+import type { trustRule } from '../../../protocol/rest/shapes/trust.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 
 export type TrustRule = z.output<typeof trustRule>

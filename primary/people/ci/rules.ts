@@ -1,7 +1,7 @@
 /** Trust rules by key, stored in Postgres and cached in memory. */
 import type pg from 'pg'
-import { trustRule } from '../../../protocol/api/shapes/trust.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { trustRule } from '../../../protocol/rest/shapes/trust.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { TrustRule } from './rule.js'
 
 export interface KeyedRule {

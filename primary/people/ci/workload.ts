@@ -1,7 +1,7 @@
 /** Reads what the verified token of a CI system says about its run. A token of another kind names only its subject. */
 import type { JWTPayload } from 'jose'
-import { cleanFacts } from '../../../protocol/builds.js'
-import type { BuildFact, Workload } from '../../../protocol/records/workload.js'
+import type { BuildFact, Workload } from '../../../protocol/contract/records/workload.js'
+import { cleanFacts } from '../../../protocol/contract/wire/build-step.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 
 /** Joins claims and text. undefined: one of the claims is missing. */

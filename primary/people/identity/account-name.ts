@@ -1,5 +1,5 @@
 /** Derives an account name from the name that an identity provider reports. */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isUserName } from '../accounts/users.js'
 
 const MAX_CHARACTERS = 63

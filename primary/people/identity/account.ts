@@ -2,8 +2,9 @@
  * Derives an account's record from what an identity provider reports about the person. The last administrator stays an
  * administrator.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
+
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Directory } from '../accounts/directory.js'
 import { type Admission, adminOf, groupsOf } from './admission.js'
 import type { ExternalIdentity } from './identity.js'

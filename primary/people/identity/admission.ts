@@ -1,6 +1,6 @@
 /** Settings that all identity providers share: who may log in, and with which groups and rights. */
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { ExternalIdentity } from './identity.js'
 
 const groupName = z

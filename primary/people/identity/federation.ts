@@ -4,10 +4,10 @@
  * New data from a provider replaces its earlier data and leaves local data alone. A disabled account stays disabled.
  */
 import type pg from 'pg'
-import { isService, PROVIDER_PRINCIPAL } from '../../../protocol/access/rule.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import { isService, PROVIDER_PRINCIPAL } from '../../../protocol/registry/access/rule.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Directory, dropToken } from '../accounts/directory.js'
 import { dropUsers } from '../accounts/removal-steps.js'
 import type { Sessions } from '../accounts/sessions.js'

@@ -4,9 +4,9 @@
  * `RegistryError`.
  */
 
-import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Egress } from '../../network/egress.js'
 import { certificateProblem } from './certificate-problem.js'
 

@@ -15,7 +15,7 @@ import {
 } from 'jose'
 import { LRUCache } from 'lru-cache'
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export interface Issuer {
   /** The `iss` value of its tokens. */

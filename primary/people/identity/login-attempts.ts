@@ -3,10 +3,10 @@
  * valid for ten minutes, and can be used once. It cannot be completed by another browser or through another provider.
  */
 import { randomBytes } from 'node:crypto'
-import { RegistryError } from '../../../protocol/errors.js'
 import { cookieOf } from '../../../protocol/http/cookie.js'
 import { safeRedirectPath } from '../../../protocol/http/origin.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { seal, unseal } from '../../database/sealing.js'
 import type { OneTimeValues } from './one-time-values.js'

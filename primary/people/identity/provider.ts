@@ -5,9 +5,9 @@
  */
 import type pg from 'pg'
 import type { z } from 'zod'
-import type { AuditEntry } from '../../../protocol/api/serve.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
+import type { AuditEntry } from '../../../protocol/rest/api/serve.js'
 import type { Guard } from '../../network/guard.js'
 import type { ConsoleSessions } from '../accounts/console-sessions.js'
 import type { Expiry } from './expiry.js'

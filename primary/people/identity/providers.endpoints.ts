@@ -1,7 +1,7 @@
 /** Identity providers, for administrators. Secrets can be written but never read. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import {
   linkedIdentityList,
   providerList,
@@ -9,8 +9,8 @@ import {
   providerSyncShape,
   providerTestShape,
   settings,
-} from '../../../protocol/api/shapes/providers.js'
-import { RegistryError } from '../../../protocol/errors.js'
+} from '../../../protocol/rest/shapes/providers.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Federation } from './federation.js'
 import type { IdentityProviders, ProviderRecord } from './providers.js'
 

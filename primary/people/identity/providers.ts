@@ -4,12 +4,12 @@
  * local accounts.
  */
 
-import { validate } from '../../../protocol/api/body.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import { validate } from '../../../protocol/http/body.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
-import type { UserRecord } from '../../../protocol/records/people.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { seal, unseal } from '../../database/sealing.js'
 import type { SessionOrigin } from '../accounts/console-sessions.js'

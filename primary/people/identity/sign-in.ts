@@ -1,7 +1,8 @@
 /** The last step of every log-in through a provider: the account, the audit trail and the console session. */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import type { Reply } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { ExternalIdentity } from './identity.js'
 import type { ProviderParts } from './provider.js'
 

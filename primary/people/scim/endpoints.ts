@@ -3,12 +3,12 @@
  * replies.
  */
 import { z } from 'zod'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { readJson, validate } from '../../../protocol/api/body.js'
-import { type ApiEndpoint, type EndpointCall, endpoint } from '../../../protocol/api/endpoint.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { readJson, validate } from '../../../protocol/http/body.js'
 import { empty, type Reply } from '../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { type ApiEndpoint, type EndpointCall, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { IdentityProviders } from '../identity/providers.js'
 import { resourceTypeList, schemaList, serviceProviderConfig, wholeList } from './discovery.js'
 import { errorReply, SCIM_JSON } from './error.js'

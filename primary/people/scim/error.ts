@@ -1,7 +1,8 @@
 /** Errors in the SCIM format (RFC 7644, section 3.12). */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import type { Reply } from '../../../protocol/http/reply.js'
 import { errorHeaders, statusOf } from '../../../protocol/http/status.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /** The error types from table 9 that are used here. */
 export type ScimType =

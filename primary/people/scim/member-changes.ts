@@ -1,7 +1,7 @@
 /** Collects the changes that one request makes to a group's members, and writes them as a difference to the stored members. */
 
 import type pg from 'pg'
-import { pace } from '../../../protocol/reading/pace.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { invalid } from './error.js'
 import { matchesFilter } from './evaluate.js'
 import type { Filter, PatchTarget } from './filter.js'

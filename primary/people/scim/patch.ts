@@ -2,7 +2,7 @@
  * PATCH requests (RFC 7644, section 3.5.2), including the deviations of Entra ID and Okta: capitalized operations, objects of
  * paths instead of a path, booleans as strings, and lists of elements to remove as the value.
  */
-import { pace } from '../../../protocol/reading/pace.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { invalid } from './error.js'
 import { matchesFilter, type ScimValues } from './evaluate.js'
 import { type Filter, type PatchTarget, parseTarget } from './filter.js'

@@ -3,7 +3,7 @@
  * the provider through which its users log in.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { admissionFields } from '../identity/admission.js'
 import type { ProviderKind } from '../identity/provider.js'
 

@@ -4,7 +4,7 @@
  * no answer, repeats the request. So a user who seems to be removed never keeps an active account.
  */
 import pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { isAway, unavailable } from '../../database/postgres/pool.js'
 import { inTransaction } from '../../database/postgres/transaction.js'

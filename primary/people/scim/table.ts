@@ -1,6 +1,6 @@
 /** What users and groups have in common as rows of Postgres: how they are listed, read, locked for a change, and shown. */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { ScimValues } from './evaluate.js'
 import { clausesOf, type ListRequest } from './list.js'
 import { type Selection, select } from './resource.js'

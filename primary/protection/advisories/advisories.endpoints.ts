@@ -3,26 +3,26 @@
  * principal may see.
  */
 import { z } from 'zod'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { noRepository } from '../../../protocol/access/refusal.js'
-import { type Advisory, isAtLeast, SEVERITIES } from '../../../protocol/advisories/advisory.js'
-import { advisoryJson, findingJson } from '../../../protocol/advisories/json.js'
-import { seesPackage, visibleAdvisories } from '../../../protocol/api/advisories.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
-import type { FindUsedPackages } from '../../../protocol/api/read-options.js'
-import { API } from '../../../protocol/api/reads.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { RepositoryMember } from '../../../protocol/format/repository.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { noRepository } from '../../../protocol/registry/access/refusal.js'
+import { type Advisory, isAtLeast, SEVERITIES } from '../../../protocol/registry/advisories/advisory.js'
+import { advisoryJson, findingJson } from '../../../protocol/registry/advisories/json.js'
+import { seesPackage, visibleAdvisories } from '../../../protocol/rest/api/advisories.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import type { FindUsedPackages } from '../../../protocol/rest/api/read-options.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import {
   affectedVersionList,
   type affectedVersionShape,
   heldAdvisoryList,
   type heldAdvisoryShape,
   severityShape,
-} from '../../../protocol/api/shapes/advisories.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../../protocol/repository.js'
+} from '../../../protocol/rest/shapes/advisories.js'
+import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Advisories, AffectedVersion } from './advisories.js'
 import { type FindAffectedContents, outcomeOfList } from './list-outcome.js'
 

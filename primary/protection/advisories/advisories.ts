@@ -1,19 +1,20 @@
 /** Looks up advisories and affected versions for REST and for other features. It checks no rights: callers must ask the gate. */
-import type { AdvisoryFinding } from '../../../protocol/advisories/advisor.js'
-import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
+
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { Metrics } from '../../../protocol/process/observe/metrics.js'
+import type { AdvisoryFinding } from '../../../protocol/registry/advisories/advisor.js'
+import { type Advisory, packageKey } from '../../../protocol/registry/advisories/advisory.js'
 import {
   type AdvisedVersion,
   type AdvisoryVerdict,
   subjectOf,
   verdictOn,
-} from '../../../protocol/advisories/affects.js'
-import { observeAdvisories } from '../../../protocol/advisories/gauges.js'
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metrics } from '../../../protocol/observe/metrics.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+} from '../../../protocol/registry/advisories/affects.js'
+import { observeAdvisories } from '../../../protocol/registry/advisories/gauges.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { AdvisoryMatcher, AffectedListener } from './matcher.js'
 import type { AdvisorySources } from './sources.js'
 import { keyText } from './subject-table.js'

@@ -1,11 +1,11 @@
 /** Advisories in configuration files: their policy, and the sources that follow a URL. Uploaded sources are contents. */
 
 import { z } from 'zod'
-import { BLOCKING_SEVERITIES, DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { stricterSetting } from '../../../protocol/resources/measure.js'
-import type { ConfigurationSection } from '../../../protocol/resources/section.js'
+import { BLOCKING_SEVERITIES, DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
+import { stricterSetting } from '../../../protocol/rest/resources/measure.js'
+import type { ConfigurationSection } from '../../../protocol/rest/resources/section.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Advisories } from './advisories.js'
 
 export function rehearse(parts: { advisories: Advisories; metadata: Metadata; ledger: Ledger }): object {

@@ -1,13 +1,13 @@
 /** Reads one file of advisories, which holds an OSV document or an array of them, into rows for a table. */
 
 import { formats, isBuiltIn } from '../../../formats/index.js'
-import { rowOf } from '../../../protocol/advisories/table.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { Budget, isOverBudget } from '../../../protocol/reading/budget.js'
-import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
-import { reader } from '../../../protocol/reading/reader.js'
+import { rowOf } from '../../../protocol/registry/advisories/table.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { describeJsonError } from '../../../protocol/runtime/json-error.js'
 import { printable } from '../../../protocol/runtime/printable.js'
+import { Budget, isOverBudget } from '../../../protocol/runtime/reading/budget.js'
+import { checkJsonBudget } from '../../../protocol/runtime/reading/json-budget.js'
+import { reader } from '../../../protocol/runtime/reading/reader.js'
 import { decodeSavedText } from '../../../protocol/runtime/saved-text.js'
 import { readOsv } from './osv.js'
 

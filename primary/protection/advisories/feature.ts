@@ -1,7 +1,7 @@
 /** Advisories. Repositories are opened with their lists, while everything else needs repositories, so the list of features has two entries. */
 
-import { failure, warning } from '../../../protocol/doctor/examine.js'
-import { FLEET } from '../../../protocol/records/changes.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import { failure, warning } from '../../../protocol/process/doctor/examine.js'
 import type { KeepingMetadata, KeptBlob } from '../../database/feature-state.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'

@@ -2,19 +2,19 @@
  * Keeps track of which stored versions are affected by advisories. The matcher scans each repository once and then follows the log. After
  * an import it checks only the packages that the import names. Newly affected versions are written to the log before they are written to
  * the matcher's table, so a crash may repeat an event but never loses one. Blocking does not wait for the matcher
- * (protocol/advisories/advisor.ts).
+ * (protocol/registry/advisories/advisor.ts).
  */
 import { setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
-import type { Advisor, AdvisoryFinding } from '../../../protocol/advisories/advisor.js'
-import { isAtLeast } from '../../../protocol/advisories/advisory.js'
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
-import { type AffectedNote, DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { type AffectedNote, DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { Advisor, AdvisoryFinding } from '../../../protocol/registry/advisories/advisor.js'
+import { isAtLeast } from '../../../protocol/registry/advisories/advisory.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'

@@ -3,15 +3,15 @@
  * since their documents list the versions, too.
  */
 import { isObject, type JsonObject } from '../../../formats/text/json.js'
-import type { Advisory, AffectedPackage } from '../../../protocol/advisories/advisory.js'
+import type { Advisory, AffectedPackage } from '../../../protocol/registry/advisories/advisory.js'
 import {
   type AdvisedFormat,
   canonicalName,
   orderOf,
   spellingsOf,
   verdictOfSpan,
-} from '../../../protocol/advisories/affects.js'
-import { RegistryError } from '../../../protocol/errors.js'
+} from '../../../protocol/registry/advisories/affects.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isMeantAsRating, severityOf } from './severity.js'
 import { EVENT_KINDS, type RangeEvent, spansOf } from './spans.js'
 

@@ -8,22 +8,22 @@ import {
   type AdvisoryExceptionRecord,
   type AdvisoryPolicyRecord,
   DEFAULT_POLICY,
-} from '../../../protocol/advisories/records.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
+} from '../../../protocol/contract/records/advisories.js'
+import { FLEET, type Step } from '../../../protocol/contract/records/changes.js'
+import { DAY_MS } from '../../../protocol/registry/rules/minimum-age.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import {
   advisoryExceptionList,
   advisoryExceptionShape,
   advisoryPolicyShape,
-} from '../../../protocol/api/shapes/advisories.js'
-import { typedMoment } from '../../../protocol/api/shapes.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET, type Step } from '../../../protocol/records/changes.js'
-import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+} from '../../../protocol/rest/shapes/advisories.js'
+import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
+import { typedMoment } from '../../../protocol/rest/shapes/records.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Advisories } from './advisories.js'
 
 export interface AdvisoryPolicyParts {

@@ -1,11 +1,11 @@
 /** Describes a source for administrators: what it covers, and what they should do about it. */
 import type { z } from 'zod'
-import type { AdvisedFormat } from '../../../protocol/advisories/affects.js'
-import { coveredBy } from '../../../protocol/advisories/archives.js'
-import { isStale, STALE_DAYS } from '../../../protocol/advisories/coverage.js'
-import { type AdvisorySourceRecord, LIST_REVISION } from '../../../protocol/advisories/records.js'
-import type { sourceCoverageShape } from '../../../protocol/api/shapes/advisories.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { type AdvisorySourceRecord, LIST_REVISION } from '../../../protocol/contract/records/advisories.js'
+import type { AdvisedFormat } from '../../../protocol/registry/advisories/affects.js'
+import { coveredBy } from '../../../protocol/registry/advisories/archives.js'
+import { isStale, STALE_DAYS } from '../../../protocol/registry/advisories/coverage.js'
+import type { sourceCoverageShape } from '../../../protocol/rest/shapes/advisories.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 type SourceCoverage = z.input<typeof sourceCoverageShape>
 

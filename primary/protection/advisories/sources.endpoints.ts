@@ -1,16 +1,16 @@
 /** The sources of advisories: archives at URLs, which a job keeps up to date, and uploaded files. */
 import { z } from 'zod'
-import { type AdvisorySourceRecord, COVERED_TOPICS } from '../../../protocol/advisories/records.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
+import { type AdvisorySourceRecord, COVERED_TOPICS } from '../../../protocol/contract/records/advisories.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import {
   advisoryImportShape,
   advisorySourceList,
   advisorySourceShape,
   savedAdvisorySourceShape,
-} from '../../../protocol/api/shapes/advisories.js'
-import { RegistryError } from '../../../protocol/errors.js'
+} from '../../../protocol/rest/shapes/advisories.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Advisories } from './advisories.js'
 import { coverageJson, sourceWarning } from './source-state.js'

@@ -4,22 +4,22 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { quoted } from '../../../formats/text/quoted.js'
-import { archivesIn, publishedAt, withArchives } from '../../../protocol/advisories/archives.js'
-import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import {
   type AdvisorySourceRecord,
   type CoveredTopics,
   type ImportedList,
   LIST_REVISION,
-} from '../../../protocol/advisories/records.js'
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET, type Step } from '../../../protocol/records/changes.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+} from '../../../protocol/contract/records/advisories.js'
+import { FLEET, type Step } from '../../../protocol/contract/records/changes.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { archivesIn, publishedAt, withArchives } from '../../../protocol/registry/advisories/archives.js'
+import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { AdvisoryDelivery } from './delivery.js'
 import type { AdvisoryMatcher } from './matcher.js'
 import type { MergedList } from './merge.js'

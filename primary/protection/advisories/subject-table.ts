@@ -3,9 +3,9 @@
  * and the lists.
  */
 import type pg from 'pg'
-import { packageKey, type Severity } from '../../../protocol/advisories/advisory.js'
-import { type AdvisedFormat, type AdvisorySubject, spellingsOf } from '../../../protocol/advisories/affects.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { packageKey, type Severity } from '../../../protocol/registry/advisories/advisory.js'
+import { type AdvisedFormat, type AdvisorySubject, spellingsOf } from '../../../protocol/registry/advisories/affects.js'
 
 /** A version as it is recorded in a repository. */
 export interface SubjectKey extends VersionKey {

@@ -4,10 +4,10 @@
  */
 import type pg from 'pg'
 import { z } from 'zod'
-import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import { type AdvisorySourceRecord, LIST_REVISION } from '../../../protocol/advisories/records.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { type AdvisorySourceRecord, LIST_REVISION } from '../../../protocol/contract/records/advisories.js'
+import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { UpstreamClient } from '../../packages/upstream/client.js'

@@ -3,14 +3,14 @@
  * version's components. Whatever could not be examined or decided is a gap, so that such a version is never clean.
  */
 
-import { Advisor, type AdvisorParts } from '../../../protocol/advisories/advisor.js'
-import { type Advisory, bySeverity, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
-import { distinctGaps, type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { labelOf } from '../../../protocol/format/reason.js'
 import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
-import type { Format } from '../../../protocol/format.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+import { Advisor, type AdvisorParts } from '../../../protocol/registry/advisories/advisor.js'
+import { type Advisory, bySeverity, isAtLeast, type Severity } from '../../../protocol/registry/advisories/advisory.js'
+import { distinctGaps, type Gap, outcomeOf } from '../../../protocol/registry/advisories/outcome.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
 import type {
   AdvisedComponent,

@@ -1,12 +1,13 @@
 /** What is asked, and what is answered, when a version is assessed. */
-import type { Advisory, Severity } from '../../../protocol/advisories/advisory.js'
-import type { AdvisorySubject } from '../../../protocol/advisories/affects.js'
-import type { Gap, Outcome } from '../../../protocol/advisories/outcome.js'
-import type { AdvisoryExceptionRecord } from '../../../protocol/advisories/records.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Principal } from '../../../protocol/ports.js'
-import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { AdvisoryExceptionRecord } from '../../../protocol/contract/records/advisories.js'
+import type { Manifest, VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { Advisory, Severity } from '../../../protocol/registry/advisories/advisory.js'
+import type { AdvisorySubject } from '../../../protocol/registry/advisories/affects.js'
+import type { Gap, Outcome } from '../../../protocol/registry/advisories/outcome.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface AssessedVersion {
   /** The local or remote repository, or the snapshot of one, in which the version is recorded. */

@@ -3,16 +3,17 @@
  * component, the blocks of the registry count, those of the version's project and repository, and those that every repository of the
  * component's format has. Blocks by licence or checksum count only for the version itself, since inventories do not record either.
  */
-import type { Gate } from '../../../protocol/access/gate.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { blockJudge } from '../../../protocol/rules/block.js'
-import { fingerprintOf } from '../../../protocol/rules/inherited.js'
-import { namesPackage } from '../../../protocol/rules/minimum-age.js'
-import { parseBlockedRange } from '../../../protocol/rules/range.js'
-import { type JudgedVersion, UNDECIDED } from '../../../protocol/rules/reason.js'
-import { enforcedBlocks, ownBlocks } from '../../../protocol/rules/review.js'
+
+import type { BlockRule, RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { type JudgedVersion, UNDECIDED } from '../../../protocol/format/reason.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { blockJudge } from '../../../protocol/registry/rules/block.js'
+import { namesPackage } from '../../../protocol/registry/rules/minimum-age.js'
+import { parseBlockedRange } from '../../../protocol/registry/rules/range.js'
+import { enforcedBlocks, ownBlocks } from '../../../protocol/registry/rules/review.js'
+import { fingerprintOf } from '../../../protocol/stores/metadata/inherited-rules.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { AdvisedComponent, AssessedVersion } from './assessment.js'
 
 export interface BlockJudgeParts {

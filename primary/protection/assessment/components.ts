@@ -2,14 +2,15 @@
  * Finds the packages that advisories may name in a version: the version itself, its inventory, and its pinned dependencies. Pages take the
  * inventory from the table of dependencies. A caller that can wait asks the inventory itself, which reads what is missing.
  */
-import type { Gate } from '../../../protocol/access/gate.js'
-import { subjectOf } from '../../../protocol/advisories/affects.js'
-import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import type { Gap } from '../../../protocol/advisories/outcome.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
-import { withholds } from '../../../protocol/rules/review.js'
+
+import { labelOf } from '../../../protocol/format/reason.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { subjectOf } from '../../../protocol/registry/advisories/affects.js'
+import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
+import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import { withholds } from '../../../protocol/registry/rules/review.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { ONLY_DESCRIBED } from '../inventory/described-only.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { namesEndingLike } from '../inventory/naming.js'

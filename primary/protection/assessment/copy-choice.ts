@@ -2,8 +2,9 @@
  * Decides which hosted copies of a dependency the clients of a version may get, since several repositories may have other bytes, or other
  * versions, under one name. The copies that are served together with the version count, and all copies if there is no such one.
  */
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { AdvisedComponent, AssessedVersion } from './assessment.js'
 import { keyOf } from './hosted-copies.js'
 import { mayAdmit } from './hosted-ranges.js'

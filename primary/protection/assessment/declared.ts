@@ -1,8 +1,9 @@
 /** Turns the dependencies of a version into components. A dependency that clients fetch from outside a registry is a gap. */
-import { subjectOf } from '../../../protocol/advisories/affects.js'
-import type { Gap } from '../../../protocol/advisories/outcome.js'
-import type { Format } from '../../../protocol/format.js'
-import { isInstalled, pinnedVersion } from '../../../protocol/rules/requirement.js'
+
+import type { Format } from '../../../protocol/format/format.js'
+import { subjectOf } from '../../../protocol/registry/advisories/affects.js'
+import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import { isInstalled, pinnedVersion } from '../../../protocol/registry/rules/requirement.js'
 import type { StoredDetails } from '../who-uses/dependency-table.js'
 import { holdsFor, type RowAccess } from '../who-uses/visibility.js'
 import type { AdvisedComponent, ComponentList } from './assessment.js'

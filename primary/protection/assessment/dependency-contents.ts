@@ -3,10 +3,11 @@
  * need in turn. Each level of the chains is read at once for all versions. A hosted package that the reader may not see counts as one that is
  * not stored.
  */
-import type { Gap } from '../../../protocol/advisories/outcome.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
-import { admits } from '../../../protocol/rules/requirement.js'
+
+import { labelOf } from '../../../protocol/format/reason.js'
+import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import { admits } from '../../../protocol/registry/rules/requirement.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { AdvisedComponent, AssessedVersion, AssessOptions } from './assessment.js'
 import { accessOf, type ComponentParts, componentsOf, type VersionComponents } from './components.js'
 import { CopyChoice, type CopyChoiceParts, type PromotedVersions } from './copy-choice.js'

@@ -1,8 +1,9 @@
 /** The assessment of versions: what advisories say about a version, its inventory and its pinned dependencies. */
-import type { Gate } from '../../../protocol/access/gate.js'
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
-import type { ListedFindings } from '../../../protocol/catalogue/findings.js'
-import type { Format } from '../../../protocol/format.js'
+
+import type { Format } from '../../../protocol/format/format.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
+import type { ListedFindings } from '../../../protocol/registry/catalogue/findings.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'

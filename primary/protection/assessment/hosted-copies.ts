@@ -3,10 +3,10 @@
  * assessment has to look into them. Cached public packages are left out, since they have advisories of their own.
  */
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/advisories/advisory.js'
-import { canonicalName } from '../../../protocol/advisories/affects.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { shownAs } from '../../packages/admission/versions.js'
 import {
   type DependencyRow,

@@ -2,12 +2,13 @@
  * Picks the stored versions that clients take for a dependency with a range: in each repository, the newest one that the range admits and
  * that is offered. Clients differ in whether they take a prerelease, and in whether they prefer the tag `latest`, so all of these count.
  */
+
+import type { Format } from '../../../protocol/format/format.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import { admits } from '../../../protocol/rules/requirement.js'
-import { withholds } from '../../../protocol/rules/review.js'
+import { admits } from '../../../protocol/registry/rules/requirement.js'
+import { withholds } from '../../../protocol/registry/rules/review.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Occurrence } from '../who-uses/dependency-table.js'
 import type { AdvisedComponent, AssessedVersion } from './assessment.js'
 import { type BlockJudgeParts, ComponentBlocks } from './blocks.js'

@@ -1,8 +1,8 @@
 /** An assessment as REST describes it. A finding that several platforms of an index share counts once. */
 import type { z } from 'zod'
-import { SEVERITIES } from '../../../protocol/advisories/advisory.js'
-import { gapsIn } from '../../../protocol/advisories/outcome.js'
-import type { assessmentShape, BriefAssessment } from '../../../protocol/api/shapes/assessment.js'
+import { SEVERITIES } from '../../../protocol/registry/advisories/advisory.js'
+import { gapsIn } from '../../../protocol/registry/advisories/outcome.js'
+import type { assessmentShape, BriefAssessment } from '../../../protocol/rest/shapes/assessment.js'
 import type { Assessment, BlockFinding, VersionFinding } from './assessment.js'
 
 type AssessmentJson = z.output<typeof assessmentShape>

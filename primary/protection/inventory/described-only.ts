@@ -2,10 +2,11 @@
  * Resolvers download the descriptions of many versions whose code they never ask for. Nobody uses such a version, so it is no gap for
  * who-uses or the overview. But an answer about the version itself must say that its code was not examined.
  */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Repository } from '../../../protocol/repository.js'
+
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { Repository } from '../../../protocol/format/repository.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export const ONLY_DESCRIBED = 'Nobody has downloaded its code here, so its contents have not been examined'
 

@@ -4,9 +4,9 @@
  */
 import type { ByteSpan } from '../../../formats/contents/span.js'
 import type { EntryVisitor } from '../../../formats/contents/visitor.js'
-import { amount } from '../../../protocol/amount.js'
 import type { ArchiveEntry } from '../../../protocol/format/archives.js'
 import type { InstalledProgram, ProgramScanner } from '../../../protocol/format/installed.js'
+import { amount } from '../../../protocol/runtime/amount.js'
 import { detached } from '../../../protocol/runtime/detached.js'
 import { type ContainerKind, type FileKinds, type KindOfFormat, sampleBytes } from './file-kinds.js'
 import { foreignFolderOf } from './foreign-managers.js'

@@ -1,8 +1,8 @@
 /** The inventory of what is inside images and packages, and the background work that reads them. */
 
-import type { Gate } from '../../../protocol/access/gate.js'
-import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import type { Format } from '../../../protocol/format.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'

@@ -1,7 +1,7 @@
 /** Chooses which files of a version are opened. A data set may have tens of thousands, and each costs a query even when it was read before. */
 
-import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
 import {
   type FiledVersion,

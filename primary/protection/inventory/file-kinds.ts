@@ -4,13 +4,13 @@
  */
 import { isZero } from '../../../formats/archive/tar-header.js'
 import { packingOf, type SpanPacking } from '../../../formats/contents/unpacked.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type {
   InstalledArchive,
   InstalledFile,
   InstalledProgram,
   ProgramScanner,
 } from '../../../protocol/format/installed.js'
-import type { Format } from '../../../protocol/format.js'
 import { ArMemberScanner, isAr } from './ar-members.js'
 import { attachedArchives, hasPayload, isScript } from './attached-archives.js'
 

@@ -1,6 +1,6 @@
 /** Limits the cost of reading one image, with all its layers and all images of its index. sbom.md lists these limits. */
 import type { InstalledPackage } from '../../../protocol/format/installed.js'
-import { Budget } from '../../../protocol/reading/budget.js'
+import { Budget } from '../../../protocol/runtime/reading/budget.js'
 
 const GIB = 1024 ** 3
 

@@ -4,8 +4,8 @@
  */
 
 import type { InstalledPackage } from '../../../protocol/format/installed.js'
-import { isOverBudget } from '../../../protocol/reading/budget.js'
-import { pace } from '../../../protocol/reading/pace.js'
+import { isOverBudget } from '../../../protocol/runtime/reading/budget.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { type ImageBudget, refuseSpent, TEXT, textCostOf, WORK } from './image-budget.js'
 import { type LayerFile, placeOf } from './layer-files.js'
 import type { LayerContents } from './layers.js'

@@ -1,7 +1,8 @@
 /** An archive describes its own package, too, which must not be listed as the package's content. */
-import { canonicalName } from '../../../protocol/advisories/affects.js'
-import type { Format } from '../../../protocol/format.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import type { PackageInImage } from './image-inventory.js'
 
 /** The packages in a file with this digest, without the one that the file belongs to. `names`: its recorded and its shown name. */

@@ -2,15 +2,16 @@
  * Runs a format's reader over one file of a layer: counts every item against the layer's budget, and lets requests be served in between.
  * Only one layer at a time may have large files in memory.
  */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import type {
   BeforeUnpacking,
   InstalledItems,
   InstalledPackage,
   ReportGap,
 } from '../../../protocol/format/installed.js'
-import { pace } from '../../../protocol/reading/pace.js'
 import { detached } from '../../../protocol/runtime/detached.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { type ReservedTurn, SerialQueue } from '../../../protocol/runtime/turn.js'
 import { type ImageBudget, refuseSpent, TEXT, textCostOf } from './image-budget.js'
 

@@ -1,12 +1,12 @@
 /** Caches the contents of layers and of packages' files, so that each is read once, however many versions and requests need it. */
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
-import type { Bytes } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import { type BlobRole, type LayerContents, readersOf, readLayer } from './layers.js'
 
 export interface LayerStoreParts {

@@ -4,9 +4,9 @@
  */
 import { isZero } from '../../../formats/archive/tar-header.js'
 import { spanOf } from '../../../formats/contents/span.js'
-import type { Bytes } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import { ArchiveWalk, isUnreadable, sampleOf } from './archives.js'
 import { containerIn, FileKinds, isProgram } from './file-kinds.js'
 import { costsOfLayer, type LayerCosts, layerBudget, TEXT, textCostOf } from './image-budget.js'

@@ -4,12 +4,12 @@
  * arrives later counts, and a reader learns nothing from repositories that it may not see.
  */
 import type pg from 'pg'
-import type { Gate } from '../../../protocol/access/gate.js'
-import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { PackageInImage } from './image-inventory.js'
 
 export interface PackageNaming {

@@ -1,7 +1,7 @@
 /** The rows of the overview for the guards that need advisories: malware, vulnerabilities, and the inventory that finds packages inside others. */
-import { DEFAULT_POLICY, type ImportedList } from '../../../protocol/advisories/records.js'
-import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { DEFAULT_POLICY, type ImportedList } from '../../../protocol/contract/records/advisories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { GuardRow } from '../../../protocol/rest/shapes/protection.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { counted, type GuardedRepositories, type GuardGap, gapAbout } from './guard-row.js'
 import { coverageGaps, coverageIn, hasImages, SOURCES_PAGE, type TopicCoverageParts } from './topic-coverage.js'

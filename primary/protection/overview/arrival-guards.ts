@@ -1,6 +1,6 @@
 /** The rows of the overview for the guards that decide when a version arrives: quarantine, signatures and plugins. */
-import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
+import type { GuardRow } from '../../../protocol/rest/shapes/protection.js'
+import type { RuleInForce } from '../../../protocol/rest/shapes/rules.js'
 import type { OpenPlugins } from '../../integrations/plugins/open.js'
 import { type GuardedRepositories, type GuardGap, gapAbout, keysOf, repositoryPage, rowOfRules } from './guard-row.js'
 import { type SignatureGapParts, signatureGaps } from './signature-gaps.js'

@@ -2,10 +2,11 @@
  * The doctor's check for guards that are on, but cannot look. It repeats gaps of the overview, and says nothing where nobody has chosen a
  * guard. A guard that sees nothing at all, or has lost its data, is a warning. One that lacks only a part is advice.
  */
-import { advice, type Diagnosis, orOk, warning } from '../../../protocol/doctor/examine.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { storedConditions } from '../../../protocol/resources/stage.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { advice, type Diagnosis, orOk, warning } from '../../../protocol/process/doctor/examine.js'
+import { storedConditions } from '../../../protocol/rest/resources/stage.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type AdvisoryGuardParts, unreadGaps } from './advisory-guards.js'
 import { signatureGaps } from './signature-gaps.js'
 import { coverageIn, noSourceFor, SOURCES_PAGE } from './topic-coverage.js'

@@ -1,8 +1,8 @@
 /** The rows and inbox items of the area Protection that follow from rules, advisories and validators, and the step that starts protection. */
 
-import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { Format } from '../../../protocol/format.js'
-import { errorFields } from '../../../protocol/observe/log.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { errorFields } from '../../../protocol/process/observe/log.js'
+import type { GuardRow } from '../../../protocol/rest/shapes/protection.js'
 import { feature, type ProcessParts, type ProtectionQuestion } from '../../feature.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'

@@ -1,8 +1,8 @@
 /** Makes a row of the overview from the rules of one kind, and has the words that all rows share. */
 
-import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { GuardRow } from '../../../protocol/rest/shapes/protection.js'
+import type { RuleInForce } from '../../../protocol/rest/shapes/rules.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
 
 export type GuardGap = GuardRow['gaps'][number]

@@ -3,10 +3,10 @@
  * about dates and signatures follow from these numbers.
  */
 import type pg from 'pg'
-import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { tellsDates } from '../../../protocol/rules/undated.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { tellsDates } from '../../../protocol/registry/rules/undated.js'
+import type { GuardRow } from '../../../protocol/rest/shapes/protection.js'
+import type { RuleInForce } from '../../../protocol/rest/shapes/rules.js'
 import type { OpenPlugins } from '../../integrations/plugins/open.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { undatedForecast } from '../rules/rule-gaps.js'

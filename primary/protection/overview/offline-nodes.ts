@@ -1,7 +1,8 @@
 /** Adds a gap to the guards that nodes apply by themselves while a node is offline, rejects the log, or is too old for a rule. */
-import { isWithinLimits } from '../../../protocol/access/rule.js'
-import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { isWithinLimits } from '../../../protocol/registry/access/rule.js'
+import type { GuardRow } from '../../../protocol/rest/shapes/protection.js'
 import type { NodeView } from '../../fleet/node-views.js'
 import type { Nodes } from '../../fleet/nodes.js'
 import { gapAbout } from './guard-row.js'

@@ -1,8 +1,10 @@
 /** REST endpoints for the overview of protection and for the inbox. Both are put together from the entries of features (feature.ts). */
 import { z } from 'zod'
-import { noRepository } from '../../../protocol/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { RepositoryMember } from '../../../protocol/format/repository.js'
+import { noRepository } from '../../../protocol/registry/access/refusal.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
 import {
   GUARDS,
   type GuardRow,
@@ -10,10 +12,8 @@ import {
   INBOX_KINDS,
   type InboxItem,
   inboxList,
-} from '../../../protocol/api/shapes/protection.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../../protocol/repository.js'
+} from '../../../protocol/rest/shapes/protection.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { ProtectionQuestion } from '../../feature.js'
 
 export interface ProtectionOverviewParts {

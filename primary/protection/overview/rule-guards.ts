@@ -1,10 +1,11 @@
 /** The rows of the overview for the guards that administrators write as rules: minimum age, emergency stop, blocks and reserved names. */
-import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
+import type { GuardRow } from '../../../protocol/rest/shapes/protection.js'
+import type { RuleInForce } from '../../../protocol/rest/shapes/rules.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import {
   type GuardedRepositories,
   type GuardGap,

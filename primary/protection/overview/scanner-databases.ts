@@ -3,10 +3,10 @@
  * reports success, and misses the newest advisories. Cairn exempts nothing by itself, since anybody can publish under such a name.
  */
 import type pg from 'pg'
-import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../../protocol/repository.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { RepositoryMember } from '../../../protocol/format/repository.js'
+import type { GuardRow } from '../../../protocol/rest/shapes/protection.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { gapAbout } from './guard-row.js'
 
 export interface ScannerDatabaseParts {

@@ -1,8 +1,9 @@
 /** Finds the signers that a policy names in vain: keyless ones without a trust root, and keys that have lapsed or are about to. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { SignaturePolicy } from '../../../protocol/contract/records/signature-policy.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type ParsedSigner, parseSigners, warningsOf } from '../signatures/signers.js'
 import { type GuardGap, gapAbout, repositoryPage } from './guard-row.js'
 

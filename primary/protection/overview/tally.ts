@@ -4,15 +4,15 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import type { FileRecord, VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Format } from '../../../protocol/format.js'
-import { normalLicence } from '../../../protocol/licences/normal.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { FileRecord, VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { SingleRepository } from '../../../protocol/repository.js'
+import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
+import { normalLicence } from '../../../protocol/runtime/licences/normal.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 
 export interface VersionTallyParts {

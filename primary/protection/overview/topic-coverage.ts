@@ -1,9 +1,10 @@
 /** Finds where the sources of advisories cover malware or vulnerabilities, for the overview and the doctor. */
-import { type CoverageParts, coverageOf } from '../../../protocol/advisories/coverage.js'
-import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { type CoverageParts, coverageOf } from '../../../protocol/registry/advisories/coverage.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Advisories } from '../advisories/advisories.js'
 import { type GuardGap, gapAbout } from './guard-row.js'
 

@@ -1,11 +1,11 @@
 /** The REST endpoint behind the overview's "3 images not read whole": which versions these are, and why. */
 import { z } from 'zod'
-import { noRepository } from '../../../protocol/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { limit } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
-import { unreadList } from '../../../protocol/api/shapes/protection.js'
-import type { Metadata } from '../../../protocol/ports.js'
+import { noRepository } from '../../../protocol/registry/access/refusal.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { limit } from '../../../protocol/rest/shapes/page.js'
+import { unreadList } from '../../../protocol/rest/shapes/protection.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Inventory } from '../inventory/inventory.js'
 
 export interface UnreadParts {

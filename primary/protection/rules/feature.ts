@@ -1,7 +1,7 @@
-/** Rules: which are in force where, how they are changed, and what they withhold. Nodes apply rules too, so the guards are in protocol/rules/. */
+/** Rules: which are in force where, how they are changed, and what they withhold. Nodes apply rules too, so the guards are in protocol/registry/rules/. */
 
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
-import type { Format } from '../../../protocol/format.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'

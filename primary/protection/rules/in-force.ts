@@ -4,17 +4,22 @@
  * therefore cannot contradict a refusal. The caller decides who may see them.
  */
 
-import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
-import { RULE_KINDS, type RuleInForce, type RuleOrigin } from '../../../protocol/api/shapes/rules.js'
-import { withNestedMembers } from '../../../protocol/kinds/nested.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../../protocol/records/repositories.js'
-import type { RuleRecord } from '../../../protocol/records/rules.js'
-import type { SafeguardsRecord } from '../../../protocol/records/safeguards.js'
-import { byCreation, fingerprintOf, reaches, withoutInherited } from '../../../protocol/rules/inherited.js'
-import { enforcedBlocks, NO_RULES, ownBlocks } from '../../../protocol/rules/review.js'
-import { NO_SAFEGUARDS, safeguardsFor } from '../../../protocol/rules/safeguards.js'
+import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
+import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../../protocol/contract/records/repositories.js'
+import type { RuleRecord } from '../../../protocol/contract/records/rules.js'
+import type { SafeguardsRecord } from '../../../protocol/contract/records/safeguards.js'
+import { withNestedMembers } from '../../../protocol/registry/kinds/nested.js'
+import { enforcedBlocks, NO_RULES, ownBlocks } from '../../../protocol/registry/rules/review.js'
+import { NO_SAFEGUARDS, safeguardsFor } from '../../../protocol/registry/rules/safeguards.js'
+import { RULE_KINDS, type RuleInForce, type RuleOrigin } from '../../../protocol/rest/shapes/rules.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
+import {
+  byCreation,
+  fingerprintOf,
+  reaches,
+  withoutInherited,
+} from '../../../protocol/stores/metadata/inherited-rules.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { gapsOf, type RuleGapParts } from './rule-gaps.js'
 import { exceptFor, idOfOwn, REGISTRY, row, rowOfRecord, rowOfTerms } from './rule-rows.js'
@@ -206,7 +211,7 @@ function safeguardRows(safeguards: SafeguardsRecord, rules: RepositoryRules, key
   return [...rows, { ...row('minimum_age_exception', { kind: 'repository', key }, sentence), exceptions: own }]
 }
 
-/** What was refused when a snapshot was taken stays refused in it (protocol/snapshots/refusals.ts). */
+/** What was refused when a snapshot was taken stays refused in it (protocol/registry/rules/frozen-reasons.ts). */
 function frozenRows({ snapshot }: RepositoryRecord): RuleInForce[] {
   if (!snapshot) return []
   const origin: RuleOrigin = { kind: 'source', key: snapshot.source.key }

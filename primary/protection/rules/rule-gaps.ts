@@ -1,12 +1,13 @@
 /** Says what a rule in force cannot examine. */
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
-import type { Gap } from '../../../protocol/advisories/outcome.js'
-import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { tellsDates } from '../../../protocol/rules/undated.js'
-import { whyUnfit, whyUnfitName } from '../../../protocol/rules/unfit.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
+import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import { tellsDates } from '../../../protocol/registry/rules/undated.js'
+import { whyUnfit, whyUnfitName } from '../../../protocol/registry/rules/unfit.js'
+import type { RuleInForce } from '../../../protocol/rest/shapes/rules.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface RuleGapParts {
   metadata: Pick<Metadata, 'access'>

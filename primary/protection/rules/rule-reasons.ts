@@ -1,17 +1,18 @@
 /** Makes the guard that one rule would be in a repository, from the same judges that enforce rules. Only reports use it (report.ts). */
-import { Advisor } from '../../../protocol/advisories/advisor.js'
-import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
-import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
-import { blockOf } from '../../../protocol/api/rules.js'
-import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { ReasonSource } from '../../../protocol/rules/reason.js'
-import { NO_RULES } from '../../../protocol/rules/review.js'
-import { RuleSet } from '../../../protocol/rules/rule-set.js'
-import { NO_SAFEGUARDS, safeguardReasons } from '../../../protocol/rules/safeguards.js'
-import { withUndated } from '../../../protocol/rules/undated.js'
+
+import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import type { ReasonSource } from '../../../protocol/format/reason.js'
+import { Advisor } from '../../../protocol/registry/advisories/advisor.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
+import { NO_RULES } from '../../../protocol/registry/rules/review.js'
+import { RuleSet } from '../../../protocol/registry/rules/rule-set.js'
+import { NO_SAFEGUARDS, safeguardReasons } from '../../../protocol/registry/rules/safeguards.js'
+import { withUndated } from '../../../protocol/registry/rules/undated.js'
+import { blockOf } from '../../../protocol/rest/shapes/rule-fields.js'
+import type { RuleInForce } from '../../../protocol/rest/shapes/rules.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface RuleReasonParts {
   metadata: Pick<Metadata, 'access' | 'accessAll' | 'configured' | 'repository'>

@@ -1,12 +1,12 @@
 /** Describes single rules as rows of the rules in force (in-force.ts). */
 
-import { blockedInWords } from '../../../protocol/api/shapes/rule-words.js'
-import type { RuleInForce, RuleOrigin } from '../../../protocol/api/shapes/rules.js'
-import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RuleRecord, RuleTerms } from '../../../protocol/records/rules.js'
-import { fingerprintOf } from '../../../protocol/rules/inherited.js'
+import type { BlockRule, RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { RuleRecord, RuleTerms } from '../../../protocol/contract/records/rules.js'
+import { blockedInWords } from '../../../protocol/rest/shapes/rule-words.js'
+import type { RuleInForce, RuleOrigin } from '../../../protocol/rest/shapes/rules.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
+import { fingerprintOf } from '../../../protocol/stores/metadata/inherited-rules.js'
 
 export const REGISTRY: RuleOrigin = { kind: 'registry', key: null }
 

@@ -1,9 +1,9 @@
 /** REST endpoints that list the rules in force, and that add, enforce and remove single rules. */
 import { isDeepStrictEqual } from 'node:util'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
-import { originInWords } from '../../../protocol/api/shapes/rule-words.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { originInWords } from '../../../protocol/rest/shapes/rule-words.js'
 import {
   addedBlocks,
   type NewRule,
@@ -15,9 +15,9 @@ import {
   type RuleInForce,
   ruleList,
   ruleShape,
-} from '../../../protocol/api/shapes/rules.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Metadata } from '../../../protocol/ports.js'
+} from '../../../protocol/rest/shapes/rules.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { RulesInForce } from './in-force.js'
 import { checkedBlocks, checkedRules, type NewRuleParts } from './new-rule.js'
 import type { RuleBook, RuleDraft } from './rule-book.js'

@@ -1,15 +1,15 @@
 /** REST endpoints for the rules of the whole registry. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
-import { safeguardsShape } from '../../../protocol/api/shapes/safeguards.js'
-import type { Ledger } from '../../../protocol/ledger.js'
-import { readMoment } from '../../../protocol/moment.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { SafeguardsRecord } from '../../../protocol/records/safeguards.js'
-import { checkedExceptions, NO_SAFEGUARDS } from '../../../protocol/rules/safeguards.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { SafeguardsRecord } from '../../../protocol/contract/records/safeguards.js'
+import { checkedExceptions, NO_SAFEGUARDS } from '../../../protocol/registry/rules/safeguards.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { safeguardsShape } from '../../../protocol/rest/shapes/safeguards.js'
+import { readMoment } from '../../../protocol/runtime/moment.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface SafeguardParts {
   metadata: Pick<Metadata, 'access'>

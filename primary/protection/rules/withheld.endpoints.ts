@@ -1,16 +1,16 @@
 /** Lists the versions that may not be used at the moment, such as blocked ones and those of upstreams that are younger than the minimum age. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { after, limit, packageName } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
-import { refusalJson } from '../../../protocol/api/refusal.js'
-import { withheldList, type withheldShape } from '../../../protocol/api/shapes/withheld.js'
-import { judgeOf, type RefusedParts } from '../../../protocol/catalogue/refused.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../../protocol/repository.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import type { RepositoryMember } from '../../../protocol/format/repository.js'
+import { judgeOf, type RefusedParts } from '../../../protocol/registry/catalogue/refused.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { refusalJson } from '../../../protocol/rest/api/refusal.js'
+import { after, limit, packageName } from '../../../protocol/rest/shapes/page.js'
+import { withheldList, type withheldShape } from '../../../protocol/rest/shapes/withheld.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 /** Packages that are read at a time. */
 const PAGE = 200

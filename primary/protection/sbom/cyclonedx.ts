@@ -1,7 +1,7 @@
 /** Writes an SBOM as CycloneDX 1.6 in JSON. Components are referred to by their numbers; the subject has 0. */
 
-import { shownLicence } from '../../../protocol/licences/normal.js'
-import { allOf, spdxExpression } from '../../../protocol/licences/spdx.js'
+import { shownLicence } from '../../../protocol/runtime/licences/normal.js'
+import { allOf, spdxExpression } from '../../../protocol/runtime/licences/spdx.js'
 import { hashesIn, identified, listField, partyIn, plainUrl, timestampOf, unlessEmpty } from './document.js'
 import { gapSentences, type Sbom, type SbomComponent } from './sbom.js'
 

@@ -1,7 +1,7 @@
 /** Code that the CycloneDX and SPDX writers share. Both stream their output, so fields that depend on all components come last. */
 import { createHash } from 'node:crypto'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { PromisedHashes } from '../../../protocol/records/files.js'
+import type { PromisedHashes } from '../../../protocol/contract/records/files.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 
 const CHUNK_CHARACTERS = 64 * 1024
 

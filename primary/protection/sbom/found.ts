@@ -1,8 +1,9 @@
 /** Turns what the inventory has found in layers and files into components, and the files that it cannot read into gaps. */
-import type { CatalogueView } from '../../../protocol/catalogue/view.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import { pace } from '../../../protocol/reading/pace.js'
+
+import type { Format } from '../../../protocol/format/format.js'
+import type { CatalogueView } from '../../../protocol/registry/catalogue/view.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { PackageInImage } from '../inventory/image-inventory.js'
 import type { Inventory } from '../inventory/inventory.js'
 import type { ImageSystem } from '../inventory/system.js'

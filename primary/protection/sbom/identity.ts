@@ -1,7 +1,8 @@
 /** Names a package as scanners need it: its version as its ecosystem writes it, and a package URL with all that is known. */
+
+import type { Format } from '../../../protocol/format/format.js'
 import type { InstalledPackage } from '../../../protocol/format/installed.js'
 import { packageUrl } from '../../../protocol/format/purl.js'
-import type { Format } from '../../../protocol/format.js'
 import type { ImageSystem } from '../inventory/system.js'
 import type { SbomComponent } from './sbom.js'
 

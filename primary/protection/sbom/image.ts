@@ -3,13 +3,13 @@
  * upstreams.
  */
 
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { ImageParts, ImageSupport } from '../../../protocol/format/images.js'
 import { packageUrl } from '../../../protocol/format/purl.js'
-import type { Format } from '../../../protocol/format.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import type { Repository } from '../../../protocol/repository.js'
+import type { Repository } from '../../../protocol/format/repository.js'
+import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { imageBudget, TEXT } from '../inventory/image-budget.js'
 import { inventoryOf } from '../inventory/image-inventory.js'
 import type { BlobRole, LayerContents } from '../inventory/layers.js'

@@ -1,10 +1,10 @@
 /** Lists the packages inside the files of a package, such as the libraries in a war. Nothing is fetched from upstreams. */
 
-import { holderOf } from '../../../protocol/catalogue/holder.js'
-import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
-import type { PackageFile } from '../../../protocol/records/files.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { PackageFile } from '../../../protocol/contract/records/files.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { holderOf } from '../../../protocol/registry/catalogue/holder.js'
+import type { ShownVersion } from '../../../protocol/registry/catalogue/reader.js'
+import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
 import type { VersionFile } from '../../packages/repositories/version-files.js'
 import { ONLY_DESCRIBED } from '../inventory/described-only.js'
 import { hasFilesElsewhere, inFolder, NO_FILE } from '../inventory/file-choice.js'

@@ -4,12 +4,12 @@
  * need not have them.
  */
 
-import { readVisible } from '../../../protocol/api/artifacts.js'
-import { inFull, type ShownVersion, shownVersion } from '../../../protocol/catalogue/reader.js'
-import { answeringFor } from '../../../protocol/catalogue/refused.js'
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
+import { readVisible } from '../../../protocol/registry/access/visible-files.js'
+import { inFull, type ShownVersion, shownVersion } from '../../../protocol/registry/catalogue/reader.js'
+import { answeringFor } from '../../../protocol/registry/catalogue/refused.js'
+import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { SbomSource } from './found.js'
 import type { Sbom, SbomComponent, SbomRemarks } from './sbom.js'

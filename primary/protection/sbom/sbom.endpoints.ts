@@ -1,8 +1,8 @@
 /** REST endpoints for SBOMs: those that Cairn makes, and those that are attached to versions. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
-import { attachedSbomShape, sbomFormat, sbomList } from '../../../protocol/api/shapes/sbom.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { attachedSbomShape, sbomFormat, sbomList } from '../../../protocol/rest/shapes/sbom.js'
 import type { SbomCall, SbomParts } from './replies.js'
 
 export const sbomFormatQuery = sbomFormat

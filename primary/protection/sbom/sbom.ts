@@ -2,8 +2,9 @@
  * An SBOM before it is written in one of the standards. Nothing in it depends on the time of the request, on the address of the
  * registry or on tags, so the same input gives the same bytes.
  */
+
+import type { PromisedHashes } from '../../../protocol/contract/records/files.js'
 import type { VersionDependency } from '../../../protocol/format/facts.js'
-import type { PromisedHashes } from '../../../protocol/records/files.js'
 
 /** The strings come from publishers, and may contain anything. */
 export interface SbomComponent {

@@ -3,8 +3,8 @@
  * an element of the type file needs a SHA-1, which most formats do not compute.
  */
 
-import { shownLicence } from '../../../protocol/licences/normal.js'
-import { allOf, spdxExpression } from '../../../protocol/licences/spdx.js'
+import { shownLicence } from '../../../protocol/runtime/licences/normal.js'
+import { allOf, spdxExpression } from '../../../protocol/runtime/licences/spdx.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { hashesIn, identified, listField, partyIn, plainUrl, timestampOf, unlessEmpty } from './document.js'
 import { gapSentences, type Sbom, type SbomComponent } from './sbom.js'

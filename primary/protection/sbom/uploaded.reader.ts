@@ -1,13 +1,13 @@
 /** Reads SBOMs that others have made. They are kept byte for byte; Cairn only makes sure that they are SBOMs. */
 import { z } from 'zod'
 import { isObject } from '../../../formats/text/json.js'
-import { RegistryError } from '../../../protocol/errors.js'
 import type { SbomKind } from '../../../protocol/format/attachment.js'
-import { checked } from '../../../protocol/reading/checked.js'
-import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
-import { reader } from '../../../protocol/reading/reader.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { describeJsonError } from '../../../protocol/runtime/json-error.js'
-import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import { checked } from '../../../protocol/runtime/reading/checked.js'
+import { checkJsonBudget } from '../../../protocol/runtime/reading/json-budget.js'
+import { jsonIn } from '../../../protocol/runtime/reading/json-in.js'
+import { reader } from '../../../protocol/runtime/reading/reader.js'
 import { decodeSavedText } from '../../../protocol/runtime/saved-text.js'
 
 const module = new URL('./uploaded.reader.js', import.meta.url)

@@ -1,7 +1,7 @@
 /** Signatures in configuration files: the trust root, and the policy of each repository. */
 import { z } from 'zod'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { AttachedField, ConfigurationSection } from '../../../protocol/resources/section.js'
+import type { AttachedField, ConfigurationSection } from '../../../protocol/rest/resources/section.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { signaturePolicyJson } from './policy.endpoints.js'
 
 export function sections({ metadata }: { metadata: Metadata }): (ConfigurationSection | AttachedField)[] {

@@ -4,7 +4,7 @@ import { encode } from 'cborg'
 import { z } from 'zod'
 import { parseJson } from '../../../formats/text/json.js'
 import type { NotationSignature } from '../../../protocol/format/signatures.js'
-import { pastLimit } from '../../../protocol/reading/budget.js'
+import { pastLimit } from '../../../protocol/runtime/reading/budget.js'
 import { decodeCbor } from './cbor.js'
 import { unverified } from './verdict.js'
 

@@ -1,5 +1,5 @@
 /** Assembles the signature policies. While no repository has one, nothing is read and no verifier is loaded. */
-import type { MetadataState } from '../../../protocol/metadata/state.js'
+import type { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { type VerifyJobParts, verifyJob } from './job.js'

@@ -2,7 +2,7 @@
  * Verifies the stored versions of one package by the repository's policy, and stores the verdicts. It ends the quarantine of a version that
  * passes, and updates the reason for one that does not.
  */
-import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { isUnderReview } from '../../packages/admission/decisions.js'
 import { reconsider } from '../../packages/admission/second-look.js'

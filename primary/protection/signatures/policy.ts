@@ -1,9 +1,10 @@
 /** Checks that a policy can work in a repository, so that a mistake is refused when it is made and not with the next publish. */
-import { RegistryError } from '../../../protocol/errors.js'
+
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { SignaturePolicy } from '../../../protocol/contract/records/signature-policy.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { Signature } from '../../../protocol/format/signatures.js'
-import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { parseSigners } from './signers.js'
 
 export interface PolicyOffer {

@@ -1,6 +1,7 @@
 /** Tries a policy on the stored versions. No verdict is stored, and no review changes. */
-import { RegistryError } from '../../../protocol/errors.js'
-import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
+
+import type { SignaturePolicy } from '../../../protocol/contract/records/signature-policy.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { storedManifests } from '../../packages/admission/stored.js'
 import { shownAs } from '../../packages/admission/versions.js'

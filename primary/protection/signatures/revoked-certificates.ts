@@ -3,7 +3,7 @@
  * signatures are not verified, since a list can only take trust away.
  */
 import { ASN1Obj, type X509Certificate } from '@sigstore/core'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const LIST = /-----BEGIN X509 CRL-----([^-]+)-----END X509 CRL-----/g
 

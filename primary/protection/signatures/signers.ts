@@ -1,7 +1,7 @@
 /** Reads the signers of a policy: which scheme each is for, and its keys. */
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { TrustedSigner } from '../../../protocol/rules/signature-policy.js'
+import type { TrustedSigner } from '../../../protocol/contract/records/signature-policy.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lapsingKeys } from '../../packages/openpgp/lapsing-keys.js'
 import { parseKeyExports, type TrustedKey } from '../../packages/openpgp/public-keys.js'
 import { hasOpenName } from './pattern.js'

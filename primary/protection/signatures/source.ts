@@ -3,13 +3,13 @@
  * upstream. Such documents are kept, so that a version can be verified again without the upstream.
  */
 
-import { amount } from '../../../protocol/amount.js'
-import type { Blobs } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { SignatureSource } from '../../../protocol/format/signatures.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
+import { amount } from '../../../protocol/runtime/amount.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import type { PackageView } from '../../packages/admission/package-view.js'
 import type { UpstreamOrigin } from '../../packages/upstream/origin.js'

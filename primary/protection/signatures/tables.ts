@@ -1,6 +1,6 @@
 /** The stored verdicts, and the signatures that were read from upstreams. Both can be made again, so nodes do not get them. */
 import type pg from 'pg'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { SignatureVerdict, VerdictState } from './verdict.js'
 
 export interface StoredVerdict extends SignatureVerdict, VersionKey {

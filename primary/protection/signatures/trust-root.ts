@@ -3,7 +3,7 @@ import { TrustedRoot } from '@sigstore/protobuf-specs'
 import { type TrustMaterial, toTrustMaterial } from '@sigstore/verify'
 import { isObject, parseJson, stringIn } from '../../../formats/text/json.js'
 import { quoted } from '../../../formats/text/quoted.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export interface TrustRoot {
   material: TrustMaterial

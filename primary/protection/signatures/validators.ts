@@ -3,8 +3,8 @@
  * and quarantined if one may still arrive. After each commit, the verdicts that may have changed are stored, and versions that now pass
  * leave the quarantine.
  */
-import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { packageView } from '../../packages/admission/package-view.js'
 import type {

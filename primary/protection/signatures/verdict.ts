@@ -1,6 +1,7 @@
 /** The result of verifying the signatures of a version. */
-import { RegistryError } from '../../../protocol/errors.js'
+
 import type { Signature } from '../../../protocol/format/signatures.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /** `unchecked`: there is no policy, or the version needs no signature. */
 export type VerdictState = 'verified' | 'missing' | 'failed' | 'unchecked'

@@ -1,23 +1,23 @@
 /** REST endpoints for signature verdicts: those of one version, those of a whole repository, and a preview for another policy. */
 import type pg from 'pg'
 import { z } from 'zod'
-import { refuseStale } from '../../../protocol/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { noPackage } from '../../../protocol/api/packages.js'
-import { after, cursorAt, firstPage, limit, packageName, placeOf } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { refuseStale } from '../../../protocol/registry/access/refusal.js'
+import { inFull, type ShownVersion } from '../../../protocol/registry/catalogue/reader.js'
+import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { noPackage } from '../../../protocol/rest/api/packages.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { after, cursorAt, firstPage, limit, packageName, placeOf } from '../../../protocol/rest/shapes/page.js'
 import {
   signaturePolicyShape,
   verdictList,
   verdictPage,
   verdictShape,
   verdictState,
-} from '../../../protocol/api/shapes/signatures.js'
-import { inFull, type ShownVersion } from '../../../protocol/catalogue/reader.js'
-import { CatalogueView, type ViewParts } from '../../../protocol/catalogue/view.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+} from '../../../protocol/rest/shapes/signatures.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { VERIFY_JOB } from './job.js'

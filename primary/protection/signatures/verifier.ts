@@ -3,12 +3,12 @@
  * and Sigstore's libraries are loaded when the first version is verified.
  */
 
-import { RegistryError } from '../../../protocol/errors.js'
+import type { SignaturePolicy } from '../../../protocol/contract/records/signature-policy.js'
 import type { Signature, SignatureDocument, SignedFile } from '../../../protocol/format/signatures.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import { lru } from '../../../protocol/runtime/lru.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { oneLine } from '../../packages/admission/panel.js'
 import { goodSignatureOf } from '../../packages/openpgp/verify.js'
 import { verifyNotation } from './notation.js'

@@ -2,9 +2,10 @@
  * Looks for advisories about the packages inside the versions of some repositories, such as the jars in a war. The list of advisories
  * leaves those packages out, and asks here when it has found nothing else.
  */
-import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
-import type { Gap } from '../../../protocol/advisories/outcome.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+
+import { labelOf } from '../../../protocol/format/reason.js'
+import { type Advisory, packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
 import type { FindAffectedContents } from '../advisories/list-outcome.js'
 import { namesEndingLike } from '../inventory/naming.js'
 import { packagesAffectedBy } from './affected-packages.js'

@@ -1,12 +1,13 @@
 /** Turns a question into affected packages. A question names an advisory, or a package with some or all of its versions. */
-import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
-import { looksLikeAdvisoryId } from '../../../protocol/advisories/advisory-id.js'
-import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protocol/advisories/affects.js'
-import { RegistryError } from '../../../protocol/errors.js'
+
+import type { Format } from '../../../protocol/format/format.js'
 import { hasTagsForVersions, splitTag } from '../../../protocol/format/tagged.js'
-import type { Format } from '../../../protocol/format.js'
-import { parseBlockedRange } from '../../../protocol/rules/range.js'
-import { whyForeignName } from '../../../protocol/rules/unfit.js'
+import { type Advisory, packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { looksLikeAdvisoryId } from '../../../protocol/registry/advisories/advisory-id.js'
+import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protocol/registry/advisories/affects.js'
+import { parseBlockedRange } from '../../../protocol/registry/rules/range.js'
+import { whyForeignName } from '../../../protocol/registry/rules/unfit.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /** A package, and which of its versions the question is about. */
 export interface AffectedPackage {

@@ -2,7 +2,7 @@
  * Remembers the files of versions that advisories block. A download can be recorded long after the advisory has arrived, as when a node was
  * cut off, and its user must still be warned.
  */
-import type { ScopedPath } from '../../../protocol/records/files.js'
+import type { ScopedPath } from '../../../protocol/contract/records/files.js'
 
 const MOST_SEEN = 10_000
 

@@ -4,12 +4,12 @@
  */
 
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/advisories/advisory.js'
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { pace } from '../../../protocol/reading/pace.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'

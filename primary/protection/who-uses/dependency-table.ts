@@ -3,14 +3,14 @@
  * Postgres the tables keep their first names, `ingredient` and `ingredient_position`.
  */
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/advisories/advisory.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
 import {
   type AdvisedFormat,
   type AdvisedVersion,
   canonicalName,
   subjectOf,
-} from '../../../protocol/advisories/affects.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+} from '../../../protocol/registry/advisories/affects.js'
 import { isAmong } from '../../database/postgres/among.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 

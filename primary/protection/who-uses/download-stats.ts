@@ -1,9 +1,9 @@
 /** What is known about the use of versions that are stored here: their downloads, who downloaded them, and the machines that have them. */
 
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { ONLY_NAMED } from '../../fleet/copies.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import { type DownloadWay, STILL_OPEN } from '../../packages/repositories/download-ways.js'

@@ -4,12 +4,12 @@
  */
 import type pg from 'pg'
 import type { z } from 'zod'
-import { distinctGaps, type Gap } from '../../../protocol/advisories/outcome.js'
-import type { whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { labelOf } from '../../../protocol/rules/reason.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import { distinctGaps, type Gap } from '../../../protocol/registry/advisories/outcome.js'
+import type { whoUsesShape } from '../../../protocol/rest/shapes/who-uses.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { UseQuestion } from './affected-packages.js'
 import {
   type CountedScopes,

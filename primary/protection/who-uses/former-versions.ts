@@ -4,12 +4,12 @@
  * distribution is also found by the name of its source package.
  */
 import type pg from 'pg'
-import { canonicalName, subjectOf } from '../../../protocol/advisories/affects.js'
-import type { Gap } from '../../../protocol/advisories/outcome.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { canonicalName, subjectOf } from '../../../protocol/registry/advisories/affects.js'
+import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { shownAs } from '../../packages/admission/versions.js'
 import { keyText, type SubjectKey } from '../advisories/subject-table.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'

@@ -2,9 +2,10 @@
  * The rules that block an image under any name: one for its digest, and one for each platform of an index. The beginning of a rule's
  * reason says which block the rule belongs to, so a platform can have several rules, and stays blocked until the last of them is lifted.
  */
+
+import type { BlockRule } from '../../../protocol/contract/records/repositories.js'
 import { namesOnlyDigests } from '../../../protocol/format/tagged.js'
-import type { BlockRule } from '../../../protocol/records/repositories.js'
-import { hasPlatformMark, platformMark } from '../../../protocol/rules/platform-mark.js'
+import { hasPlatformMark, platformMark } from '../../../protocol/registry/rules/platform-mark.js'
 import type { AffectedPackage } from './affected-packages.js'
 
 /** The longest tag. With it, a reason still fits into a rule. */

@@ -3,9 +3,9 @@
  * are stored here and that the caller may see.
  */
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/advisories/advisory.js'
-import { canonicalName } from '../../../protocol/advisories/affects.js'
-import { admits } from '../../../protocol/rules/requirement.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
+import { admits } from '../../../protocol/registry/rules/requirement.js'
 import { occurrencesOf } from './dependency-table.js'
 import type { FoundUse } from './uses.js'
 import { readVisibleRows, type UseVisibility } from './visibility.js'

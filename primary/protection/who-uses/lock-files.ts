@@ -3,12 +3,12 @@
  * lock-file-rights.ts says whose they are.
  */
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/advisories/advisory.js'
-import { canonicalName } from '../../../protocol/advisories/affects.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
-import { pastLimit } from '../../../protocol/reading/budget.js'
-import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { pastLimit } from '../../../protocol/runtime/reading/budget.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import { isStorable } from './dependency-table.js'
 

@@ -2,15 +2,16 @@
  * People name an image by its tag, while records and rules know it by its digest. A question about a tag is about the images that have it
  * now. A question about an index is also about the images of its platforms, which clients can pull by their own digests.
  */
-import { MAX_RULES } from '../../../protocol/api/rules.js'
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
-import { RegistryError } from '../../../protocol/errors.js'
+
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { ImageSupport } from '../../../protocol/format/images.js'
+import type { Repository } from '../../../protocol/format/repository.js'
 import { hasTagsForVersions, namesOnlyDigests } from '../../../protocol/format/tagged.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
-import type { Repository } from '../../../protocol/repository.js'
-import type { Registry } from '../../../protocol/serving/registry.js'
+import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
+import type { Registry } from '../../../protocol/registry/serving/registry.js'
+import { MAX_RULES } from '../../../protocol/rest/shapes/rule-fields.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import type { UseVisibility } from './visibility.js'
 

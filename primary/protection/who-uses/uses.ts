@@ -1,8 +1,8 @@
 /** Finds the versions that are asked about, the versions that need or contain one of them, and the lock files that name one. */
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/advisories/advisory.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { admits, pinnedVersion } from '../../../protocol/rules/requirement.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { admits, pinnedVersion } from '../../../protocol/registry/rules/requirement.js'
 import { lastPartOf } from '../inventory/naming.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { type DependencyRelation, type DependencyRow, type Occurrence, occurrencesOf } from './dependency-table.js'

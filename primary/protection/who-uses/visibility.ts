@@ -3,7 +3,7 @@
  * table.
  */
 import type pg from 'pg'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { type DependencyRow, type Occurrence, readDependencies, type StoredDetails } from './dependency-table.js'
 import type { SavedLockFile } from './lock-files.js'
 

@@ -1,24 +1,24 @@
 /** REST endpoints that say who uses a version, block it everywhere, and keep the lock files that the answer includes. */
 
 import { z } from 'zod'
-import { isRestricted, scopesOf } from '../../../protocol/access/ownership.js'
-import { accessRefused } from '../../../protocol/access/refusal.js'
-import { narrowedAdvisories, visibleAdvisories } from '../../../protocol/api/advisories.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { limit, pageFrom, pageQuery } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
+import type { Format } from '../../../protocol/format/format.js'
+import { ownFormatName } from '../../../protocol/format/own-name.js'
+import { isRestricted, scopesOf } from '../../../protocol/registry/access/ownership.js'
+import { accessRefused } from '../../../protocol/registry/access/refusal.js'
+import { narrowedAdvisories, visibleAdvisories } from '../../../protocol/rest/api/advisories.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { limit, pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import {
   blockedShape,
   containerList,
   lockFileList,
   savedLockFileShape,
   whoUsesShape,
-} from '../../../protocol/api/shapes/who-uses.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { ownFormatName } from '../../../protocol/format/own-name.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Principal } from '../../../protocol/ports.js'
-import { clientOf } from '../../../protocol/reading/reader.js'
+} from '../../../protocol/rest/shapes/who-uses.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { clientOf } from '../../../protocol/runtime/reading/reader.js'
+import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { lockFileQuery, readLockFile } from '../../fleet/lock-file.reader.js'
 import type { Advisories } from '../advisories/advisories.js'
 import { usedPackagesIn, withoutHiddenAdvisories } from './advisory-rights.js'

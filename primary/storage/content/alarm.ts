@@ -2,10 +2,11 @@
  * The damage that the primary knows its stored files to have: packs that the start found wrong, blobs that could not be repaired, and a
  * failed check. The alarm lasts until a check of all files has found that nothing is lost.
  */
-import type { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import type { BlobDamage } from '../../../protocol/blobs/healing.js'
-import type { PackDamage } from '../../../protocol/blobs/packs/damage.js'
-import type { Digest } from '../../../protocol/records/files.js'
+
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
+import type { BlobDamage } from '../../../protocol/stores/disk/healing.js'
+import type { PackDamage } from '../../../protocol/stores/packs/damage.js'
 
 type AlarmDisk = Pick<DiskBlobs, 'damagedPacks' | 'acceptDamage'>
 

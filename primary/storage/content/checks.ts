@@ -1,9 +1,9 @@
 /** The doctor's checks of the place where a primary keeps its files. */
 
-import { damageSentence } from '../../../protocol/blobs/packs/damage.js'
-import type { Diagnosis } from '../../../protocol/doctor/examine.js'
-import { failedWith, failure, ok } from '../../../protocol/doctor/examine.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { Diagnosis } from '../../../protocol/process/doctor/examine.js'
+import { failedWith, failure, ok } from '../../../protocol/process/doctor/examine.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
+import { damageSentence } from '../../../protocol/stores/packs/damage.js'
 import type { JobRecord } from '../../jobs/job-table.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import { guard } from '../../network/guard.js'

@@ -1,7 +1,7 @@
 /** The place where a primary keeps its files, a disk or a bucket, the job that moves them to another, and the alarm for damage. */
 
 import { join } from 'node:path'
-import { errorFields } from '../../../protocol/observe/log.js'
+import { errorFields } from '../../../protocol/process/observe/log.js'
 import { readiness } from '../../database/postgres/readiness.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { Jobs } from '../../jobs/jobs.js'

@@ -3,8 +3,8 @@
  * each of these blobs again (lost-blobs.ts).
  */
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import { isDigest } from '../../../protocol/blobs/layout.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { isDigest } from '../../../protocol/stores/blobs/layout.js'
 
 const MOST_KEPT = 1000
 

@@ -7,10 +7,11 @@
  * 3. The new place is compared with the records.
  * 4. The database names the new place, and this store uses it.
  */
-import { isUnreadable } from '../../../protocol/blobs/descriptor.js'
-import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
+
+import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { isUnreadable } from '../../../protocol/stores/blobs/descriptor.js'
+import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/stores/blobs/store.js'
 import { isWhole } from './whole.js'
 
 export interface MoveOptions {

@@ -2,10 +2,10 @@
 
 import type pg from 'pg'
 import { z } from 'zod'
-import type { ContentStore } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
+import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { KeptBlob } from '../../database/feature-state.js'
 import { isShared } from '../../database/term.js'

@@ -1,9 +1,9 @@
 /** Opens the content store of a primary at the place where its bytes are. */
 
-import type { ContentStore } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { errorFields, type Logger } from '../../../protocol/observe/log.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
+import { errorFields, type Logger } from '../../../protocol/process/observe/log.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
 import type { StoreAlarm } from './alarm.js'
 import { MovableStore } from './movable-store.js'
 import { type ContentPlace, DISK, placeName, readPlace, writePlace } from './place.js'

@@ -4,12 +4,12 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
-import { type BlobPiece, verifyPiece } from '../../../protocol/blobs/piece.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { LEAF_BYTES } from '../../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
+import { LEAF_BYTES } from '../../../protocol/contract/log/merkle.js'
+import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
+import { MOST_WANTED_LEAVES, type WantedLeaves } from '../../../protocol/contract/wire/wanted.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
-import { MOST_WANTED_LEAVES, type WantedLeaves } from '../../../protocol/wire/wanted.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { type BlobPiece, verifyPiece } from '../../../protocol/stores/blobs/piece.js'
 
 /** Sends a request to a node. False: the node may not see the scope. */
 type NotifyNode = (wanted: WantedLeaves) => boolean

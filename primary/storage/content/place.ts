@@ -3,7 +3,7 @@
  * (migrations/0018_bucket.sql).
  */
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { bucketLocation } from '../s3/location.js'
 
 export const DISK = 'disk'

@@ -8,11 +8,11 @@
  * The others belong to replaced or removed files, to indexes that the primary builds again, or to upstreams.
  */
 import type pg from 'pg'
+import { FLEET } from '../../../protocol/contract/records/changes.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET } from '../../../protocol/records/changes.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type KeptBlob, WHOLE_SNAPSHOT } from '../../database/feature-state.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 

@@ -1,7 +1,7 @@
 /** The blobs that the records of visible files name, in the order of their digests, so that a reader can continue after any of them. */
 import type pg from 'pg'
-import type { PlacedBlob } from '../../../protocol/blobs/scrub.js'
-import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
+import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { PlacedBlob } from '../../../protocol/stores/scrub.js'
 
 const PAGE = 1000
 const FILES = `record where kind = 'file' and until is null`

@@ -2,10 +2,11 @@
  * Compares the content store with the records: reads every blob that the registry needs, and has those repaired that are damaged, missing or
  * unreadable (repairs.ts). The jobs `scrub` and `storage-check` both do this.
  */
-import { type PlacedBlob, type ScrubResult, scrub } from '../../../protocol/blobs/scrub.js'
-import type { ContentStore } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
+
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
+import { type PlacedBlob, type ScrubResult, scrub } from '../../../protocol/stores/scrub.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { KeepingMetadata } from '../../database/feature-state.js'
 import type { JobData, RunningJob } from '../../jobs/job.js'

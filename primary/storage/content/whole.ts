@@ -1,9 +1,9 @@
 /** Tells whether a store has the right bytes of a blob, without the blob's record. */
 import { createHash } from 'node:crypto'
-import { isUnreadable } from '../../../protocol/blobs/descriptor.js'
-import type { ContentStore } from '../../../protocol/blobs/store.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { isUnreadable } from '../../../protocol/stores/blobs/descriptor.js'
+import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
 
 /** Throws if the store does not answer. */
 export async function isWhole(

@@ -1,7 +1,7 @@
 /** The rows that say where the blobs of a bucket are (migrations/0018_bucket.sql). */
 import type pg from 'pg'
-import type { ListedBlob } from '../../../protocol/blobs/store.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { ListedBlob } from '../../../protocol/stores/blobs/store.js'
 import type { PlacedBlob } from './keys.js'
 
 interface BlobRow {

@@ -1,8 +1,8 @@
 /** The objects below a prefix of a bucket. Keys are relative to the prefix. */
 import type { Readable } from 'node:stream'
 import type { CompletedPart, ServerSideEncryption, ServiceInputTypes, ServiceOutputTypes } from '@aws-sdk/client-s3'
-import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { BucketLocation } from './location.js'
 import {
   bodyOf,

@@ -2,14 +2,15 @@
  * Reads of blobs in a bucket through a cache on the local disk. All readers of a blob that is not in the cache share its way there. A blob
  * for which the cache has no room is passed on from the bucket, verified as well.
  */
-import { isDiskFailure } from '../../../protocol/blobs/descriptor.js'
-import { BufferedBytes, rangeWithin } from '../../../protocol/blobs/disk-bytes.js'
-import type { HashedBlob } from '../../../protocol/blobs/hashing.js'
-import type { PartialBlob } from '../../../protocol/blobs/partial.js'
-import type { Bytes } from '../../../protocol/blobs/store.js'
-import type { Cache } from '../../../protocol/cache/cache.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
+
+import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { isDiskFailure } from '../../../protocol/stores/blobs/descriptor.js'
+import type { HashedBlob } from '../../../protocol/stores/blobs/hashing.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
+import type { Cache } from '../../../protocol/stores/cache/cache.js'
+import { BufferedBytes, rangeWithin } from '../../../protocol/stores/disk/disk-bytes.js'
+import type { PartialBlob } from '../../../protocol/stores/disk/partial.js'
 import { Download } from './download.js'
 import { partsOf } from './keys.js'
 import { PART_BYTES, type PartFiles } from './part-files.js'

@@ -2,10 +2,11 @@
  * A large blob on its way from the bucket into the cache. Readers get what they ask for: each window of the blob is fetched once, when
  * somebody needs it, and verified as it is written. The blob enters the cache when it is complete.
  */
-import type { PartialBlob } from '../../../protocol/blobs/partial.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { HASH_BYTES, LEAF_BYTES, leafCount } from '../../../protocol/log/merkle.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+
+import { HASH_BYTES, LEAF_BYTES, leafCount } from '../../../protocol/contract/log/merkle.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { PartialBlob } from '../../../protocol/stores/disk/partial.js'
 
 export interface DownloadParts {
   stored: StoredBlob

@@ -9,8 +9,8 @@
  *     user                            the database that may delete from it (sole-use.ts)
  */
 import { randomBytes } from 'node:crypto'
-import { isDigest } from '../../../protocol/blobs/layout.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { isDigest } from '../../../protocol/stores/blobs/layout.js'
 
 export const BLOBS = 'blobs/'
 export const PARTS = 'parts/'

@@ -3,7 +3,7 @@
  * (`AES256`, `aws:kms` or `aws:kms:KEY`) in the query if needed. It never has credentials: the SDK finds them in the usual places.
  */
 import type { ServerSideEncryption } from '@aws-sdk/client-s3'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export interface BucketLocation {
   /** `s3://bucket/prefix`: identifies the place, whatever way leads to it. */

@@ -4,10 +4,10 @@
  */
 import { randomBytes } from 'node:crypto'
 import { mkdir, readdir } from 'node:fs/promises'
-import { readFully, removeFile, TemporaryFile } from '../../../protocol/blobs/descriptor.js'
-import { BufferPool, Staging, WRITE_BYTES } from '../../../protocol/blobs/writing.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import { readFully, removeFile, TemporaryFile } from '../../../protocol/stores/blobs/descriptor.js'
+import { BufferPool, Staging, WRITE_BYTES } from '../../../protocol/stores/disk/writing.js'
 
 /** All parts of an object but the last have this size. S3 demands 5 MiB. */
 export const PART_BYTES = 8 * 1024 * 1024

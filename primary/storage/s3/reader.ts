@@ -3,13 +3,21 @@
  * from elsewhere, if anybody has it.
  */
 import { LRUCache } from 'lru-cache'
-import { leavesOf } from '../../../protocol/blobs/hashing.js'
-import type { BlobDamage, Repair } from '../../../protocol/blobs/healing.js'
-import { corrupt, missing } from '../../../protocol/blobs/trees.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { HASH_BYTES, hashAt, isRoot, LEAF_BYTES, leafCount, leafHash, rootOf } from '../../../protocol/log/merkle.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import {
+  HASH_BYTES,
+  hashAt,
+  isRoot,
+  LEAF_BYTES,
+  leafCount,
+  leafHash,
+  rootOf,
+} from '../../../protocol/contract/log/merkle.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { leavesOf } from '../../../protocol/stores/blobs/hashing.js'
+import type { BlobDamage, Repair } from '../../../protocol/stores/disk/healing.js'
+import { corrupt, missing } from '../../../protocol/stores/disk/trees.js'
 import { isMissing, type S3Bucket } from './bucket.js'
 import { type PlacedBlob, partsOf, treeKey } from './keys.js'
 

@@ -18,10 +18,10 @@ import type {
   ServiceInputTypes,
   ServiceOutputTypes,
 } from '@aws-sdk/client-s3'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Tracing } from '../../../protocol/observe/tracing.js'
+import type { Tracing } from '../../../protocol/process/observe/tracing.js'
+import type { BucketCredentials } from '../../../protocol/process/settings.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
-import type { BucketCredentials } from '../../../protocol/settings.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { guardedLookup } from '../../network/connect.js'
 import { bareHost, type Guard } from '../../network/guard.js'
 import type { BucketLocation } from './location.js'

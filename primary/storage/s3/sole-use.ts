@@ -7,7 +7,7 @@
  */
 import type pg from 'pg'
 import { z } from 'zod'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { S3Bucket } from './bucket.js'
 import { OWNER, USER } from './keys.js'
 

@@ -2,15 +2,16 @@
  * Uploads in several requests. Each request adds an object, so nothing is written twice, and any process can continue an upload: the state
  * is in the database. Hash states are kept in memory; another process reads the bytes again when it continues.
  */
-import { bounded } from '../../../protocol/blobs/bounded.js'
-import { BrokenOff, untilBroken } from '../../../protocol/blobs/broken-off.js'
-import { type HashedBlob, Hasher } from '../../../protocol/blobs/hashing.js'
-import { isUploadId } from '../../../protocol/blobs/layout.js'
-import type { Upload, WriteOptions } from '../../../protocol/blobs/store.js'
-import { UploadById } from '../../../protocol/blobs/upload-by-id.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { HashName, StoredBlob } from '../../../protocol/records/files.js'
+
+import type { HashName, StoredBlob } from '../../../protocol/contract/records/files.js'
+import { bounded } from '../../../protocol/runtime/bounded.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
+import { BrokenOff, untilBroken } from '../../../protocol/stores/blobs/broken-off.js'
+import { type HashedBlob, Hasher } from '../../../protocol/stores/blobs/hashing.js'
+import { isUploadId } from '../../../protocol/stores/blobs/layout.js'
+import type { Upload, WriteOptions } from '../../../protocol/stores/blobs/store.js'
+import { UploadById } from '../../../protocol/stores/blobs/upload-by-id.js'
 import type { S3Bucket } from './bucket.js'
 import { newObject, partKey } from './keys.js'
 import { mayContinue } from './object-series.js'

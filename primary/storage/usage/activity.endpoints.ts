@@ -1,9 +1,9 @@
 /** REST endpoints for the home pages: hourly traffic of the whole fleet, the versions that were published last, and popular packages. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { API } from '../../../protocol/api/reads.js'
-import { popularList, publishList, trafficList } from '../../../protocol/api/shapes/activity.js'
-import { type PopularParts, popularPackages } from '../../../protocol/catalogue/popular.js'
+import { type PopularParts, popularPackages } from '../../../protocol/registry/catalogue/popular.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { popularList, publishList, trafficList } from '../../../protocol/rest/shapes/activity.js'
 import { type RecentPublishesParts, recentPublishes } from './recent-publishes.js'
 import type { FleetTraffic } from './traffic.js'
 

@@ -1,10 +1,10 @@
 /** How many bytes the content store gets back when versions are removed for good. */
 import type pg from 'pg'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { Digest, RecordedFile } from '../../../protocol/records/files.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { recordedFiles } from '../../../protocol/retention.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { Digest, RecordedFile } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { isAmong } from '../../database/postgres/among.js'
 
 export interface FreedBytesParts {

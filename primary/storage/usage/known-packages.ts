@@ -1,6 +1,6 @@
 /** The names under which people know packages, for formats that record their contents under others. */
 import { formats } from '../../../formats/index.js'
-import type { Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export function packagesOf(metadata: Pick<Metadata, 'scope'>): (scope: string, name: string) => string {
   return (scope, name) => {

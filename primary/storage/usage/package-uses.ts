@@ -1,6 +1,6 @@
 /** Sizes and downloads of packages, for lists that are sorted by them. */
 import type pg from 'pg'
-import type { PackageUses, SizeAndDownloads, UsedPackage, UsePage } from '../../../protocol/catalogue/uses.js'
+import type { PackageUses, SizeAndDownloads, UsedPackage, UsePage } from '../../../protocol/registry/catalogue/uses.js'
 import { isAmong } from '../../database/postgres/among.js'
 import type { StoredUsage } from './stored-usage.js'
 

@@ -3,15 +3,15 @@
  * people know. The parts of an image are no publishes; its tags are.
  */
 import type pg from 'pg'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { clearestTag } from '../../../protocol/catalogue/newest.js'
+import type { FileRecord, VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Format } from '../../../protocol/format/format.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Prover } from '../../../protocol/log/prover.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { FileRecord, VersionKey } from '../../../protocol/records/packages.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { withholds } from '../../../protocol/rules/review.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { clearestTag } from '../../../protocol/registry/catalogue/newest.js'
+import { withholds } from '../../../protocol/registry/rules/review.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Prover } from '../../../protocol/stores/proofs/prover.js'
 import { isAmong } from '../../database/postgres/among.js'
 
 export interface RecentPublish {

@@ -4,9 +4,9 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
-import type { DownloadCount } from '../../../protocol/observe/tally.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { DownloadCount } from '../../../protocol/process/observe/tally.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Follower } from '../../events/follower.js'

@@ -3,7 +3,7 @@
  * batches, so a crash may lose the last few seconds.
  */
 import type pg from 'pg'
-import { type TrafficCount, type TrafficSource, TrafficTally } from '../../../protocol/observe/traffic.js'
+import { type TrafficCount, type TrafficSource, TrafficTally } from '../../../protocol/process/observe/traffic.js'
 import type { DeletionClock } from '../../database/log/clock.js'
 
 export type TrafficPart = 'primary' | 'node'

@@ -1,17 +1,17 @@
 /** REST endpoints for the space that repositories, packages and versions occupy, and for what deleting them would free. */
 import { z } from 'zod'
-import type { Gate } from '../../../protocol/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { after, limit, pageFrom, pageQuery } from '../../../protocol/api/page.js'
-import { API } from '../../../protocol/api/reads.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { Gate } from '../../../protocol/registry/access/gate.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { API } from '../../../protocol/rest/api/reads.js'
+import { after, limit, pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import {
   packageUsageList,
   repositoryUsageList,
   type repositoryUsageShape,
   versionUsageList,
-} from '../../../protocol/api/shapes/usage.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+} from '../../../protocol/rest/shapes/usage.js'
+import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { RepositoryUse, UsageReports } from './usage-reports.js'
 

@@ -1,6 +1,6 @@
 /** Chooses the HTTP engine for a port, and gives the reason for the log and /health. */
-import { RegistryError } from '../../errors.js'
-import type { Engine } from './engine.js'
+import { RegistryError } from '../../runtime/errors.js'
+import type { Engine } from '../engine.js'
 import { nodeEngine } from './node.js'
 import { uwsEngine } from './uws.js'
 

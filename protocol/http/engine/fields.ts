@@ -1,6 +1,7 @@
 /** Collects the headers of one request while an engine reads them, and detects errors that concern several headers. */
+
+import type { RequestFault } from '../engine.js'
 import { SINGLE } from '../incoming.js'
-import type { RequestFault } from './engine.js'
 
 export class HeaderFields {
   readonly headers = new Map<string, string>()

@@ -5,9 +5,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { constants, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import type { Readable } from 'node:stream'
+import type { RequestFault } from '../engine.js'
 import type { Outlet } from '../outlet.js'
 import type { ReplyHead } from '../reply-head.js'
-import type { RequestFault } from './engine.js'
 
 /**
  * Number of bytes written at a time. Large slices save processor time. But progress is visible only between two slices, so a client that

@@ -5,7 +5,7 @@
  */
 import type { Socket } from 'node:net'
 import { normalizeAddress } from '../address.js'
-import type { Accept } from './engine.js'
+import type { Accept } from '../engine.js'
 import { PlainOutlet } from './plain-outlet.js'
 import { plainRead } from './plain-read.js'
 

@@ -3,7 +3,7 @@
  * understand differently. Nothing is refused here. Whatever else arrives is left to Node's parser, which accepts every plain read too, and
  * finds the same in it.
  */
-import type { RequestHead } from './engine.js'
+import type { RequestHead } from '../engine.js'
 import { HeaderFields } from './fields.js'
 
 /** Printable ASCII only, without a fragment. One space follows each colon, none ends a value, and nothing follows the empty line. */

@@ -19,9 +19,9 @@
  * | URL over 16 KiB                                                | 414, 431 or 505                     | 414                 |
  */
 import type { HttpRequest, HttpResponse, Library, ListenSocket, TemplatedApp } from 'uWebSockets.js'
-import { RegistryError } from '../../errors.js'
+import { RegistryError } from '../../runtime/errors.js'
+import type { Accept, Engine, ListenOptions, OpenPort, RequestHead } from '../engine.js'
 import { listenFailure } from '../listen-failure.js'
-import type { Accept, Engine, ListenOptions, OpenPort, RequestHead } from './engine.js'
 import { HeaderFields } from './fields.js'
 import { inheritedSockets } from './inherited.js'
 import { UwsOutlet } from './uws-outlet.js'

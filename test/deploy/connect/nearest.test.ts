@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { type NodeSearch, nearest } from '../../../deploy/connect/nearest.js'
 import type { ProbedHealth } from '../../../deploy/connect/probe.js'
-import { inSameNetwork } from '../../../protocol/api/addresses.js'
-import { clientUrl } from '../../../protocol/api/shapes/addresses.js'
+import { inSameNetwork } from '../../../protocol/rest/api/addresses.js'
+import { clientUrl } from '../../../protocol/rest/shapes/addresses.js'
 
 interface ScriptedMachine {
   ms?: number

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { Inflater } from '../../../formats/archive/gunzip.js'
 import { type TarLimits, TarReader } from '../../../formats/archive/tar.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Entry, pax, tar } from '../../support/tar-writer.js'
 
 const LIMITS: TarLimits = { entries: 1000, name: 4096 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { redirectIfLate } from '../../../formats/conda/waiting.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { UNANSWERED } from '../../../protocol/kinds/silence.js'
+import { UNANSWERED } from '../../../protocol/registry/kinds/silence.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 it('a client that waits for a conda index is redirected to the same address within 30 seconds', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] })

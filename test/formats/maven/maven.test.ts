@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { maven } from '../../../formats/maven.js'
-import type { Step } from '../../../protocol/records/changes.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { overtakeNextCommit } from '../../support/overtake.js'
 import { ORIGIN } from '../../support/request.js'

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { readNextRequests } from '../../../formats/maven/next.js'
-import { BufferedBytes } from '../../../protocol/blobs/disk-bytes.js'
 import type { NextRequestSource } from '../../../protocol/format/next-requests.js'
+import { BufferedBytes } from '../../../protocol/stores/disk/disk-bytes.js'
 
 it('a POM with very many dependencies and exclusions leads to a bounded number of small guesses', async () => {
   const named = (name: string) => `<groupId>x</groupId><artifactId>${name}</artifactId>`

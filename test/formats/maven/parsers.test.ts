@@ -7,8 +7,8 @@ import { artifactAt, checksumOf, metadataFolder, packageAt, splitRest } from '..
 import { parsePom, readProject } from '../../../formats/maven/pom.js'
 import { POM_ENTITIES } from '../../../formats/maven/pom-entities.js'
 import { child, childText, parseXml } from '../../../formats/text/xml.js'
-import { BufferedBytes } from '../../../protocol/blobs/disk-bytes.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { BufferedBytes } from '../../../protocol/stores/disk/disk-bytes.js'
 import { jar, pom } from './jar.js'
 
 const isInvalid = (error: unknown): boolean => error instanceof RegistryError && error.kind === 'invalid'

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { beforeEach, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { unknownEntry, writeEntry } from '../../../protocol/catalogue/entry.js'
-import type { Step } from '../../../protocol/records/changes.js'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import { unknownEntry, writeEntry } from '../../../protocol/registry/catalogue/entry.js'
 import { grant, MemoryFleet, PASSWORD, type Send } from '../../support/memory-fleet.js'
 import {
   type Document,

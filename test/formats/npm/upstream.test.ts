@@ -4,7 +4,7 @@ import { describe, it } from 'node:test'
 import { entriesAt } from '../../../formats/npm/entry.js'
 import { parsePackument } from '../../../formats/npm/packument.reader.js'
 import { upstream } from '../../../formats/npm/upstream.js'
-import { encodeListing, Listing } from '../../../protocol/kinds/listing.js'
+import { encodeListing, Listing } from '../../../protocol/contract/records/listing.js'
 
 const BASE = new URL('http://upstream.test/')
 const SHA1 = 'a'.repeat(40)

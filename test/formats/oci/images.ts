@@ -1,7 +1,7 @@
 /** Small images in the repository `images` of an in-memory fleet, pushed and deleted as clients do. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { ORIGIN } from '../../support/request.js'
 

@@ -8,7 +8,7 @@ import { entryOf, readEntry } from '../../../formats/oci/entry.js'
 import { parseManifest } from '../../../formats/oci/manifest.js'
 import { checkName, checkTag } from '../../../formats/oci/name.js'
 import { nextPageLink, pageOf, parsePageQuery } from '../../../formats/oci/page.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { requestOf } from '../../support/request.js'
 
 const IMAGE = 'application/vnd.oci.image.manifest.v1+json'

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { oci } from '../../../formats/oci.js'
-import { needsOf } from '../../../protocol/catalogue/reader.js'
-import { retainable } from '../../../protocol/retention.js'
+import { needsOf } from '../../../protocol/registry/catalogue/reader.js'
+import { retainable } from '../../../protocol/registry/retention/retention.js'
 import { about, digestOf, Images, imageOf, indexOf } from './images.js'
 
 it('images go with their platforms, signatures and layers, and keep what others need', async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { parseAttestations } from '../../../formats/pypi/attestations.js'
 import { provenance } from '../../../formats/pypi/attested.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
 import { attestationOf } from '../../support/attestation.js'
 import { sdist, wheel } from '../../support/python-package.js'
 

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test'
 import { type ListedDistribution, listDistributions } from '../../../formats/pypi/entry.js'
 import { parseProject } from '../../../formats/pypi/project-page.reader.js'
 import { upstream } from '../../../formats/pypi/upstream.js'
-import { encodeListing, Listing } from '../../../protocol/kinds/listing.js'
+import { encodeListing, Listing } from '../../../protocol/contract/records/listing.js'
 
 const URL_OF_PAGE = 'https://index.test/simple/left-pad/'
 const SHA256 = 'a'.repeat(64)

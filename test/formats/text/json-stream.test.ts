@@ -3,7 +3,7 @@ import { describe, it } from 'node:test'
 import { decodeBase64 } from '../../../formats/text/base64-stream.js'
 import { parseJson } from '../../../formats/text/json.js'
 import { type ScanOptions, scanJson } from '../../../formats/text/json-stream.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 interface Scanned {
   document: unknown

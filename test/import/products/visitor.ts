@@ -1,6 +1,6 @@
 /** Asks a fleet what an import has brought. */
 import assert from 'node:assert/strict'
-import type { ImportStatus } from '../../../protocol/api/shapes/imports.js'
+import type { ImportStatus } from '../../../protocol/rest/shapes/imports.js'
 import type { TestFleet } from '../../support/fleet.js'
 import { basic } from '../people-world.js'
 

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { arrivingAnswer } from '../../../primary/fleet/arriving.js'
-import { hashBody } from '../../../protocol/blobs/hashing.js'
-import { Arrival } from '../../../protocol/kinds/arrival.js'
+import { ARRIVING_HEADERS, type ArrivingAsk } from '../../../protocol/contract/wire/arriving.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
-import { ARRIVING_HEADERS, type ArrivingAsk } from '../../../protocol/wire/arriving.js'
+import { Arrival } from '../../../protocol/stores/arrival.js'
+import { hashBody } from '../../../protocol/stores/blobs/hashing.js'
 
 const [SIZE, HEAD] = [2_000_000, 200_000]
 /** The line needs ten seconds for the file. */

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { ClaimedDrafts } from '../../../node/link/claimed-drafts.js'
-import { Drafts, listingDraftMs } from '../../../protocol/kinds/drafts.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { Drafts, listingDraftMs } from '../../../protocol/registry/kinds/remote/drafts.js'
 
 const repository = { scope: 'scope' } as RepositoryRecord
 const draft = { bytes: Buffer.from('bytes') }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { formats } from '../../../formats/index.js'
 import { LinkIndexProgress } from '../../../node/link/index-progress.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 
 /** A node that has just learnt of a new Helm repository. `answer`: what its primary replies. */

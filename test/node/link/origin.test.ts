@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LinkOrigin, type LinkOriginParts } from '../../../node/link/origin.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 
 /** The body never begins, and the store never reports that it is writing, as is the case with small files. */
 async function isOfferedAtOnce(size: number): Promise<boolean> {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { cachedEntitlement } from '../../../node/mesh/serving/entitlements.js'
-import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
-import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
+import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { NodeCertificate } from '../../../protocol/contract/trust/certificate.js'
 
 const DIGEST = 'a'.repeat(64) as Digest
 const STORED: StoredBlob = { digest: DIGEST, size: 1, root: 'b'.repeat(64), hashes: {} }

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BandwidthLimits } from '../../../node/mesh/bandwidth-limits.js'
 import { LimitedPrimary } from '../../../node/mesh/fetching/limited-primary.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { BundleAsk } from '../../../protocol/wire/swarm.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { BundleAsk } from '../../../protocol/contract/wire/swarm.js'
 
 const SCOPES = ['a', 'b', 'c']
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Timeline } from '../../../bench/simulation/timeline.js'
 import { type NodeLocation, PeerLocations } from '../../../node/mesh/connections/locations.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /** A node at site "a" whose peers answer with what `tell` returns, or not at all. */
 function newLocations(

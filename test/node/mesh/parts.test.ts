@@ -11,11 +11,11 @@ import { Bitmap } from '../../../node/mesh/fetching/bitmap.js'
 import { homes, homesNearFirst, outranks, positionsOf } from '../../../node/mesh/fetching/homes.js'
 import { MemoryBudget } from '../../../node/mesh/fetching/memory-budget.js'
 import { bytesPerSecond, RateLimiter } from '../../../node/mesh/rate-limiter.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { peerIdOf } from '../../../protocol/contract/trust/peer-id.js'
 import { wallClock } from '../../../protocol/runtime/clock.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
 import { staggered } from '../../../protocol/runtime/staggered.js'
-import { peerIdOf } from '../../../protocol/trust/peer-id.js'
 
 const digests = Array.from({ length: 2000 }, (_, at) => createHash('sha256').update(`${at}`).digest('hex') as Digest)
 const never = new AbortController().signal

@@ -5,9 +5,9 @@ import { Timeline } from '../../../bench/simulation/timeline.js'
 import type { LimitedPrimary } from '../../../node/mesh/fetching/limited-primary.js'
 import { PieceFetcher } from '../../../node/mesh/fetching/piece-fetcher.js'
 import type { Swarm } from '../../../node/mesh/fetching/swarm.js'
-import { hashBody } from '../../../protocol/blobs/hashing.js'
 import { pause } from '../../../protocol/runtime/clock.js'
 import { patientClock } from '../../../protocol/runtime/patient-clock.js'
+import { hashBody } from '../../../protocol/stores/blobs/hashing.js'
 
 const BYTES = Buffer.from('a small blob')
 

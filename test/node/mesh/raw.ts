@@ -9,9 +9,9 @@ import { createLibp2p } from 'libp2p'
 import { peerOf } from '../../../node/mesh/connections/libp2p.js'
 import { secured } from '../../../node/mesh/connections/secured.js'
 import type { Mesh } from '../../../node/mesh/mesh.js'
+import { issueCertificate } from '../../../protocol/contract/trust/certificate.js'
+import { EXCHANGE } from '../../../protocol/contract/wire/peer.js'
 import { provideWithResolvers } from '../../../protocol/runtime/with-resolvers.js'
-import { issueCertificate } from '../../../protocol/trust/certificate.js'
-import { EXCHANGE } from '../../../protocol/wire/peer.js'
 import type { Rig } from './rig.js'
 
 export interface RawPeer {

@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { geometryOf, spanOf } from '../../../node/mesh/fetching/pieces.js'
 import { ReceivedPieces, type VerifiedPiece } from '../../../node/mesh/fetching/received-pieces.js'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import { hashBody } from '../../../protocol/blobs/hashing.js'
-import { hashAt, MerkleTree } from '../../../protocol/log/merkle.js'
+import { hashAt, MerkleTree } from '../../../protocol/contract/log/merkle.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { hashBody } from '../../../protocol/stores/blobs/hashing.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'cairn-arriving-'))
 const disk = new DiskBlobs(folder)

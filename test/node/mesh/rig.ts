@@ -2,7 +2,7 @@
 import { generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
 import { peerOf } from '../../../node/mesh/connections/libp2p.js'
 import { Mesh, type MeshOptions } from '../../../node/mesh/mesh.js'
-import { issueCertificate, type NodeCertificate } from '../../../protocol/trust/certificate.js'
+import { issueCertificate, type NodeCertificate } from '../../../protocol/contract/trust/certificate.js'
 
 export interface Rig {
   fleet: string

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { Sealing } from '../../../primary/backups/sealing.js'
 import { DISK } from '../../../primary/storage/content/place.js'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import { rawOf } from '../../../protocol/recovery/sealed.js'
+import { rawOf } from '../../../protocol/contract/recovery/sealed.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import { damageBlob, numberedBlob } from '../../support/stored-blobs.js'
 
 test('a backup follows small blobs that the primary moves meanwhile, and tells deleted ones from damaged ones', async (t) => {

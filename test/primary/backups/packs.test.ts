@@ -14,9 +14,9 @@ import { pruneVault } from '../../../primary/backups/prune.js'
 import { blobPath, keyName, Vault } from '../../../primary/backups/vault.js'
 import { verifyBackup } from '../../../primary/backups/verify.js'
 import { DISK } from '../../../primary/storage/content/place.js'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import { newRecoveryKey, parseRecoveryKey, publicHalves } from '../../../protocol/recovery/key.js'
+import { newRecoveryKey, parseRecoveryKey, publicHalves } from '../../../protocol/contract/recovery/key.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import { mountable, smallDisk } from '../../support/small-disk.js'
 
 const recovery = parseRecoveryKey(newRecoveryKey(randomBytes(32)))

@@ -12,7 +12,7 @@ import {
 } from '../../../primary/backups/contents/sealed-file.js'
 import { cutRows } from '../../../primary/backups/contents/table-rows.js'
 import { keptOf } from '../../../primary/backups/prune.js'
-import { newRecoveryKey, parseRecoveryKey, publicHalves } from '../../../protocol/recovery/key.js'
+import { newRecoveryKey, parseRecoveryKey, publicHalves } from '../../../protocol/contract/recovery/key.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 
 const MIB = 1024 * 1024

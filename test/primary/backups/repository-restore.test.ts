@@ -17,17 +17,22 @@ import { PostgresRows } from '../../../primary/database/postgres/rows.js'
 import { DECLARED } from '../../../primary/features.js'
 import { Repositories } from '../../../primary/packages/repositories/repositories.js'
 import { versionFiles } from '../../../primary/packages/repositories/version-files.js'
-import { Gate } from '../../../protocol/access/gate.js'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import { markOf } from '../../../protocol/metadata/review-mark.js'
-import { MetadataState } from '../../../protocol/metadata/state.js'
-import { FLEET, type Step } from '../../../protocol/records/changes.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { VersionReview } from '../../../protocol/records/packages.js'
-import type { GrantRecord } from '../../../protocol/records/people.js'
-import { newRecoveryKey, parseRecoveryKey, publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
-import { hasReviews, NO_RULES } from '../../../protocol/rules/review.js'
+import { FLEET, type Step } from '../../../protocol/contract/records/changes.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { VersionReview } from '../../../protocol/contract/records/packages.js'
+import type { GrantRecord } from '../../../protocol/contract/records/people.js'
+import {
+  newRecoveryKey,
+  parseRecoveryKey,
+  publicHalves,
+  type RecoveryKey,
+} from '../../../protocol/contract/recovery/key.js'
+import { Gate } from '../../../protocol/registry/access/gate.js'
+import { hasReviews, NO_RULES } from '../../../protocol/registry/rules/review.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
+import { markOf } from '../../../protocol/stores/metadata/review-mark.js'
+import { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import { type TestDatabase, testDatabase } from '../../support/postgres.js'
 import { damageBlob } from '../../support/stored-blobs.js'
 

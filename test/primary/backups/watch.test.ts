@@ -7,7 +7,7 @@ import { PrimaryClock } from '../../../primary/database/log/clock.js'
 import { DECLARED } from '../../../primary/features.js'
 import { Jobs } from '../../../primary/jobs/jobs.js'
 import type { PrimaryStorage } from '../../../primary/storage/open.js'
-import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { PrimarySettings } from '../../../protocol/process/settings.js'
 import { until } from '../../support/fleet.js'
 import { type TestDatabase, testDatabase } from '../../support/postgres.js'
 

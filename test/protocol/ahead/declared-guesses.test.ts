@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { GuessCredits } from '../../../protocol/ahead/credit.js'
-import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
-import { RunningBuild } from '../../../protocol/ahead/running-build.js'
 import type { NextRequest } from '../../../protocol/format/next-requests.js'
+import { GuessCredits } from '../../../protocol/registry/ahead/credit.js'
+import { PastBuilds } from '../../../protocol/registry/ahead/past-builds.js'
+import { RunningBuild } from '../../../protocol/registry/ahead/running-build.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 
 const paths = (prefix: string, count: number) => Array.from({ length: count }, (_, i) => `/${prefix}-${i}`)

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { GuessCredits } from '../../../protocol/ahead/credit.js'
-import { PastBuilds } from '../../../protocol/ahead/past-builds.js'
-import { RunningBuild } from '../../../protocol/ahead/running-build.js'
+import { GuessCredits } from '../../../protocol/registry/ahead/credit.js'
+import { PastBuilds } from '../../../protocol/registry/ahead/past-builds.js'
+import { RunningBuild } from '../../../protocol/registry/ahead/running-build.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 
 const MIB = 1024 * 1024

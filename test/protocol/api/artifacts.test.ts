@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { visibleFiles } from '../../../protocol/api/artifacts.js'
-import type { PageRequest } from '../../../protocol/ports.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import { visibleFiles } from '../../../protocol/registry/access/visible-files.js'
+import type { PageRequest } from '../../../protocol/stores/metadata/metadata.js'
 
 /** Ten folders with ten files each, in byte order. */
 const PATHS = Array.from({ length: 100 }, (_, i) => `f${Math.floor(i / 10)}/${i % 10}`)

@@ -1,7 +1,7 @@
 /** What differs between two versions of a package, by REST. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { pairsOf, SAME_FILE, SAME_PATH } from '../../../protocol/api/compare/pairs.js'
+import { pairsOf, SAME_FILE, SAME_PATH } from '../../../protocol/rest/api/compare/pairs.js'
 import { grant, MemoryFleet } from '../../support/memory-fleet.js'
 import { type GetJson, restOver } from '../../support/memory-rest.js'
 import { packed, publishDocument } from '../../support/npm-package.js'

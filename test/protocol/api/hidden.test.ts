@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import type { GrantRecord } from '../../../protocol/records/people.js'
+import type { GrantRecord } from '../../../protocol/contract/records/people.js'
 import { access, grant, MemoryFleet, user } from '../../support/memory-fleet.js'
 import { type GetJson, restOver } from '../../support/memory-rest.js'
 import { memoryUses } from '../../support/memory-uses.js'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { entriesAt, writeEntry } from '../../../formats/npm/entry.js'
-import { readProperties, writeProperties } from '../../../protocol/api/properties.js'
+import { readProperties, writeProperties } from '../../../protocol/contract/records/properties.js'
 
 describe('properties', () => {
   it('properties are added to an entry, changed, and removed without a trace', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BlobsByUse } from '../../../protocol/cache/by-use.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
 import { mixed } from '../../../protocol/runtime/hash32.js'
+import { BlobsByUse } from '../../../protocol/stores/cache/by-use.js'
 import { sha256 } from '../../contracts/blobs.js'
 
 test('the blobs of a cache keep the same order as in a Map, whatever is added, used and deleted', () => {

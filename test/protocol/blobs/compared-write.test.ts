@@ -1,8 +1,8 @@
 /** Bodies that are compared with a blob which the store has. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { writeUnlessSame } from '../../../protocol/blobs/compared-write.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { writeUnlessSame } from '../../../protocol/stores/blobs/compared-write.js'
 import { MemoryBlobs } from '../../support/memory-blobs.js'
 
 const KNOWN = Buffer.from('0123456789'.repeat(20_000))

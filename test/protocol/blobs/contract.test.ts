@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import { contentStoreContract } from '../../contracts/content-store.js'
 import { MemoryBlobs } from '../../support/memory-blobs.js'
 

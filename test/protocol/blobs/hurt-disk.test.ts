@@ -6,9 +6,9 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import { mountable } from '../../support/small-disk.js'
 
 const skip = !mountable()

@@ -4,9 +4,9 @@
  * 4 for the names.
  */
 
-import { syncToDisk } from '../../../protocol/blobs/descriptor.js'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import { Hasher } from '../../../protocol/blobs/hashing.js'
+import { syncToDisk } from '../../../protocol/stores/blobs/descriptor.js'
+import { Hasher } from '../../../protocol/stores/blobs/hashing.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 
 const BYTES = Buffer.alloc(1_000_000, 'cairn')
 

@@ -5,9 +5,9 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import { HASHED_AT_ONCE_BYTES } from '../../../protocol/blobs/file-hasher.js'
-import { STRETCH_BYTES } from '../../../protocol/blobs/writing.js'
+import { HASHED_AT_ONCE_BYTES } from '../../../protocol/stores/blobs/file-hasher.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
+import { STRETCH_BYTES } from '../../../protocol/stores/disk/writing.js'
 import { assertSame, chunked, readAll, sha256, treeRoot } from '../../contracts/blobs.js'
 
 const MIB = 1024 * 1024

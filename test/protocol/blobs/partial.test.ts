@@ -5,9 +5,9 @@ import { readdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import { verifyPiece } from '../../../protocol/blobs/piece.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import { verifyPiece } from '../../../protocol/stores/blobs/piece.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import { assertSame, chunked, readAll } from '../../contracts/blobs.js'
 
 const LEAF = 64 * 1024

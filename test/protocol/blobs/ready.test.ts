@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { DiskBlobs, type DiskBlobsOptions } from '../../../protocol/blobs/disk.js'
-import type { Bytes } from '../../../protocol/blobs/store.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
+import { DiskBlobs, type DiskBlobsOptions } from '../../../protocol/stores/disk/disk.js'
 import { assertSame, chunked, readAll } from '../../contracts/blobs.js'
 
 const LEAF = 64 * 1024

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type FileState, Trust } from '../../../protocol/blobs/trust.js'
+import { type FileState, Trust } from '../../../protocol/stores/disk/trust.js'
 
 const file: FileState = { dev: 1, ino: 2, size: 3, mtimeMs: 1000, ctimeMs: 1000 }
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import type { CatalogueEntry } from '../../../protocol/catalogue/entry.js'
-import { matchEntry } from '../../../protocol/catalogue/match.js'
-import { clearestTag, newestFirst, newestOf } from '../../../protocol/catalogue/newest.js'
-import { nameInFile, parseQuery } from '../../../protocol/catalogue/query.js'
+import type { CatalogueEntry } from '../../../protocol/registry/catalogue/entry.js'
+import { matchEntry } from '../../../protocol/registry/catalogue/match.js'
+import { clearestTag, newestFirst, newestOf } from '../../../protocol/registry/catalogue/newest.js'
+import { nameInFile, parseQuery } from '../../../protocol/registry/catalogue/query.js'
 
 const SHA1 = 'da39a3ee5e6b4b0d3255bfef95601890afd80709'
 

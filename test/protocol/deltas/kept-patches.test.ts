@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, type TestContext } from 'node:test'
 import { Timeline } from '../../../bench/simulation/timeline.js'
-import { KeptPatches } from '../../../protocol/deltas/kept-patches.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
+import { KeptPatches } from '../../../protocol/stores/deltas/kept-patches.js'
 
 /** The folder has room for ten bytes. A patch is its name, twice. */
 async function keeping(test: TestContext) {

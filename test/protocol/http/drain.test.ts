@@ -1,10 +1,10 @@
 /** A port that sends its clients elsewhere before it closes. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { drainPorts } from '../../../protocol/app/drain.js'
 import { chooseEngine } from '../../../protocol/http/engine/choice.js'
+import { serve } from '../../../protocol/http/engine/server.js'
 import { json } from '../../../protocol/http/reply.js'
-import { serve } from '../../../protocol/http/server.js'
+import { drainPorts } from '../../../protocol/process/app/drain.js'
 
 for (const name of ['node', 'uws'] as const)
   it(`a draining port is not ready, answers other requests, and keeps no connection (${name})`, async () => {

@@ -3,7 +3,7 @@
  */
 import { type TestContext, test } from 'node:test'
 import { type ChosenEngine, chooseEngine } from '../../../protocol/http/engine/choice.js'
-import type { Engine } from '../../../protocol/http/engine/engine.js'
+import type { Engine } from '../../../protocol/http/engine.js'
 
 const engines = new WeakMap<TestContext, Engine>()
 

@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Bytes } from '../../../protocol/blobs/store.js'
 import { addressList } from '../../../protocol/http/address.js'
 import { type AccessLogEntry, Dispatcher } from '../../../protocol/http/dispatcher.js'
 import { IncomingRequest } from '../../../protocol/http/incoming.js'
+import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import { patternBytes } from './bytes.js'
 import { withEachEngine } from './engines.js'
 import { TestOutlet } from './outlet.js'

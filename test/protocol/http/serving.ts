@@ -1,7 +1,7 @@
 /** Starts servers for tests: on a free port of the loopback interface, closed when the test ends. */
 import type { TestContext } from 'node:test'
 import type { HttpHandler } from '../../../protocol/http/dispatcher.js'
-import { type Listening, type ServeOptions, serve } from '../../../protocol/http/server.js'
+import { type Listening, type ServeOptions, serve } from '../../../protocol/http/engine/server.js'
 import { engineOf } from './engines.js'
 
 export async function serving(

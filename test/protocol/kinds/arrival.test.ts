@@ -5,12 +5,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
-import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import { BufferedBytes } from '../../../protocol/blobs/disk-bytes.js'
-import { Arrival } from '../../../protocol/kinds/arrival.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
+import { Arrival } from '../../../protocol/stores/arrival.js'
+import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
+import { BufferedBytes } from '../../../protocol/stores/disk/disk-bytes.js'
 
 const KIB = 1024
 

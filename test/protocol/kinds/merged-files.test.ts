@@ -1,10 +1,10 @@
 /** The pages of files that a virtual repository makes from those of its members. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { MergedFiles } from '../../../protocol/kinds/merged-files.js'
-import type { PageRequest } from '../../../protocol/ports.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import { readFolder } from '../../../protocol/serving/folder.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import { MergedFiles } from '../../../protocol/registry/kinds/virtual/merged-files.js'
+import { readFolder } from '../../../protocol/registry/serving/folder.js'
+import type { PageRequest } from '../../../protocol/stores/metadata/metadata.js'
 import { Random } from '../../support/random.js'
 
 function pageOf(files: readonly FileRecord[], { prefix = '', after = '', limit }: PageRequest): FileRecord[] {

@@ -1,8 +1,8 @@
 /** How often a body that breaks off is requested again. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { interruption, resumed } from '../../../protocol/kinds/resumed.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { interruption, resumed } from '../../../protocol/stores/blobs/resumed.js'
 
 /** Each request brings `bytes` and then fails, until the body has `size`. Returns the pauses. */
 function breaking(size: number, bytes: number, error: Error): { body: AsyncIterable<Uint8Array>; pauses: number[] } {

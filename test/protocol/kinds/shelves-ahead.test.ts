@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { BufferedBytes } from '../../../protocol/blobs/disk-bytes.js'
-import { type LinkedShelf, ShelvesAhead } from '../../../protocol/kinds/outlines/shelves-ahead.js'
-import type { Digest } from '../../../protocol/records/files.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { type LinkedShelf, ShelvesAhead } from '../../../protocol/registry/kinds/remote/shelves-ahead.js'
+import { BufferedBytes } from '../../../protocol/stores/disk/disk-bytes.js'
 
 /** Returns the numbers of the fetched shelves. Shelf 10 is held already. */
 async function fetchedAfter(read: readonly number[]): Promise<number[]> {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, it } from 'node:test'
-import { consistencyProof, isConsistent } from '../../../protocol/log/consistency.js'
-import { rootOf } from '../../../protocol/log/merkle.js'
-import { LogTree } from '../../../protocol/log/tree.js'
+import { consistencyProof, isConsistent } from '../../../protocol/contract/log/consistency.js'
+import { rootOf } from '../../../protocol/contract/log/merkle.js'
+import { LogTree } from '../../../protocol/contract/log/tree.js'
 
 const all = Buffer.concat(Array.from({ length: 1100 }, (_, i) => createHash('sha256').update(String(i)).digest()))
 const at = (number: number) => ({ number, root: rootOf(all.subarray(0, number * 32)) })

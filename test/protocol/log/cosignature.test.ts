@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { describe, it } from 'node:test'
-import { rawPublicKey, signCheckpoint, verifyCheckpoint } from '../../../protocol/log/checkpoint.js'
+import { rawPublicKey, signCheckpoint, verifyCheckpoint } from '../../../protocol/contract/log/checkpoint.js'
 import {
   cosignatureLine,
   isWitnessed,
   parseWitnessKey,
   requireWitnesses,
   witnessKey,
-} from '../../../protocol/log/cosignature.js'
+} from '../../../protocol/contract/log/cosignature.js'
 
 describe('cosignatures of witnesses', () => {
   const log = generateKeyPairSync('ed25519').privateKey

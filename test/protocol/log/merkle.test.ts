@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
-import { RegistryError } from '../../../protocol/errors.js'
 import {
   Frontier,
   HASH_BYTES,
@@ -13,7 +12,8 @@ import {
   nodeHash,
   rootFromPiece,
   rootOf,
-} from '../../../protocol/log/merkle.js'
+} from '../../../protocol/contract/log/merkle.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 /** The eight leaves of the certificate transparency test vectors, and the root after each of them. */
 const LEAVES = ['', '00', '10', '2021', '3031', '40414243', '5051525354555657', '606162636465666768696a6b6c6d6e6f']

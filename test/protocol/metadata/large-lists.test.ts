@@ -1,9 +1,9 @@
 /** The lists of very large packages are kept in memory, and are never older than the rows. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { ChangeClock } from '../../../protocol/metadata/change-clock.js'
-import { LargeLists } from '../../../protocol/metadata/large-lists.js'
-import type { Rows } from '../../../protocol/metadata/rows.js'
+import type { Rows } from '../../../protocol/contract/records/rows.js'
+import { ChangeClock } from '../../../protocol/stores/metadata/change-clock.js'
+import { LargeLists } from '../../../protocol/stores/metadata/large-lists.js'
 
 function packageOf(size: number) {
   const stored = { last: 1, size }

@@ -1,10 +1,10 @@
 /** What the versions of a large package cost those who read them. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { ChangeClock } from '../../../protocol/metadata/change-clock.js'
-import { type Rows, rowKey } from '../../../protocol/metadata/rows.js'
-import { VersionLists } from '../../../protocol/metadata/version-lists.js'
-import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { type Rows, rowKey } from '../../../protocol/contract/records/rows.js'
+import { ChangeClock } from '../../../protocol/stores/metadata/change-clock.js'
+import { VersionLists } from '../../../protocol/stores/metadata/version-lists.js'
 import { pausesOf } from '../../support/pauses.js'
 
 /** The store has the versions in reverse order of publication. */

@@ -1,6 +1,6 @@
 /** A reader that does what its options say, for the tests of the door. */
-import { Budget } from '../../../protocol/reading/budget.js'
-import { reader } from '../../../protocol/reading/reader.js'
+import { Budget } from '../../../protocol/runtime/reading/budget.js'
+import { reader } from '../../../protocol/runtime/reading/reader.js'
 
 export type SampleTask = 'describe' | 'list' | 'overspend' | 'allocate' | 'recurse' | 'loop' | 'throw'
 

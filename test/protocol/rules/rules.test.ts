@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { formats } from '../../../formats/index.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import type { RepositoryRules } from '../../../protocol/contract/records/repositories.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import type { RepositoryRules } from '../../../protocol/records/repositories.js'
-import { namesLicence } from '../../../protocol/rules/licence.js'
-import { parseBlockedRange, parseRange } from '../../../protocol/rules/range.js'
-import { type JudgedVersion, UNDECIDED } from '../../../protocol/rules/reason.js'
-import { RuleSet } from '../../../protocol/rules/rule-set.js'
+import { type JudgedVersion, UNDECIDED } from '../../../protocol/format/reason.js'
+import { namesLicence } from '../../../protocol/registry/rules/licence.js'
+import { parseBlockedRange, parseRange } from '../../../protocol/registry/rules/range.js'
+import { RuleSet } from '../../../protocol/registry/rules/rule-set.js'
 
 const grammarOf = (name: string): Grammar => formats.find((format) => format.name === name)?.grammar ?? {}
 const NO_RULES: RepositoryRules = {

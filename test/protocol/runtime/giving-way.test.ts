@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { it } from 'node:test'
 import { Worker } from 'node:worker_threads'
-import { serve } from '../../../protocol/http/server.js'
+import { serve } from '../../../protocol/http/engine/server.js'
 import { countRequest, GivingWay, shareRequestCount } from '../../../protocol/runtime/giving-way.js'
 
 /** A job beside requests that arrive at a steady rate. Its timers fire `lateMs` late. */

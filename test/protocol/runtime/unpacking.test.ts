@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { unpackList } from '../../../protocol/catalogue/unpack-list.js'
+import { unpackList } from '../../../protocol/registry/kinds/unpack-list.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import { type Packing, Unpacking } from '../../../protocol/runtime/unpacking.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'

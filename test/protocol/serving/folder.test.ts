@@ -1,9 +1,9 @@
 /** Reading one folder of a repository that has many files below it. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import type { PageRequest } from '../../../protocol/ports.js'
-import type { FileRecord } from '../../../protocol/records/packages.js'
-import { readFolder } from '../../../protocol/serving/folder.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import { readFolder } from '../../../protocol/registry/serving/folder.js'
+import type { PageRequest } from '../../../protocol/stores/metadata/metadata.js'
 
 it('a folder has each file and each folder in it once, whatever the size of a page', async () => {
   const { repository } = files(['a', 'b/1', 'b/2/3', 'b!', 'c/1', 'd'])

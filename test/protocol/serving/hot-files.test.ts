@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
+import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { negotiate } from '../../../protocol/http/conditional.js'
 import type { Reply } from '../../../protocol/http/reply.js'
-import type { Step } from '../../../protocol/records/changes.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { access, grant, MemoryFleet, user } from '../../support/memory-fleet.js'
 import { bodyOf, requestOf } from '../../support/request.js'
 

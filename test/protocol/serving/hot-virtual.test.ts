@@ -1,7 +1,7 @@
 /** Replies of a virtual repository are repeated without waiting, and are always those that the full way through its members would give. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
-import type { RepositoryRecord, RepositoryRules } from '../../../protocol/records/repositories.js'
+import type { RepositoryRecord, RepositoryRules } from '../../../protocol/contract/records/repositories.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 import { packed, publishDocument } from '../../support/npm-package.js'
 import { Random } from '../../support/random.js'

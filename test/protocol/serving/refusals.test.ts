@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { RegistryError } from '../../../protocol/errors.js'
 import { reasonPhrase } from '../../../protocol/http/reason.js'
-import { withExplanation } from '../../../protocol/serving/refusals.js'
+import { withExplanation } from '../../../protocol/registry/serving/refusals.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { requestOf } from '../../support/request.js'
 
 const blocked = new RegistryError('forbidden', '@acme/x@1.0.0+a is blocked in npm: a hole', {

@@ -7,7 +7,7 @@ import {
   issueCertificate,
   type NodeCertificate,
   verifyCertificate,
-} from '../../../protocol/trust/certificate.js'
+} from '../../../protocol/contract/trust/certificate.js'
 
 const { privateKey, publicKey } = generateKeyPairSync('ed25519')
 const keyring = { fleet: 'acme', keys: [publicKey] }

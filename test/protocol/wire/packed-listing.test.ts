@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { brotliCompressSync } from 'node:zlib'
-import { BufferedBytes } from '../../../protocol/blobs/disk-bytes.js'
+import { packListing, unpackListing } from '../../../protocol/contract/wire/packed-listing.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
-import { packListing, unpackListing } from '../../../protocol/wire/packed-listing.js'
+import { BufferedBytes } from '../../../protocol/stores/disk/disk-bytes.js'
 
 const bytesOf = (text: string | undefined) =>
   text === undefined ? undefined : new BufferedBytes(Buffer.from(text), 'cache')

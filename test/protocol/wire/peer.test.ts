@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records/files.js'
-import { encodePeerFrame, type PeerFrame, PeerFrames } from '../../../protocol/wire/peer.js'
+import type { Digest } from '../../../protocol/contract/records/files.js'
+import { encodePeerFrame, type PeerFrame, PeerFrames } from '../../../protocol/contract/wire/peer.js'
 import {
   decodeBundle,
   decodePieceAnswer,
@@ -13,7 +12,8 @@ import {
   encodePieceAsk,
   encodeSwarmNews,
   MAX_BUNDLED_BYTES,
-} from '../../../protocol/wire/swarm.js'
+} from '../../../protocol/contract/wire/swarm.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 const frames: PeerFrame[] = [
   { type: 'ask', id: 1, name: 'piece', payload: Buffer.from('{}') },

@@ -1,10 +1,10 @@
 /** Messages from a later version of Cairn: unknown parts are skipped, refused by name, or preserved. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decodeChange, leafOf } from '../../../protocol/log/entry.js'
+import { decodeChange, leafOf } from '../../../protocol/contract/log/entry.js'
+import { decodeFrames, encodeFrame, type LogFrame } from '../../../protocol/contract/wire/feed.js'
+import { decodeRange, decodeRangeAsk, encodeRange } from '../../../protocol/contract/wire/range.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
-import { decodeFrames, encodeFrame, type LogFrame } from '../../../protocol/wire/feed.js'
-import { decodeRange, decodeRangeAsk, encodeRange } from '../../../protocol/wire/range.js'
 
 const entry: LogFrame = {
   type: 'item',

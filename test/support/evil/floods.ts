@@ -4,8 +4,8 @@ import { RPC } from '@libp2p/gossipsub/message'
 import type { Libp2p, Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { logTopic } from '../../../node/mesh/connections/gossip.js'
-import { encodeFrame } from '../../../protocol/wire/feed.js'
-import { EXCHANGE, encodePeerFrame } from '../../../protocol/wire/peer.js'
+import { encodeFrame } from '../../../protocol/contract/wire/feed.js'
+import { EXCHANGE, encodePeerFrame } from '../../../protocol/contract/wire/peer.js'
 
 export interface Target {
   addresses: string[]

@@ -1,5 +1,5 @@
 /** How an evil peer answers: it has the right answer, and does something else with it. */
-import { RegistryError } from '../../../protocol/errors.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 export type Manner = (right: Buffer, signal: AbortSignal) => AsyncIterable<Uint8Array>
 

@@ -10,16 +10,12 @@ import { identity, type NodeIdentity } from '../../../node/membership/identity.j
 import { geometryOf } from '../../../node/mesh/fetching/pieces.js'
 import { type ConnectedPeer, Mesh } from '../../../node/mesh/mesh.js'
 import { Replica } from '../../../node/replica/replica.js'
-import { hashBody } from '../../../protocol/blobs/hashing.js'
-import { RegistryError } from '../../../protocol/errors.js'
-import { publicKeyObject, signCheckpoint } from '../../../protocol/log/checkpoint.js'
-import type { LogItem } from '../../../protocol/log/entry.js'
-import { inclusionProof, LEAF_BYTES } from '../../../protocol/log/merkle.js'
-import { RangeAnswerer } from '../../../protocol/log/ranges.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
-import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
-import { decodeFrames, encodeFrame } from '../../../protocol/wire/feed.js'
-import { decodeRangeAsk } from '../../../protocol/wire/range.js'
+import { publicKeyObject, signCheckpoint } from '../../../protocol/contract/log/checkpoint.js'
+import type { LogItem } from '../../../protocol/contract/log/entry.js'
+import { inclusionProof, LEAF_BYTES } from '../../../protocol/contract/log/merkle.js'
+import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import { decodeFrames, encodeFrame } from '../../../protocol/contract/wire/feed.js'
+import { decodeRangeAsk } from '../../../protocol/contract/wire/range.js'
 import {
   decodeBundleAsk,
   decodePieceAsk,
@@ -27,7 +23,11 @@ import {
   encodeBundled,
   encodePieceAnswer,
   encodeSwarmNews,
-} from '../../../protocol/wire/swarm.js'
+} from '../../../protocol/contract/wire/swarm.js'
+import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { hashBody } from '../../../protocol/stores/blobs/hashing.js'
+import { RangeAnswerer } from '../../../protocol/stores/proofs/ranges.js'
 import { reached } from '../../node/mesh/rig.js'
 import { type Manner, manners } from './manners.js'
 

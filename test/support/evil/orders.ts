@@ -1,5 +1,5 @@
 /** An evil member as a process of its own: what its parent sends it, {id, order, values}, it does, and says {id, answer} or {id, error}. */
-import { encodeFrame } from '../../../protocol/wire/feed.js'
+import { encodeFrame } from '../../../protocol/contract/wire/feed.js'
 import { bareNode } from '../../node/mesh/raw.js'
 import { floods } from './floods.js'
 import type { manners } from './manners.js'

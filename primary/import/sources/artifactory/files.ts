@@ -5,9 +5,9 @@
  */
 import { z } from 'zod'
 import { eachOf } from '../../../../formats/text/inventory.js'
-import { RegistryError } from '../../../../protocol/errors.js'
+import type { PromisedHashes } from '../../../../protocol/contract/records/files.js'
 import { encodePath } from '../../../../protocol/http/path.js'
-import type { PromisedHashes } from '../../../../protocol/records/files.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { matches } from '../../../../protocol/runtime/glob.js'
 import type { SourceHttp, SourceReply } from '../../source-http.js'
 import { ask, askIfOffered, bodyOf, listOf, maybe, text } from '../product/api.js'

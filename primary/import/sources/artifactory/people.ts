@@ -1,7 +1,7 @@
 /** The users, groups and permission targets of Artifactory. Its free editions do not give them. */
 import { z } from 'zod'
 import { eachOf } from '../../../../formats/text/inventory.js'
-import type { Action } from '../../../../protocol/records/people.js'
+import type { Action } from '../../../../protocol/contract/records/people.js'
 import { excludedAnt, includedAnt } from '../../people/paths.js'
 import type { RightHolder, SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
 import type { SourceRepository } from '../../source.js'

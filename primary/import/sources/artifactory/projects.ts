@@ -3,7 +3,7 @@
  * belong to JFrog Access, which takes an access token but no password.
  */
 import { z } from 'zod'
-import type { Action } from '../../../../protocol/records/people.js'
+import type { Action } from '../../../../protocol/contract/records/people.js'
 import type { SourceRight } from '../../people/people.js'
 import type { SourceHttp } from '../../source-http.js'
 import { askIfOffered, listOf, texts } from '../product/api.js'

@@ -2,7 +2,7 @@
  * Derives the setting `redeploy`. In Artifactory, the right to delete allows overwriting, while here the repository allows it for all its
  * publishers. It is therefore switched on only if every publisher could overwrite before.
  */
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { SourceRepository } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
 import { targetRights } from './people.js'

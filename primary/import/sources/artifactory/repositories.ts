@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { eachOf } from '../../../../formats/text/inventory.js'
 import { parseXml, type XmlNode } from '../../../../formats/text/xml.js'
-import type { RepositoryType } from '../../../../protocol/records/repositories.js'
+import type { RepositoryType } from '../../../../protocol/contract/records/repositories.js'
 import type { SourceRepository, SourceSettings } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
 import { allOf, ask, askIfOffered, maybe, sentences, text, texts, upstreamFor } from '../product/api.js'

@@ -2,11 +2,17 @@
  * Rebuilds the files of one repository that an export carries as patches, or leaves out because their bytes have crossed before. They wait
  * in the content store without names until their versions are published. A base comes from the same repository, here or in the export.
  */
-import type { Bytes } from '../../../../protocol/blobs/store.js'
-import type { PatchInput } from '../../../../protocol/deltas/patches.js'
-import { RegistryError } from '../../../../protocol/errors.js'
-import { BY_DIGEST, type ExportedFile, type ExportHead, patchPlace } from '../../../../protocol/export/manifest.js'
-import { rebuiltFile } from '../../../../protocol/export/rebuilt-file.js'
+
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
+import type { Bytes } from '../../../../protocol/stores/blobs/store.js'
+import type { PatchInput } from '../../../../protocol/stores/deltas/patches.js'
+import {
+  BY_DIGEST,
+  type ExportedFile,
+  type ExportHead,
+  patchPlace,
+} from '../../../../protocol/stores/export/manifest.js'
+import { rebuiltFile } from '../../../../protocol/stores/export/rebuilt-file.js'
 import type { RebuildStore } from '../../source.js'
 import type { Tree } from '../folder/tree.js'
 import type { SignedManifest } from './signed-manifest.js'

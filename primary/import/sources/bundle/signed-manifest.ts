@@ -3,11 +3,21 @@
  * the digests of its blocks are kept, and each block is compared when it is read again.
  */
 import { createHash, type Hash } from 'node:crypto'
-import { RegistryError } from '../../../../protocol/errors.js'
-import { type ExportHead, type ExportLine, lineShape, MANIFEST_NAME } from '../../../../protocol/export/manifest.js'
-import { type ReadLine, readManifest, requireSignedBy, summarize } from '../../../../protocol/export/read-manifest.js'
 import { collect } from '../../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { sha256 } from '../../../../protocol/runtime/sha256.js'
+import {
+  type ExportHead,
+  type ExportLine,
+  lineShape,
+  MANIFEST_NAME,
+} from '../../../../protocol/stores/export/manifest.js'
+import {
+  type ReadLine,
+  readManifest,
+  requireSignedBy,
+  summarize,
+} from '../../../../protocol/stores/export/read-manifest.js'
 import type { Tree } from '../folder/tree.js'
 
 type RepositoryLine = Extract<ExportLine, { repository: string }>

@@ -2,7 +2,7 @@
 import { parseFileName } from '../../../../formats/conda/name.js'
 import { withRecords } from '../../../../formats/conda/source-records.js'
 import { unreadFile } from '../../../../formats/text/inventory.js'
-import { unpackStream } from '../../../../protocol/catalogue/unpack-list.js'
+import { unpackStream } from '../../../../protocol/registry/kinds/unpack-list.js'
 import type { SourceItem } from '../../source.js'
 import { itemOf } from './found-file.js'
 import type { Tree, TreeFile, TreeFolder } from './tree.js'

@@ -5,7 +5,7 @@
 import { artifactAt, checksumOf, isSnapshot } from '../../../../formats/maven/layout.js'
 import { POM_LIMIT, readProject } from '../../../../formats/maven/pom.js'
 import { child, childText } from '../../../../formats/text/xml.js'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { SourceItem } from '../../source.js'
 import { itemOf } from './found-file.js'
 import type { Tree, TreeFile, TreeFolder } from './tree.js'

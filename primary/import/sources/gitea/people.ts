@@ -1,6 +1,6 @@
 /** The users and teams of Gitea. A team becomes the group `ORGANISATION-TEAM`. The right to publish there includes deleting. */
 import { z } from 'zod'
-import type { Action } from '../../../../protocol/records/people.js'
+import type { Action } from '../../../../protocol/contract/records/people.js'
 import type { RightHolder, SourcePeople, SourceUser } from '../../people/people.js'
 import type { SourceRepository } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'

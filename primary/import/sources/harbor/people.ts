@@ -1,6 +1,6 @@
 /** The users, project members and robots of Harbor. Its groups all belong to a directory or an identity provider. */
 import { z } from 'zod'
-import type { Action } from '../../../../protocol/records/people.js'
+import type { Action } from '../../../../protocol/contract/records/people.js'
 import type { SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
 import type { SourceHttp } from '../../source-http.js'
 import { allOf, flag, listOf, maybe, text } from '../product/api.js'

@@ -3,7 +3,7 @@
  * pages decides how long a round takes.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { SourceItem } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
 import { ask, askIfOffered, maybe, text, urlPath } from '../product/api.js'

@@ -1,6 +1,6 @@
 /** The users and roles of Nexus. A role becomes a group with the privileges of all roles inside it. */
 import { z } from 'zod'
-import type { Action } from '../../../../protocol/records/people.js'
+import type { Action } from '../../../../protocol/contract/records/people.js'
 import { includedPrefix } from '../../people/paths.js'
 import type { RightHolder, RightPath, SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
 import type { SourceAddress } from '../../source.js'

@@ -1,7 +1,7 @@
 /** Reads the REST interface of another registry product. Every reply is checked against the shape that the adapter relies on. */
 import { z } from 'zod'
-import { RegistryError } from '../../../../protocol/errors.js'
-import { longJsonIn } from '../../../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
+import { longJsonIn } from '../../../../protocol/runtime/reading/json-in.js'
 import type { SourceAddress, SourceRepository } from '../../source.js'
 import { refusalOf, type SourceHttp, type SourceReply } from '../../source-http.js'
 

@@ -1,7 +1,7 @@
 /** Completes the conda packages in the tree of a product with the records of its indexes. Only the list of packages is kept in memory. */
 import { withRecords } from '../../../../formats/conda/source-records.js'
 import { unreadFile } from '../../../../formats/text/inventory.js'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { fileNameOf } from '../../placed-item.js'
 import type { SourceItem } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'

@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { parse } from 'yaml'
 import { z } from 'zod'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { Tree } from '../folder/tree.js'
 import { maybe, text } from '../product/api.js'
 

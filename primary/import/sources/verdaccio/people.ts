@@ -2,7 +2,7 @@
  * The users and package rules of Verdaccio. Its first matching rule decides, so a rule's right has the earlier rules as exceptions, unless
  * they give the same right.
  */
-import type { Action } from '../../../../protocol/records/people.js'
+import type { Action } from '../../../../protocol/contract/records/people.js'
 import type { RightHolder, SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
 import type { SourceRepository } from '../../source.js'
 import { sentences } from '../product/api.js'

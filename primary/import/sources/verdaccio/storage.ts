@@ -3,8 +3,8 @@
  * packages is often incomplete after a move or a restore, so the folders decide. What it has cached from an uplink that it still asks is left out.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../../../protocol/errors.js'
-import { jsonIn } from '../../../../protocol/runtime/json-in.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
+import { jsonIn } from '../../../../protocol/runtime/reading/json-in.js'
 import type { SourceItem } from '../../source.js'
 import type { Tree, TreeFolder } from '../folder/tree.js'
 import { maybe } from '../product/api.js'

@@ -1,7 +1,7 @@
 /** One thread with a plugin in it, as the main thread sees it. It does one run at a time, and is ended when a run is late or breaks a limit. */
 import { Worker } from 'node:worker_threads'
 import { z } from 'zod'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../../protocol/runtime/turn.js'
 
 export interface ThreadOrder {

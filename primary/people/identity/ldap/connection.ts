@@ -5,7 +5,7 @@
  */
 import type { Socket } from 'node:net'
 import { Client, type Entry, type Filter, PresenceFilter, ResultCodeError } from 'ldapts'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { isPlausible } from '../../accounts/password.js'
 import { type DialOptions, dial } from './dial.js'
 import { LdapMessages } from './messages.js'

@@ -3,7 +3,7 @@
  * case-insensitive, and values may be binary.
  */
 import type { Entry } from 'ldapts'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 
 const GUID_BYTES = 16
 

@@ -12,7 +12,7 @@ import {
   OrFilter,
   PresenceFilter,
 } from 'ldapts'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { DirectoryConnection } from './connection.js'
 import { bytesOf, textsOf } from './entry.js'
 import { normalDn } from './names.js'

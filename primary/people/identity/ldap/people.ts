@@ -10,7 +10,7 @@ import {
   NotFilter,
   OrFilter,
 } from 'ldapts'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { ExternalIdentity } from '../identity.js'
 import type { DirectoryConnection } from './connection.js'
 import { idAttribute, idOf, idValue, textsOf } from './entry.js'

@@ -5,8 +5,8 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Entry } from 'ldapts'
-import { RegistryError } from '../../../../protocol/errors.js'
 import { deadline } from '../../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../../protocol/runtime/turn.js'
 import { isPlausible } from '../../accounts/password.js'
 import { certificateExpiry, type Expiry } from '../expiry.js'

@@ -1,5 +1,5 @@
 /** The servers of one directory. They are tried in order until one answers; a server that fails moves to the end. */
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { Guard } from '../../../network/guard.js'
 import { DirectoryConnection } from './connection.js'
 import type { LdapSettings } from './settings.js'

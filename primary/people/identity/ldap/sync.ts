@@ -3,7 +3,7 @@
  * If a large share of accounts is missing at once, the sync is refused, because a mistake in the directory is more likely.
  */
 import type { Entry } from 'ldapts'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { admissionOf, isAdmitted } from '../admission.js'
 import type { Federation, LinkedIdentity } from '../federation.js'
 import type { ExternalIdentity } from '../identity.js'

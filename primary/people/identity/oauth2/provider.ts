@@ -4,9 +4,9 @@
  */
 import * as client from 'openid-client'
 import { z } from 'zod'
-import { RegistryError } from '../../../../protocol/errors.js'
 import { empty, type Reply } from '../../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../../protocol/http/request.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { admissionFields } from '../admission.js'
 import { clientSecretExpiry } from '../expiry.js'
 import type { ExternalIdentity } from '../identity.js'

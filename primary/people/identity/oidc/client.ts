@@ -6,7 +6,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import * as client from 'openid-client'
 import { z } from 'zod'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { OidcSettings } from './settings.js'
 
 const FRESH_MS = 3_600_000

@@ -1,6 +1,6 @@
 /** Reads an identity from the claims of an OpenID provider. */
 import * as client from 'openid-client'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { claimAt, isOmitted, textAt, textsAt } from '../claims.js'
 import type { ExternalIdentity } from '../identity.js'
 import type { OidcClient } from './client.js'

@@ -5,11 +5,11 @@
  */
 import { randomUUID } from 'node:crypto'
 import * as client from 'openid-client'
-import { readForm } from '../../../../protocol/api/body.js'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { readForm } from '../../../../protocol/http/body.js'
 import { empty, type Reply } from '../../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../../protocol/http/request.js'
 import { deadline } from '../../../../protocol/runtime/deadline.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { claimAt, textAt } from '../claims.js'
 import { clientSecretExpiry, type Expiry } from '../expiry.js'
 import { forwardingPage } from '../forwarding-page.js'

@@ -3,7 +3,7 @@
  * replacement is stored before the rest of the answer is processed. If the provider rejects a token, only the session that it
  * belongs to ends.
  */
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { ProviderParts } from '../provider.js'
 import type { OidcClient } from './client.js'
 import type { OidcGrant, OidcGrants } from './grants.js'

@@ -1,5 +1,5 @@
 /** Reads an identity from the attributes of a SAML assertion. */
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { ExternalIdentity } from '../identity.js'
 import type { NameId, SamlAssertion } from './response.js'
 import type { SamlSettings } from './settings.js'

@@ -2,8 +2,8 @@
  * Reads the messages that browsers post on behalf of an identity provider. Anybody can send one, and checking the signature of a few
  * thousand elements takes seconds, so even short ones are read in a lane. The reasons of refusals are meant for the audit trail.
  */
-import { RegistryError } from '../../../../protocol/errors.js'
-import { reader } from '../../../../protocol/reading/reader.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
+import { reader } from '../../../../protocol/runtime/reading/reader.js'
 import { type LogoutExpected, type LogoutRequest, logoutInForm } from './logout.js'
 import {
   openResponse,

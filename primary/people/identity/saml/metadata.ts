@@ -3,7 +3,7 @@
  * Metadata with a URL is fetched hourly, and the old version is kept while it is unavailable.
  */
 import { X509Certificate } from 'node:crypto'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { SamlSettings } from './settings.js'
 import {
   childrenOf,

@@ -5,11 +5,11 @@
  */
 
 import { generateServiceProviderMetadata, SAML } from '@node-saml/node-saml'
-import { readForm } from '../../../../protocol/api/body.js'
-import { RegistryError } from '../../../../protocol/errors.js'
+import { readForm } from '../../../../protocol/http/body.js'
 import { empty, type Reply } from '../../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../../protocol/http/request.js'
-import { clientOf } from '../../../../protocol/reading/reader.js'
+import { RegistryError } from '../../../../protocol/runtime/errors.js'
+import { clientOf } from '../../../../protocol/runtime/reading/reader.js'
 import { certificateExpiry, type Expiry } from '../expiry.js'
 import { forwardingPage } from '../forwarding-page.js'
 import { type LoginAttempt, LoginAttempts } from '../login-attempts.js'

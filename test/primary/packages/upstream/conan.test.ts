@@ -1,7 +1,7 @@
 /** Recipes from another Conan registry: rules for their versions and revisions, and names that are published here. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
-import type { RepositoryRecord, RepositoryRules } from '../../../../protocol/records/repositories.js'
+import type { RepositoryRecord, RepositoryRules } from '../../../../protocol/contract/records/repositories.js'
 import { conanBinary, conanRecipe } from '../../../support/conan-package.js'
 import { MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'

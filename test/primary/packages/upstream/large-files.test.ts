@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { afterEach, beforeEach, describe, it } from 'node:test'
-import type { Digest } from '../../../../protocol/records/files.js'
+import type { Digest } from '../../../../protocol/contract/records/files.js'
 import { until } from '../../../support/fleet.js'
 import { MemoryFleet } from '../../../support/memory-fleet.js'
 import { type RangedFileOptions, rangedFile } from '../../../support/ranged-file.js'

@@ -1,0 +1,31 @@
+/** What the routes of formats may do with accounts: log in, and create, exchange and revoke tokens. */
+
+import type { TokenRecord } from '../contract/records/people.js'
+import type { HttpRequest } from '../http/request.js'
+import type { Principal } from '../stores/metadata/metadata.js'
+
+/** Accounts, as the log-in routes of formats need them. Only the primary writes accounts; a node forwards these requests. */
+export interface Accounts {
+  /** Checks a password and returns a new token's text. Throws `unauthenticated`. */
+  login(user: string, password: string, tokenName: string): Promise<string>
+  createToken(
+    principal: Principal,
+    draft: { name: string; scopes: string[]; expiresInDays?: number },
+  ): Promise<{ value: string; token: TokenRecord }>
+  revokeToken(principal: Principal, idOrValue: string): Promise<boolean>
+  /**
+   * A short-lived token for a user who sent a password, for protocols that exchange one for the other. Returns the same token until it is
+   * close to expiry, so that frequent requests cost nothing.
+   */
+  session(principal: Principal): Promise<{ value: string; expiresInSeconds: number }>
+  /**
+   * Exchanges a workload's token from a trusted issuer for a short-lived token. `seen`: the request that brought it. Throws
+   * `unauthenticated` and `forbidden`.
+   */
+  exchange(
+    token: string,
+    seen: Pick<HttpRequest, 'origin' | 'remote' | 'id'>,
+  ): Promise<{ value: string; expiresInSeconds: number }>
+  /** API tokens of the principal's user, without their values. */
+  tokens(principal: Principal): TokenRecord[]
+}

@@ -1,0 +1,91 @@
+/**
+ * Path patterns of grants and scopes. A pattern matches all paths that begin with it; `*` stands for any run of characters, and '' matches
+ * everything. A pattern made by `exactly` matches one file, folder or package, but no other whose name begins alike.
+ */
+
+import type { Grammar } from '../../format/grammar.js'
+import { byBytes } from '../../runtime/byte-order.js'
+import { matches } from '../../runtime/glob.js'
+
+/** Marks the end of a name. No path contains it. */
+const END = '\0'
+
+/** `path` without a slash at its end. */
+export function exactly(path: string): string {
+  return path + END
+}
+
+/** Whether a path, as people write it, names one thing. `docs/`, `lib-` and `lib*` are the beginning of several. */
+export function namesOne(path: string): boolean {
+  return /[^/*._-]$/.test(path)
+}
+
+/** The path of a grant in the form in which people write it: with `*` at its end if it covers all paths that begin with it. */
+export function writtenPath(path: string, isExact: boolean): string {
+  return isExact || /^$|[/*]$/.test(path) ? path : `${path}*`
+}
+
+/** The pattern and, if that differs, the pattern with the package name at its beginning in the canonical spelling. */
+export function spellingsOf(pattern: string, grammar: Grammar | undefined): string[] {
+  if (grammar?.hasLowercasePaths) return [pattern.toLowerCase()]
+  const canonical = grammar?.path ? undefined : grammar?.name?.bind(grammar)
+  return canonical ? [...new Set([pattern, pattern.replace(/^\/?[^/*\0]+/, (name) => canonical(name))])] : [pattern]
+}
+
+/** Ignores a leading slash in both arguments. */
+export function beginsWith(path: string, pattern: string): boolean {
+  if (pattern === '') return true
+  if (pattern.endsWith(END)) return beginsWith(`${path}/`, pattern.replace(END, '/'))
+  const wanted = bare(pattern)
+  return wanted.includes('*') ? matches(`${wanted}*`, bare(path)) : bare(path).startsWith(wanted)
+}
+
+/** Whether a pattern matches every path that begins with `prefix`. */
+function coversPrefix(pattern: string, prefix: string): boolean {
+  return beginsWith(prefix, pattern.replace(END, '/'))
+}
+
+/** Whether a pattern may match some paths that begin with `prefix`, but does not match all of them. */
+export function splitsPrefix(pattern: string, prefix: string): boolean {
+  const shared = literalPrefix(pattern.replace(END, '/'))
+  return !coversPrefix(pattern, prefix) && intersectPrefixes(shared, prefix) !== undefined
+}
+
+/** The literal prefix that all paths covered by a pattern share. */
+export function literalPrefix(pattern: string): string {
+  return bare(pattern).split(/[*\0]/, 1)[0] ?? ''
+}
+
+/** The intersection of two prefixes; undefined: no path has both. */
+export function intersectPrefixes(a: string, b: string): string | undefined {
+  if (a.startsWith(b)) return a
+  return b.startsWith(a) ? b : undefined
+}
+
+/** Sorts prefixes and drops those that are covered by another one. */
+export function withoutNestedPrefixes(prefixes: readonly string[]): string[] {
+  const kept: string[] = []
+  for (const prefix of [...prefixes].sort(byBytes)) {
+    const last = kept.at(-1)
+    if (last === undefined || !prefix.startsWith(last)) kept.push(prefix)
+  }
+  return kept
+}
+
+/** The prefixes to search for paths that begin with `prefix` and with one of `allowedPrefixes`, and come after a cursor. In order. */
+export function prefixesToSearch(
+  allowedPrefixes: readonly string[],
+  prefix: string,
+  after: string | undefined,
+): string[] {
+  return allowedPrefixes.flatMap((one) => {
+    const within = intersectPrefixes(one, prefix)
+    const behind =
+      within !== undefined && after !== undefined && !after.startsWith(within) && byBytes(after, within) > 0
+    return within === undefined || behind ? [] : [within]
+  })
+}
+
+function bare(path: string): string {
+  return path.startsWith('/') ? path.slice(1) : path
+}

@@ -1,0 +1,243 @@
+/**
+ * A member of a virtual repository for a principal who may read only some of its paths. The other packages and files do not exist here, so
+ * no origin is asked for them. A package that no deny touches keeps its stamp, and so shares its rendered indexes with all other readers.
+ */
+
+import type { RecordedFile } from '../../../contract/records/files.js'
+import type { FileRecord, Package, VersionKey, VersionRecord } from '../../../contract/records/packages.js'
+import type { RepositoryRecord } from '../../../contract/records/repositories.js'
+import { isIndexSet } from '../../../format/index-set.js'
+import type { JudgedVersion, VersionRefusal } from '../../../format/reason.js'
+import type { MemberRestriction, SingleRepository } from '../../../format/repository.js'
+import type { Outline } from '../../../format/sections.js'
+import type { Arrival } from '../../../stores/arrival.js'
+import type { Bytes } from '../../../stores/blobs/store.js'
+import type { PageRequest } from '../../../stores/metadata/metadata.js'
+import { beginsWith, prefixesToSearch } from '../../access/path.js'
+import { allowsFolder, type PathRights } from '../../access/path-rights.js'
+import type { AWAY } from '../checks.js'
+import type { UpstreamFreshness } from '../origin.js'
+import { UNKNOWN } from '../recorded.js'
+import { fill } from './screened.js'
+
+export interface PackageLayout {
+  /** The folder with all files of a package. */
+  folderOf: (name: string) => string
+  /** The same as in `Grammar`. */
+  mentioned: ((path: string) => readonly string[]) | undefined
+}
+
+export class RestrictedRepository implements SingleRepository, MemberRestriction {
+  readonly key: string
+  readonly record: RepositoryRecord
+  readonly target = undefined
+  readonly restriction: MemberRestriction = this
+  readonly whole: SingleRepository
+  readonly #rights: PathRights
+  readonly #layout: PackageLayout
+
+  constructor(whole: SingleRepository, rights: PathRights, layout: PackageLayout) {
+    this.key = whole.key
+    this.record = whole.record
+    this.whole = whole
+    this.#rights = rights
+    this.#layout = layout
+  }
+
+  showsPackage(name: string): boolean | undefined {
+    return !isIndexSet(name) && allowsFolder(this.#rights, this.#layout.folderOf(name))
+  }
+
+  showsFile(path: string): boolean {
+    if (!this.#rights.allows(path)) return false
+    if (this.record.type === 'local') return true
+    // A path outside the folder of a denied package can still tell the upstream its name.
+    const isDenied = (name: string | undefined) =>
+      name !== undefined &&
+      name !== path &&
+      !isIndexSet(name) &&
+      this.#rights.denied.some((pattern) => beginsWith(this.#layout.folderOf(name), pattern))
+    return ![this.packageOf(path), ...(this.#layout.mentioned?.(path) ?? [])].some(isDenied)
+  }
+
+  shownVersion(version: VersionRecord): VersionRecord | undefined {
+    const shows = this.showsPackage(version.package)
+    if (shows !== undefined) return shows ? version : undefined
+    const files = version.files.filter(({ path }) => this.#rights.allows(path))
+    if (files.length === version.files.length) return version
+    return files.length > 0 ? { ...version, files } : undefined
+  }
+
+  stamp(name: string, reference?: string): string | Promise<string> {
+    const shows = this.showsPackage(name)
+    if (shows === false) return UNKNOWN
+    const stamp = this.whole.stamp(name, reference)
+    if (shows) return stamp
+    const marked = (known: string) => (known === UNKNOWN ? known : `${known}~${this.#rights.digest}`)
+    return typeof stamp === 'string' ? marked(stamp) : stamp.then(marked)
+  }
+
+  async package(name: string): Promise<Package | undefined> {
+    const found = this.#hides(name) ? undefined : await this.whole.package(name)
+    if (!found || found.versions === 0 || this.showsPackage(name) || this.record.type === 'remote') return found
+    let versions = 0
+    for await (const _ of this.versions(name)) versions++
+    return versions > 0 ? { ...found, versions } : undefined
+  }
+
+  packages(page: PageRequest): Promise<Package[]> {
+    // Counting the versions of an upstream's packages would fetch all their listings.
+    const isShown = async ({ name }: Package) =>
+      this.showsPackage(name) ?? (this.record.type === 'remote' || (await this.package(name)) !== undefined)
+    return fill(
+      page,
+      (next) => this.whole.packages(next),
+      ({ name }) => name,
+      isShown,
+    )
+  }
+
+  async outline(section: string): Promise<Outline> {
+    const whole = await this.whole.outline(section)
+    const { digest } = this.#rights
+    return {
+      ...whole,
+      stamp: `${whole.stamp}~${digest}`,
+      claims: (name) => whole.claims(name) && !this.#hides(name),
+      package: (name) => {
+        const found = this.#hides(name) ? undefined : whole.package(name)
+        if (!found || this.showsPackage(name)) return found
+        const versions = async () => (await found.versions()).flatMap((one) => this.shownVersion(one) ?? [])
+        return { stamp: `${found.stamp}~${digest}`, versions }
+      },
+    }
+  }
+
+  async *versions(name: string): AsyncIterable<VersionRecord> {
+    if (this.#hides(name)) return
+    for await (const version of this.whole.versions(name)) {
+      const shown = this.shownVersion(version)
+      if (shown) yield shown
+    }
+  }
+
+  async version(name: string, version: string): Promise<VersionRecord | undefined> {
+    const found = (await this.#hidesVersion(name, version)) ? undefined : await this.whole.version(name, version)
+    return found && this.shownVersion(found)
+  }
+
+  async recorded(name: string, version: string): Promise<VersionRecord | undefined> {
+    const found = this.#hides(name) ? undefined : await this.whole.recorded(name, version)
+    return found && this.shownVersion(found)
+  }
+
+  async tags(name: string): Promise<Record<string, string>> {
+    const shown: [string, string][] = []
+    for (const [tag, version] of Object.entries(this.#hides(name) ? {} : await this.whole.tags(name)))
+      if (!(await this.#hidesVersion(name, version))) shown.push([tag, version])
+    return Object.fromEntries(shown)
+  }
+
+  async tag(name: string, tag: string): Promise<string | undefined> {
+    const version = this.#hides(name) ? undefined : await this.whole.tag(name, tag)
+    return version === undefined || (await this.#hidesVersion(name, version)) ? undefined : version
+  }
+
+  async file(path: string): Promise<FileRecord | undefined> {
+    return this.showsFile(path) ? this.whole.file(path) : undefined
+  }
+
+  async fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
+    return this.showsFile(path) ? (this.whole.fileOrArrival?.(path) ?? this.whole.file(path)) : undefined
+  }
+
+  async files(page: PageRequest): Promise<FileRecord[]> {
+    const { prefix: asked = '', after, anyCase, limit } = page
+    const found: FileRecord[] = []
+    const isShown = async ({ path }: FileRecord) => this.showsFile(path)
+    for (const prefix of anyCase ? [asked] : prefixesToSearch(this.#rights.prefixes, asked, after)) {
+      const rest = { ...page, prefix, limit: limit - found.length }
+      if (rest.limit > 0)
+        found.push(
+          ...(await fill(
+            rest,
+            (next) => this.whole.files(next),
+            ({ path }) => path,
+            isShown,
+          )),
+        )
+    }
+    return found
+  }
+
+  async owner(path: string): Promise<VersionKey | undefined> {
+    return this.showsFile(path) ? this.whole.owner(path) : undefined
+  }
+
+  open(file: RecordedFile): Promise<Bytes> {
+    return this.whole.open(file)
+  }
+
+  ready(file: RecordedFile): Bytes | undefined {
+    return this.whole.ready?.(file)
+  }
+
+  packageOf(path: string): string | undefined {
+    return this.whole.packageOf?.(path)
+  }
+
+  get identify(): SingleRepository['identify'] {
+    return this.whole.identify
+  }
+
+  get readAllSections(): SingleRepository['readAllSections'] {
+    return this.whole.readAllSections
+  }
+
+  freshness(name: string, reference?: string): UpstreamFreshness | undefined {
+    return this.#hides(name) ? undefined : this.whole.freshness?.(name, reference)
+  }
+
+  unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
+    return this.whole.unlessAway?.(answer) ?? answer
+  }
+
+  async isSilent(name: string): Promise<boolean> {
+    return (await this.whole.isSilent?.(name)) === true
+  }
+
+  judge(version: JudgedVersion, atMs?: number): VersionRefusal | undefined {
+    return this.whole.judge?.(version, atMs)
+  }
+
+  async judgeOf(name: string): Promise<(version: JudgedVersion) => VersionRefusal | undefined> {
+    return this.whole.judgeOf?.(name) ?? ((version) => this.judge(version))
+  }
+
+  concerns(name: string, ageMs?: number): boolean {
+    return this.whole.concerns?.(name, ageMs) === true
+  }
+
+  reserves(name: string): boolean {
+    return !this.#hides(name) && this.whole.reserves?.(name) === true
+  }
+
+  held(): SingleRepository {
+    return new RestrictedRepository(this.whole.held(), this.#rights, this.#layout)
+  }
+
+  revalidating(): SingleRepository {
+    return new RestrictedRepository(this.whole.revalidating?.() ?? this.whole, this.#rights, this.#layout)
+  }
+
+  #hides(name: string): boolean {
+    return this.showsPackage(name) === false
+  }
+
+  async #hidesVersion(name: string, version: string): Promise<boolean> {
+    const shows = this.showsPackage(name)
+    if (shows !== undefined) return !shows
+    const recorded = await this.whole.recorded(name, version)
+    return recorded !== undefined && !this.shownVersion(recorded)
+  }
+}

@@ -1,0 +1,94 @@
+/** The endpoint behind the pages that connect clients to a repository and upload files to it. */
+
+import { z } from 'zod'
+import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import { type GuideTarget, TOKEN } from '../../format/client-guide.js'
+import type { Format } from '../../format/format.js'
+import { stepsOf } from '../../format/guide-text.js'
+import { hasTagsForVersions } from '../../format/tagged.js'
+import { type HttpRequest, siteUrl } from '../../http/request.js'
+import { publishMemberOf } from '../../registry/kinds/nested.js'
+import type { Principal } from '../../stores/metadata/metadata.js'
+import { clientUrl } from '../shapes/addresses.js'
+import { formatList, type formatShape, guideShape, repositoryUrl } from '../shapes/records.js'
+import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { virtualOnes } from './install-source.js'
+import type { ReadOptions } from './read-options.js'
+
+type Versioning = z.output<typeof formatShape>['versioning']
+
+export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'metadata' | 'members'>): ApiEndpoint {
+  const { formats, gate, metadata } = parts
+  return endpoint({
+    name: 'repositories.guide',
+    method: 'GET',
+    path: '/api/v1/repositories/{key}/guide',
+    summary: 'Lines that point each client at the repository, and the files that can be uploaded without one',
+    access: { repository: 'see' },
+    query: z.object({ site: clientUrl.optional().meta({ description: 'The URL of a node, to write the lines for' }) }),
+    reply: guideShape,
+    handle: async ({ repository, principal, request, query }) => {
+      const format = formats.find(({ name }) => name === repository.format)
+      const target = targetOf(repository, principal, request)
+      if (query.site) target.base = repositoryUrl(query.site, repository.key)
+      const receiver = publishMemberOf(repository, (key) => metadata.repository(key)) ?? repository
+      const takesFiles = receiver.type === 'local' && gate.allowedPrefixes(principal, receiver, ['write']).length > 0
+      const { endings, fields = [] } = (takesFiles && format?.bareFiles) || {}
+      return {
+        token_placeholder: TOKEN,
+        clients: (format?.clients?.(target) ?? []).map((guide) => ({
+          client: guide.client,
+          steps: stepsOf(guide, receiver.type === 'local' && !receiver.snapshot).map(({ file = null, ...step }) => ({
+            ...step,
+            file,
+          })),
+        })),
+        has_setup: format?.setups !== undefined,
+        part_of: virtualOnes(parts, repository, principal).map(({ key }) => key),
+        upload: endings ? { endings: [...endings], fields: [...fields] } : null,
+      }
+    },
+  })
+}
+
+/** The repository as the reader's clients reach it. */
+export function targetOf(repository: RepositoryRecord, principal: Principal, request: HttpRequest): GuideTarget {
+  const base = repositoryUrl(siteUrl(request), repository.key)
+  return {
+    base,
+    key: repository.key,
+    user: principal.user?.name ?? 'YOU',
+    isPublic: repository.public,
+    isRemote: repository.type === 'remote',
+  }
+}
+
+export function formatsEndpoint({ formats }: { formats: readonly Format[] }): ApiEndpoint {
+  const example: GuideTarget = { base: 'https://registry.example', key: 'example', user: 'YOU', isPublic: true }
+  return endpoint({
+    name: 'formats.list',
+    method: 'GET',
+    path: '/api/v1/formats',
+    summary: 'The ecosystems that repositories can be made for',
+    access: 'anyone',
+    reply: formatList,
+    handle: async () => ({
+      items: formats.map(({ name, title = name, clients, upstream, ...format }) => ({
+        name,
+        alias: format.alias,
+        title,
+        versioning: versioningOf(format),
+        clients: clients?.(example).map(({ client }) => client) ?? [],
+        has_remote: upstream !== undefined,
+        has_signed_upstreams: (upstream?.indexSets?.signed ?? upstream?.indexSets?.pemSigned) !== undefined,
+        upstream_hint: upstream?.whereToFind ?? null,
+      })),
+    }),
+  })
+}
+
+function versioningOf(format: Pick<Format, 'isPlain' | 'grammar' | 'parts'>): Versioning {
+  if (format.isPlain) return 'none'
+  if (hasTagsForVersions(format)) return 'tags'
+  return (format.grammar?.compare?.('1.0.0-pr.1', '1.0.0') ?? 0) < 0 ? 'prereleases' : 'numbers'
+}
