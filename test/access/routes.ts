@@ -177,7 +177,7 @@ const NEEDS: Record<string, Need> = {
   'conda GET /:subdir/repodata_shards.msgpack.zst': 'list',
   'conda GET /:subdir/shards/:shard': 'list',
   'conda GET /:subdir/:index': 'list',
-  // test/formats/gitlfs.test.ts has the batches for uploads.
+  // test/formats/gitlfs/gitlfs.test.ts has the batches for uploads.
   'gitlfs POST /:objects/batch': 'read',
   'helm GET /api/charts': 'list',
   'huggingface GET /api/:kind': 'list',
@@ -229,7 +229,7 @@ const EMPTY = new Set([
   // The list is empty if the object does not exist.
   'gitlfs GET /:locks',
   'oci GET /v2/:name*/referrers/:digest',
-  // No shard has this digest. test/formats/conda.test.ts asks for real ones.
+  // No shard has this digest. test/formats/conda/conda.test.ts asks for real ones.
   'conda GET /:subdir/shards/:shard',
   // No model has a blob with this hash.
   'huggingface GET /:name/-/:stored*',

@@ -10,7 +10,7 @@ import { formats } from '../../formats/index.js'
 import type { LockedVersion } from '../../protocol/format/lock-file.js'
 
 const LINUX = 'linux/amd64'
-const at = (format: string, file: string): string => join(packageRoot(), 'test', 'formats', 'locks', format, file)
+const at = (format: string, file: string): string => join(packageRoot(), 'test', 'formats', format, 'locks', file)
 
 /** 'package version' and the first characters of each hash. */
 function inShort({ package: name, version, files }: LockedVersion): string {

@@ -68,7 +68,7 @@ function isOfAnotherFormat(test: string, changed: readonly string[]): boolean {
 
 function formatOf(path: string): string | undefined {
   const [, name] = /\b(?:formats|clients|upstream)\/([a-z]+)[./-]/.exec(path) ?? []
-  return existsSync(join(root, 'test', 'formats', `${name}.script.ts`)) ? name : undefined
+  return existsSync(join(root, 'test', 'formats', `${name}`, 'script.ts')) ? name : undefined
 }
 
 function readImporters(): Map<string, string[]> {

@@ -1,4 +1,4 @@
-/** Packages that rpmbuild no longer makes, and those of other versions of rpm. What is refused is in test/bad-inputs/rpm.rows.ts. */
+/** Packages that rpmbuild no longer makes, and those of other versions of rpm. What is refused is in bad-inputs.ts. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { firstDependencies } from '../../../formats/rpm/entry.js'
