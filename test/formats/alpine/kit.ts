@@ -1,0 +1,7 @@
+import type { FormatKit } from '../kit.js'
+import { alpineScript } from './script.js'
+
+export const alpineKit: FormatKit = {
+  format: 'alpine',
+  script: alpineScript,
+}

@@ -1,0 +1,7 @@
+import type { FormatKit } from '../kit.js'
+import { npmScript } from './script.js'
+
+export const npmKit: FormatKit = {
+  format: 'npm',
+  script: npmScript,
+}
