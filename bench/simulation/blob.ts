@@ -1,7 +1,7 @@
 /** A blob, and the store of a simulated node. All nodes share the same memory for its pieces. */
 
-import type { IncomingBlob, Store } from '../../node/cache/store.js'
 import { geometryOf, spanOf } from '../../node/mesh/fetching/pieces.js'
+import type { IncomingBlob, Store } from '../../node/mesh/fetching/store.js'
 import { LEAF_BYTES, MerkleTree } from '../../protocol/contract/log/merkle.js'
 import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'

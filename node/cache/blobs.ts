@@ -17,6 +17,7 @@ import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/stores/b
 import { BufferedBytes, rangeWithin } from '../../protocol/stores/disk/disk-bytes.js'
 import { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import { blobUnavailable } from '../mesh/fetching/blob-unavailable.js'
+import { GuessedBlobs } from '../mesh/fetching/guessed-blobs.js'
 import { LimitedPrimary } from '../mesh/fetching/limited-primary.js'
 import { MemoryBudget } from '../mesh/fetching/memory-budget.js'
 import { type FetchedPiece, PieceFetcher, uncachedBytes } from '../mesh/fetching/piece-fetcher.js'
@@ -24,13 +25,12 @@ import { isSmall } from '../mesh/fetching/pieces.js'
 import type { PrimaryBytes } from '../mesh/fetching/primary-bytes.js'
 import type { PieceRebuilder } from '../mesh/fetching/rebuilder.js'
 import { PRIMARY } from '../mesh/fetching/request-plan.js'
+import type { Store } from '../mesh/fetching/store.js'
 import { MeshSwarm } from '../mesh/fetching/swarm.js'
 import { Transfer } from '../mesh/fetching/transfer.js'
 import type { Neighbours } from '../mesh/neighbours.js'
 import { BlobServer, type EntitlementCheck, type LocalBlobs } from '../mesh/serving/blob-server.js'
-import { GuessedBlobs } from './guessed-blobs.js'
 import { SmallBlobs } from './small-blobs.js'
-import type { Store } from './store.js'
 import { UpstreamArrivals } from './upstream-arrivals.js'
 
 export interface NodeBlobsOptions {
@@ -156,7 +156,7 @@ export class NodeBlobs implements Blobs {
     }
   }
 
-  /** Brings a blob into memory, where it waits for a client (guessed-blobs.ts). */
+  /** Brings a blob into memory, where it waits for a client (mesh/fetching/guessed-blobs.ts). */
   async guess(stored: StoredBlob, scope: string): Promise<Bytes> {
     const fetched = await this.#guess(stored, scope)
     if (!fetched) throw blobUnavailable(stored, stored.digest, this.#primary.reachable)

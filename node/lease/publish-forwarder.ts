@@ -23,10 +23,10 @@ import { pause, wallClock } from '../../protocol/runtime/clock.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { covers } from '../../protocol/stores/metadata/lease.js'
 import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
-import { carried, NOT_SEEN, OWN_WRITE_MS } from '../link/forward.js'
 import { signsOfLife } from '../mesh/connections/signs-of-life.js'
 import type { ConnectedPeer } from '../mesh/mesh.js'
 import type { Neighbours } from '../mesh/neighbours.js'
+import { carried, NOT_SEEN, OWN_WRITE_MS } from '../pushes/forward.js'
 import type { Pending } from './pending.js'
 
 export interface PublishForwarderOptions {

@@ -18,7 +18,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import { hasRoom } from '../disk/room.js'
 import { PrimaryLink } from '../link/link.js'
-import { privateKeyOf, seedOf } from './key.js'
+import { privateKeyOf, seedOf } from '../mesh/key.js'
 import { unreachableError } from './unreachable.js'
 
 /** More than an identity needs. */

@@ -20,7 +20,6 @@ import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
-import { privateKeyOf } from '../membership/key.js'
 import { BulkChannels } from './connections/channels.js'
 import { Dialer, type PeerAddresses } from './connections/dialer.js'
 import {
@@ -39,6 +38,7 @@ import { paceRelay, type RelayLimits } from './connections/relay-pace.js'
 import { type Offence, type RateLimitedAction, Reputation } from './connections/reputation.js'
 import type { PeerRequestOptions } from './connections/request-client.js'
 import { RequestStreams } from './connections/request-streams.js'
+import { privateKeyOf } from './key.js'
 
 /** A connected peer, with the newest certificate that it presented. */
 export interface ConnectedPeer {

@@ -1,5 +1,5 @@
 /**
- * The rows of repositories, read at the primary for as long as this node has not loaded its own (loading.ts). Everything above the rows is
+ * The rows of repositories, read at the primary for as long as this node has not loaded its own (news/loading.ts). Everything above the rows is
  * the same as at any node: the gate, the rules, the documents, the counts, and files that come from peers and are verified.
  *
  * A row is never older than the changes that this node has applied. If it is newer, the read waits until the node has applied the

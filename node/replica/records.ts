@@ -1,7 +1,7 @@
 /**
  * The log that a node holds and the rows that result from it, in one LevelDB that is always at a single position. If rows are damaged or
  * lost, all rows are rebuilt from the stored log as the next generation (generation.ts). The log itself is repaired separately
- * (log-repair.ts). A generation that borrows has only the rows of the fleet, until a complete one has been loaded beside it (loading.ts).
+ * (news/log-repair.ts). A generation that borrows has only the rows of the fleet, until a complete one has been loaded beside it (news/loading.ts).
  */
 import { join } from 'node:path'
 import type { EpochBeginning } from '../../protocol/contract/log/beginning.js'

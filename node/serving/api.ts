@@ -26,7 +26,7 @@ import type { Prover } from '../../protocol/stores/proofs/prover.js'
 import { RIGHTS_ONLY } from '../outdated/gaps.js'
 import type { OutdatedGuard } from '../outdated/guard.js'
 import type { Replica } from '../replica/replica.js'
-import { incompleteRecordsError } from './incomplete-records.js'
+import { incompleteRecordsError } from '../repositories/incomplete-records.js'
 
 export interface RestParts extends WarningsParts, Pick<AddressParts, 'addressBook'> {
   state: Replica['state']

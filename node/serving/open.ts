@@ -11,16 +11,16 @@ import type { TrafficTally } from '../../protocol/process/observe/traffic.js'
 import type { NodeSettings } from '../../protocol/process/settings.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { RoundTrip } from '../link/round-trip.js'
-import { ADDRESSES_DUE_MS, KeptAddresses } from '../membership/kept-addresses.js'
 import type { NodeRemoval } from '../membership/removal.js'
-import { rescueHandler } from '../membership/rescuing.js'
 import type { BorrowedRows } from '../replica/borrowed-rows.js'
 import { type RestParts, restApi } from './api.js'
 import { nodeDoctor } from './doctor.js'
 import { nodeFileSearch } from './file-search.js'
 import { FreshnessHeaders, withFreshness } from './freshness.js'
 import { type NodeHealthParts, nodeHealth } from './health.js'
+import { ADDRESSES_DUE_MS, KeptAddresses } from './kept-addresses.js'
 import { nodePages } from './pages.js'
+import { rescueHandler } from './rescuing.js'
 
 export interface ClientPortParts
   extends Omit<NodeHealthParts, 'engine'>,

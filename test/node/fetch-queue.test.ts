@@ -1,7 +1,7 @@
 /** Retries of blobs that could not be fetched in advance. The test controls the clock. */
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
-import { FetchQueue, type QueuedFetch } from '../../node/cache/fetch-queue.js'
+import { FetchQueue, type QueuedFetch } from '../../node/sync/fetch-queue.js'
 
 describe('blobs that are fetched ahead', () => {
   /** Pending delays; calling `end` ends one. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { withTemporaryFolder } from '../../deploy/ephemeral.js'
-import { KeptAddresses } from '../../node/membership/kept-addresses.js'
+import { KeptAddresses } from '../../node/serving/kept-addresses.js'
 
 it("a node renews the fleet's addresses less and less often until the members change, and keeps them when the primary fails", () =>
   withTemporaryFolder(async (dir) => {

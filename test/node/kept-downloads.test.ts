@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { it } from 'node:test'
-import { KeptDownloads } from '../../node/membership/kept-downloads.js'
+import { KeptDownloads } from '../../node/traffic/kept-downloads.js'
 import { DownloadTally } from '../../protocol/process/observe/tally.js'
 import { testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 

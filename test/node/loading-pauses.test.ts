@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { Timeline } from '../../bench/simulation/timeline.js'
-import { loadingPauses } from '../../node/replica/loading-pauses.js'
+import { loadingPauses } from '../../node/news/loading-pauses.js'
 import { pause } from '../../protocol/runtime/clock.js'
 
 const STEP_MS = 10

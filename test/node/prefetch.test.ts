@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, it, type TestContext } from 'node:test'
-import { Prefetch } from '../../node/cache/prefetch.js'
+import { Prefetch } from '../../node/sync/prefetch.js'
 import type { Step } from '../../protocol/contract/records/changes.js'
 import type { Digest, RecordedFile } from '../../protocol/contract/records/files.js'
 import { nodeShape } from '../../protocol/rest/shapes/nodes.js'

@@ -1,7 +1,7 @@
 /** The connections that a node reports for the map of the mesh. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { reportedLinks } from '../../node/membership/reported-links.js'
+import { reportedLinks } from '../../node/heartbeat/reported-links.js'
 import type { NodeLocation } from '../../node/mesh/connections/locations.js'
 
 /** Peers are named `site/name`, and are listed from near to far. */

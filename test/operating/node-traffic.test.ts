@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { it } from 'node:test'
-import { TrafficHistory } from '../../node/membership/traffic-history.js'
+import { TrafficHistory } from '../../node/traffic/traffic-history.js'
 import { nodeList } from '../../protocol/rest/shapes/nodes.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, testFleet, until } from '../support/fleet.js'

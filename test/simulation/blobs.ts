@@ -1,7 +1,7 @@
 /** Blobs on a simulated disk: small ones, synced before they are acknowledged. */
 
-import type { IncomingBlob, Store } from '../../node/cache/store.js'
 import type { OwnBlobs } from '../../node/disk/disk.js'
+import type { IncomingBlob, Store } from '../../node/mesh/fetching/store.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'

@@ -1,5 +1,5 @@
 /** Those who are asked for parts of a log, without a network: honest ones over a replica, and ones that are not. */
-import type { LogSource } from '../../node/replica/range-fetch.js'
+import type { LogSource } from '../../node/news/range-fetch.js'
 import type { Replica } from '../../node/replica/replica.js'
 import type { LogItem } from '../../protocol/contract/log/entry.js'
 import { decodeRange, encodeRange, type RangeAnswer, type RangeAsk } from '../../protocol/contract/wire/range.js'

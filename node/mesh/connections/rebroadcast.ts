@@ -1,7 +1,7 @@
 /**
  * Nodes pass on what they hear from the primary, for those that have lost their connection to it. To avoid that all of them publish the
  * same message at the same moment, each waits for a random time, and stays silent if another node was faster. A node that received a false
- * message asks other peers soon (follow.ts). A hub passes on even what others published first: its region has no other way to hear from the
+ * message asks other peers soon (news/follow.ts). A hub passes on even what others published first: its region has no other way to hear from the
  * primary.
  */
 import type { TimerClock } from '../../../protocol/runtime/clock.js'

@@ -6,9 +6,9 @@
 import { HASH_BYTES, MerkleTree } from '../../../protocol/contract/log/merkle.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
 import type { BlobPiece } from '../../../protocol/stores/blobs/piece.js'
-import type { IncomingBlob } from '../../cache/store.js'
 import { Bitmap } from './bitmap.js'
 import { type Geometry, spanOf } from './pieces.js'
+import type { IncomingBlob } from './store.js'
 
 /** A verified piece. Its leaf hashes lead to the root by `proof`; without one, they were checked against all leaf hashes of the blob. */
 export interface VerifiedPiece {

@@ -1,7 +1,7 @@
 /**
  * Makes sure that an acknowledged change, or an upstream's new index, is in the next index that a client reads. Index sets are built after
  * their changes, so that many uploads share one build. It is therefore the reader who waits, and only while a build is due. The primary knows
- * that from its indexer (primary/packages/index-sets/indexer.ts), and a node asks the primary (node/link/index-progress.ts).
+ * that from its indexer (primary/packages/index-sets/indexer.ts), and a node asks the primary (node/origin/index-progress.ts).
  */
 
 import type { RepositoryRecord } from '../../contract/records/repositories.js'

@@ -12,7 +12,7 @@
  * 5. One statement appends log entries and rows. Only then does the client get 201.
  * 6. The log is signed within 20 ms and sent to nodes, under load within 200 (primary/database/log/signer.ts, primary/fleet/feed.ts).
  *
- * A node forwards a publish to the primary as it came, and replies once it has applied the change itself (node/link/forward.ts).
+ * A node forwards a publish to the primary as it came, and replies once it has applied the change itself (node/pushes/forward.ts).
  */
 
 import type { Change, ImportOrigin, LeasedProposal, Position, Step } from '../../contract/records/changes.js'

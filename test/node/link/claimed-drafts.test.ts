@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { ClaimedDrafts } from '../../../node/link/claimed-drafts.js'
+import { ClaimedDrafts } from '../../../node/origin/claimed-drafts.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { Drafts, listingDraftMs } from '../../../protocol/registry/kinds/remote/drafts.js'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { formats } from '../../../formats/index.js'
-import { LinkIndexProgress } from '../../../node/link/index-progress.js'
+import { LinkIndexProgress } from '../../../node/origin/index-progress.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 

@@ -1,7 +1,7 @@
 /** How far a node's log must have come before a client may use the primary's answer about a listing. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { LinkListings, type LinkListingsParts } from '../../../node/link/listings.js'
+import { LinkListings, type LinkListingsParts } from '../../../node/origin/listings.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 
 /** The primary is at number 90, and the node's rows have the listing `held` from change 40. */

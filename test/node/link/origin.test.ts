@@ -1,7 +1,7 @@
 /** When a file that is arriving from the primary is offered to further readers of the node. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LinkOrigin, type LinkOriginParts } from '../../../node/link/origin.js'
+import { LinkOrigin, type LinkOriginParts } from '../../../node/origin/origin.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 
 /** The body never begins, and the store never reports that it is writing, as is the case with small files. */

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import type { LinkReply } from '../../../node/link/link.js'
-import { UnrecordedFiles } from '../../../node/link/unrecorded-files.js'
+import { UnrecordedFiles } from '../../../node/origin/unrecorded-files.js'
 
 it('a node asks for an unrecorded file, also after a restart, until the primary has answered', async (t) => {
   const dir = await mkdtemp(join(tmpdir(), 'cairn-unrecorded-'))

@@ -1,6 +1,6 @@
 /**
  * Checks the stored log at a limited rate for entries that the disk damaged or lost, and fetches only those. A range with missing entries
- * is requested without the entries that are intact, and proved as a whole. Rows are checked and rebuilt separately (level-rows.ts). Without
+ * is requested without the entries that are intact, and proved as a whole. Rows are checked and rebuilt separately (replica/level-rows.ts). Without
  * this check, a peer that asks for such an entry would be the first to notice.
  */
 import { setTimeout } from 'node:timers/promises'
@@ -10,9 +10,9 @@ import { MAX_RANGE } from '../../protocol/contract/wire/range.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
+import type { Replica } from '../replica/replica.js'
+import { STORED_RUN } from '../replica/stored-tree.js'
 import { type RangeFetch, rangeEnd } from './range-fetch.js'
-import type { Replica } from './replica.js'
-import { STORED_RUN } from './stored-tree.js'
 
 export interface LogRepairOptions {
   replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair' | 'isBorrowing' | 'heldLog'>

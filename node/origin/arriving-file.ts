@@ -13,7 +13,7 @@ import { Pulse } from '../../protocol/runtime/pulse.js'
 import { interruption, resumed } from '../../protocol/stores/blobs/resumed.js'
 import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { isNearlyHere } from '../cache/upstream-arrivals.js'
-import type { LinkReply } from './link.js'
+import type { LinkReply } from '../link/link.js'
 import type { SiteArrivals } from './site-arrivals.js'
 
 export interface ArrivingFileParts {

@@ -4,13 +4,13 @@
  * blob's home like any request, so the blob crosses into a site once.
  */
 import { LRUCache } from 'lru-cache'
-import { inclusionProof, LEAF_BYTES } from '../../protocol/contract/log/merkle.js'
-import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
-import { LARGEST_GUESS } from '../../protocol/registry/ahead/running-build.js'
-import { leavesOf } from '../../protocol/stores/blobs/hashing.js'
-import type { BlobPiece } from '../../protocol/stores/blobs/piece.js'
-import type { FetchedPiece, PieceFetcher } from '../mesh/fetching/piece-fetcher.js'
-import { geometryOf } from '../mesh/fetching/pieces.js'
+import { inclusionProof, LEAF_BYTES } from '../../../protocol/contract/log/merkle.js'
+import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
+import { LARGEST_GUESS } from '../../../protocol/registry/ahead/running-build.js'
+import { leavesOf } from '../../../protocol/stores/blobs/hashing.js'
+import type { BlobPiece } from '../../../protocol/stores/blobs/piece.js'
+import type { FetchedPiece, PieceFetcher } from './piece-fetcher.js'
+import { geometryOf } from './pieces.js'
 
 export interface GuessedBlobsParts {
   fetcherOf(stored: StoredBlob, scope: string): PieceFetcher

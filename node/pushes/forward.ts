@@ -11,8 +11,8 @@ import { reasonPhrase } from '../../protocol/http/reason.js'
 import { endToEnd, onward } from '../../protocol/http/relayed.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { type HttpRequest, isRead } from '../../protocol/http/request.js'
-import type { Pushes } from '../pushes/pushes.js'
-import type { LinkReply, PrimaryLink } from './link.js'
+import type { LinkReply, PrimaryLink } from '../link/link.js'
+import type { Pushes } from './pushes.js'
 
 /** Headers that this hop sets itself. */
 const REPLACED = new Set([

@@ -16,7 +16,7 @@ import { lru } from '../../protocol/runtime/lru.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
 import { changedPackage } from '../../protocol/stores/metadata/reduce.js'
 import type { MetadataState } from '../../protocol/stores/metadata/state.js'
-import type { PrimaryLink } from './link.js'
+import type { PrimaryLink } from '../link/link.js'
 
 export interface LinkIndexProgressParts {
   state: Pick<MetadataState, 'scope' | 'repository' | 'onChange' | 'onTouched'>

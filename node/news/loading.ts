@@ -1,6 +1,6 @@
 /**
  * How a new node in a large fleet gets its records. It first takes only the rights, rules and repositories, at the end of the log. From
- * then on it follows the log and answers clients, and reads the rows of repositories at the primary (borrowed-rows.ts). In the background
+ * then on it follows the log and answers clients, and reads the rows of repositories at the primary (replica/borrowed-rows.ts). In the background
  * it loads a baseline and the changes after it into a second set of rows, and switches to them in one step. So no request ever sees
  * half-loaded rows, and a node that is restarted meanwhile answers at once and loads again.
  */
@@ -10,12 +10,12 @@ import { Frontier } from '../../protocol/contract/log/merkle.js'
 import { pause, wallClock } from '../../protocol/runtime/clock.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
+import type { BorrowedRows } from '../replica/borrowed-rows.js'
+import type { Replica } from '../replica/replica.js'
 import type { NodeBaselines, OfferedBaseline } from './baselines.js'
-import type { BorrowedRows } from './borrowed-rows.js'
 import { loadingPauses } from './loading-pauses.js'
 import { repairLog } from './log-repair.js'
 import type { RangeFetch } from './range-fetch.js'
-import type { Replica } from './replica.js'
 
 export interface RecordLoadingParts {
   replica: Replica

@@ -25,7 +25,7 @@ import { Periodic } from '../../protocol/runtime/periodic.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import type { PrimaryLink } from '../link/link.js'
-import type { NodeRemoval } from './removal.js'
+import type { NodeRemoval } from '../membership/removal.js'
 
 const replySchema = z.object({
   peers: z.array(

@@ -9,7 +9,7 @@ import type { ScopedPath } from '../../protocol/contract/records/files.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
-import type { PrimaryLink } from './link.js'
+import type { PrimaryLink } from '../link/link.js'
 
 const MOST_FILES = 10_000
 const savedShape = z.array(z.object({ scope: z.string(), path: z.string() }))

@@ -1,11 +1,11 @@
-import type { Metrics } from '../protocol/process/observe/metrics.js'
-import { observeDownloads } from '../protocol/process/observe/part-metrics.js'
-import { TrafficTally } from '../protocol/process/observe/traffic.js'
-import type { Lifetime } from '../protocol/runtime/lifetime.js'
-import { machineDisk } from './disk/machine-disk.js'
-import type { SiteArrivals } from './link/site-arrivals.js'
-import { TrafficHistory } from './membership/traffic-history.js'
-import type { NodeTransfers } from './transfers.js'
+import type { Metrics } from '../../protocol/process/observe/metrics.js'
+import { observeDownloads } from '../../protocol/process/observe/part-metrics.js'
+import { TrafficTally } from '../../protocol/process/observe/traffic.js'
+import type { Lifetime } from '../../protocol/runtime/lifetime.js'
+import { machineDisk } from '../disk/machine-disk.js'
+import type { NodeTransfers } from '../mesh/feature.js'
+import type { SiteArrivals } from '../origin/site-arrivals.js'
+import { TrafficHistory } from './traffic-history.js'
 
 export interface NodeTrafficParts extends Pick<NodeTransfers, 'primary' | 'guessedPrimary' | 'patches' | 'blobs'> {
   /** The bytes that reach the node past the mesh, which counts all others. */

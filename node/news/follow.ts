@@ -11,10 +11,10 @@ import { pause, type TimerClock, wallClock } from '../../protocol/runtime/clock.
 import { deadlineBy } from '../../protocol/runtime/deadline.js'
 import { type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
 import { limited, type PrimaryLink, refusal } from '../link/link.js'
+import type { BatchResult, Replica } from '../replica/replica.js'
 import { catchUp } from './catch-up.js'
 import { repairLog } from './log-repair.js'
 import type { RangeFetch } from './range-fetch.js'
-import type { BatchResult, Replica } from './replica.js'
 
 /** A peer that holds at least the repositories that this node may see. */
 export interface LogPeer {

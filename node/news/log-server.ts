@@ -6,7 +6,7 @@ import { decodeRangeAsk } from '../../protocol/contract/wire/range.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { RangeAnswerer, shownTo } from '../../protocol/stores/proofs/ranges.js'
 import type { ConnectedPeer, Mesh } from '../mesh/mesh.js'
-import type { Replica } from './replica.js'
+import type { Replica } from '../replica/replica.js'
 
 const MAX_TAIL = 5000
 const FEED_LAG_MS = 1000

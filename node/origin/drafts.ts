@@ -24,8 +24,8 @@ import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { neverBack } from '../../protocol/runtime/clock.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { NodeBlobs } from '../cache/blobs.js'
+import type { LinkReply, PrimaryLink } from '../link/link.js'
 import { ClaimedDrafts } from './claimed-drafts.js'
-import type { LinkReply, PrimaryLink } from './link.js'
 
 export interface LinkDraftsParts {
   link: Pick<PrimaryLink, 'request' | 'reachable'>

@@ -5,9 +5,9 @@ import { encodeRangeAsk, MAX_RANGE, MAX_RANGE_ANSWER_BYTES } from '../../protoco
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { Mesh } from '../mesh/mesh.js'
+import type { Replica } from '../replica/replica.js'
 import type { LogPeer } from './follow.js'
 import type { LogSource } from './range-fetch.js'
-import type { Replica } from './replica.js'
 
 type Asked = Pick<Mesh, 'peers' | 'request' | 'hubs'>
 

@@ -18,9 +18,9 @@ import type {
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ARRIVAL_WINDOW, Arrival } from '../../protocol/stores/arrival.js'
 import type { Bytes, WriteOptions } from '../../protocol/stores/blobs/store.js'
+import { type LinkReply, limited, type PrimaryLink, refusal } from '../link/link.js'
 import { ArrivingFile, type ArrivingFileParts } from './arriving-file.js'
 import type { LinkDrafts } from './drafts.js'
-import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'
 import type { LinkListings } from './listings.js'
 import type { UnrecordedFiles } from './unrecorded-files.js'
 

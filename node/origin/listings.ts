@@ -21,7 +21,7 @@ import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { BufferedBytes } from '../../protocol/stores/disk/disk-bytes.js'
 import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { NodeBlobs } from '../cache/blobs.js'
-import { type LinkReply, type PrimaryLink, refusal } from './link.js'
+import { type LinkReply, type PrimaryLink, refusal } from '../link/link.js'
 
 export interface LinkListingsParts {
   link: Pick<PrimaryLink, 'request' | 'reachable'>
@@ -37,7 +37,7 @@ export interface ListingQuestion {
   name: string
   reference?: string | undefined
   mustRevalidate?: boolean | undefined
-  /** No client has asked yet (kinds/guessing.ts). */
+  /** No client has asked yet (remote/guessing.ts). */
   isGuess?: boolean
   /** The digest of a draft that this node has (drafts.ts). */
   holds?: Digest | undefined

@@ -5,8 +5,8 @@
  */
 import { type KnownLog, ProvedRange } from '../../protocol/contract/log/range.js'
 import { MAX_RANGE } from '../../protocol/contract/wire/range.js'
+import type { Replica } from '../replica/replica.js'
 import { type FetchedRange, type RangeFetch, rangeEnd } from './range-fetch.js'
-import type { Replica } from './replica.js'
 
 /** Number of ranges that are fetched in advance. */
 const AHEAD = 6

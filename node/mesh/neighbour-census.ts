@@ -1,6 +1,6 @@
 /** Compares the nodes that the primary has named with those that are connected, for the doctor. */
 import type { NeighbourCounts } from '../../protocol/process/doctor/connections.js'
-import type { Mesh } from '../mesh/mesh.js'
+import type { Mesh } from './mesh.js'
 
 type CountedMesh = Pick<Mesh, 'self' | 'member' | 'isRelayed' | 'isTopLevel' | 'hubs'>
 
