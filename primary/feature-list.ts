@@ -13,6 +13,9 @@ import type { EndpointMaker, Feature, FeatureConfiguration, ProtectionQuestion }
 /** The parts that any of the functions takes. */
 type PartsOf<Maker> = [Maker] extends [(parts: infer Parts) => unknown] ? Parts : never
 
+/** The endpoints that any of the functions makes. */
+type EndpointsOf<Maker> = Maker extends (parts: never) => infer Made ? (Made extends (infer One)[] ? One : Made) : never
+
 /** `Given`: the parts that `open` begins with. `Parts`: those, and the parts of all features in the list. */
 export class FeatureList<Given extends object, Parts extends Given = Given, Maker = never> {
   /** `add` has checked the types of each entry against `Parts`. */
@@ -48,8 +51,9 @@ export class FeatureList<Given extends object, Parts extends Given = Given, Make
     for (const { start } of this.#entries) await start?.(parts)
   }
 
-  endpoints(parts: PartsOf<Maker>): ApiEndpoint[] {
-    return this.#entries.flatMap(({ endpoints = [] }) => endpoints.flatMap((make) => make(parts)))
+  endpoints(parts: PartsOf<Maker>): EndpointsOf<Maker>[] {
+    const made = this.#entries.flatMap(({ endpoints = [] }) => endpoints.flatMap((make) => make(parts)))
+    return made as EndpointsOf<Maker>[]
   }
 
   configurations(): Promise<FeatureConfiguration<unknown>[]> {

@@ -26,15 +26,21 @@ export function primaryApi(options: PrimaryApiOptions, onRemoved?: (path: string
   })
 }
 
+/** Every endpoint of the primary, with its route and its schemas. */
+export type PrimaryEndpoint = ReturnType<typeof FEATURES.endpoints | typeof endpointsBesideFeatures>[number]
+
 export function primaryEndpoints(options: PrimaryApiOptions): ApiEndpoint[] {
   const { version } = options
-  const endpoints = [
-    ...FEATURES.endpoints(options),
+  const endpoints: ApiEndpoint[] = [...FEATURES.endpoints(options), ...endpointsBesideFeatures(options)]
+  const document: ApiEndpoint = openApiEndpoint(() => ({ version, endpoints: [...endpoints, document] }))
+  return [...endpoints, document]
+}
+
+function endpointsBesideFeatures(options: PrimaryApiOptions) {
+  return [
     ...protectionOverviewEndpoints(options),
     doctorEndpoint(options),
     thoroughDoctorEndpoint(options),
     warningsEndpoint(options),
   ]
-  const document: ApiEndpoint = openApiEndpoint(() => ({ version, endpoints: [...endpoints, document] }))
-  return [...endpoints, document]
 }

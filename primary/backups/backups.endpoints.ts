@@ -1,6 +1,6 @@
 /** Lists, verifies and removes backups, and restores single repositories. Restoring everything takes a command on the primary's machine. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { API } from '../../protocol/rest/api/reads.js'
 import { backupList } from '../../protocol/rest/shapes/backups.js'
 import { jobShape } from '../../protocol/rest/shapes/jobs.js'
@@ -24,7 +24,7 @@ const PATH = `${API}/backups` as const
 const backupId = z.string().min(1).max(64).meta({ description: 'Default: the newest backup' })
 const repositoryKey = z.string().min(1).max(64)
 
-export function backupEndpoints({ backups, repositoryRestores, storageChecks, jobs }: BackupsOptions): ApiEndpoint[] {
+export function backupEndpoints({ backups, repositoryRestores, storageChecks, jobs }: BackupsOptions) {
   return [
     endpoint({
       name: 'backups.list',

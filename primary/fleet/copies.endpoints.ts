@@ -3,7 +3,7 @@
 import type { Digest } from '../../protocol/contract/records/files.js'
 import { accessRefused } from '../../protocol/registry/access/refusal.js'
 import { requireFile } from '../../protocol/registry/access/visible-files.js'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import type { ReadOptions } from '../../protocol/rest/api/read-options.js'
 import { copiesShape } from '../../protocol/rest/shapes/copies.js'
 import type { BlobCopies } from './copies.js'
@@ -12,7 +12,7 @@ export interface CopiesOptions extends Pick<ReadOptions, 'gate' | 'open'> {
   copiesOf: (digest: Digest) => Promise<BlobCopies>
 }
 
-export function copiesEndpoint({ gate, open, copiesOf }: CopiesOptions): ApiEndpoint {
+export function copiesEndpoint({ gate, open, copiesOf }: CopiesOptions) {
   return endpoint({
     name: 'copies.get',
     method: 'GET',

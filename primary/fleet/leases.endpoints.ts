@@ -1,7 +1,6 @@
 /** REST endpoints for leases. */
 
 import type { LeaseRecord } from '../../protocol/contract/records/fleet.js'
-import type { ApiEndpoint } from '../../protocol/rest/api/endpoint.js'
 import { endpointsOf } from '../../protocol/rest/resources/endpoints.js'
 import { leaseResource, type ShownLease } from '../../protocol/rest/resources/lease.js'
 import { pageFrom } from '../../protocol/rest/shapes/page.js'
@@ -10,7 +9,7 @@ import type { Leases } from './leases.js'
 
 type Records = Pick<Metadata, 'access' | 'scope'>
 
-export function leaseEndpoints(parts: { leases: Leases; metadata: Records; nowMs: () => number }): ApiEndpoint[] {
+export function leaseEndpoints(parts: { leases: Leases; metadata: Records; nowMs: () => number }) {
   const { leases, metadata, nowMs } = parts
   const json = (lease: LeaseRecord) => leaseJson(lease, metadata, nowMs())
   return endpointsOf(leaseResource, {

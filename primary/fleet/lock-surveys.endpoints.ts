@@ -4,7 +4,7 @@ import { MAX_NAMED } from '../../protocol/contract/wire/lock-survey.js'
 import type { Gate } from '../../protocol/registry/access/gate.js'
 import { accessRefused } from '../../protocol/registry/access/refusal.js'
 import { type LockSurveyParts, surveyLocks } from '../../protocol/registry/lock-files/survey.js'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { jsonLinesReply, lockBody, lockSupportOf } from '../../protocol/rest/api/locks.js'
 import { API } from '../../protocol/rest/api/reads.js'
 import { surveyList, surveyShape } from '../../protocol/rest/shapes/lock-surveys.js'
@@ -31,7 +31,7 @@ export interface LockSurveyEndpointsParts extends LockSurveyParts {
   nowMs: () => number
 }
 
-export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoint[] {
+export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts) {
   const { gate, lockSurveys, nowMs } = parts
   const begin = async (draft: Pick<LockSurvey, 'question' | 'elsewhere' | 'unchecked' | 'places'>) => {
     const survey = lockSurveys.start({ ...draft, startedAtMs: nowMs() })

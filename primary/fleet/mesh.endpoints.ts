@@ -1,6 +1,6 @@
 /** The mesh as a map: places with their nodes, and the connections between them. */
 import type { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { API } from '../../protocol/rest/api/reads.js'
 import { lonelyFileList, mapShape, type placeShape } from '../../protocol/rest/shapes/mesh.js'
 import { pageQuery } from '../../protocol/rest/shapes/page.js'
@@ -16,7 +16,7 @@ export type FindLonelyFiles = (
   page: { after?: string | undefined; limit: number },
 ) => ReturnType<typeof onlyAt>
 
-export function meshEndpoints(parts: { nodes: Pick<Nodes, 'list'>; onlyAt: FindLonelyFiles }): ApiEndpoint[] {
+export function meshEndpoints(parts: { nodes: Pick<Nodes, 'list'>; onlyAt: FindLonelyFiles }) {
   const { nodes, onlyAt } = parts
   return [
     endpoint({

@@ -5,7 +5,7 @@ import { capabilityOf } from '../../protocol/contract/wire/capability.js'
 import type { RecentTraffic } from '../../protocol/contract/wire/node-traffic.js'
 import { shortageSentence } from '../../protocol/contract/wire/sync-policy.js'
 import { PLATFORM_ARCHITECTURES, PLATFORM_PATTERN } from '../../protocol/format/platform.js'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { API } from '../../protocol/rest/api/reads.js'
 import { whereaboutsShape } from '../../protocol/rest/shapes/mesh.js'
 import { joinTokenShape, nodeList, nodeShape, status } from '../../protocol/rest/shapes/nodes.js'
@@ -46,7 +46,7 @@ const policyShape = z
   })
   .refine((policy) => policy.mode !== 'scheduled' || policy.window !== undefined, 'a scheduled policy needs a window')
 
-export function nodeEndpoints(parts: { nodes: Nodes; whereabouts: () => Promise<Whereabouts> }): ApiEndpoint[] {
+export function nodeEndpoints(parts: { nodes: Nodes; whereabouts: () => Promise<Whereabouts> }) {
   const { nodes, whereabouts } = parts
   return [
     endpoint({

@@ -3,7 +3,7 @@
 import type { Format } from '../../protocol/format/format.js'
 import { siteUrl } from '../../protocol/http/request.js'
 import type { Gate } from '../../protocol/registry/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { API, snippetOf } from '../../protocol/rest/api/reads.js'
 import { overviewNode, overviewRepository, overviewShape } from '../../protocol/rest/shapes/overview.js'
 import { repositoryJson } from '../../protocol/rest/shapes/records.js'
@@ -27,7 +27,7 @@ export interface OverviewParts {
 
 const SHOWN = 50
 
-export function overviewEndpoint(parts: OverviewParts): ApiEndpoint {
+export function overviewEndpoint(parts: OverviewParts) {
   const { metadata, gate, formats, nodes, ledger, version, fleet, startedAtMs, isOpen } = parts
   return endpoint({
     name: 'overview.get',

@@ -1,6 +1,6 @@
 /** Plans and runs imports from other registries. Credentials can be written but never read. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { API } from '../../protocol/rest/api/reads.js'
 import {
   differenceName,
@@ -23,7 +23,7 @@ const auth = upstreamAuth
   .optional()
   .meta({ description: 'For the source. Default: the one that was given before' })
 
-export function importEndpoints({ imports }: { imports: LoadImports }): ApiEndpoint[] {
+export function importEndpoints({ imports }: { imports: LoadImports }) {
   const access = 'administrator'
   return [
     endpoint({

@@ -1,6 +1,6 @@
 /** Jobs and their schedules: what runs in the background of the primary, what came of it, and when it runs again. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { API } from '../../protocol/rest/api/reads.js'
 import {
   jobList,
@@ -23,7 +23,7 @@ const input = z.record(z.string().max(64), z.unknown())
 const kind = z.string().min(1).max(64)
 const timeOfDay = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'must be HH:MM, in UTC')
 
-export function jobEndpoints({ jobs }: { jobs: Jobs }): ApiEndpoint[] {
+export function jobEndpoints({ jobs }: { jobs: Jobs }) {
   return [
     endpoint({
       name: 'jobs.list',
@@ -86,7 +86,7 @@ export function jobEndpoints({ jobs }: { jobs: Jobs }): ApiEndpoint[] {
   ]
 }
 
-function scheduleEndpoints(jobs: Jobs): ApiEndpoint[] {
+function scheduleEndpoints(jobs: Jobs) {
   const json = (schedule: JobSchedule): z.input<typeof scheduleShape> => ({
     kind: schedule.kind,
     summary: jobs.kinds.find(({ name }) => name === schedule.kind)?.summary ?? '',

@@ -6,7 +6,6 @@ import { formats } from '../../formats/index.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { openCatalogue } from '../../protocol/registry/catalogue/open.js'
 import type { Registry } from '../../protocol/registry/serving/registry.js'
-import type { ApiEndpoint } from '../../protocol/rest/api/endpoint.js'
 import type { ReadOptions } from '../../protocol/rest/api/read-options.js'
 import { readEndpoints } from '../../protocol/rest/api/reads.js'
 import type { Principal } from '../../protocol/stores/metadata/metadata.js'
@@ -38,7 +37,7 @@ async function open({
   }
 }
 
-function readEndpointsWithCounts(parts: Omit<ReadOptions, 'downloads'> & { downloads: Downloads }): ApiEndpoint[] {
+function readEndpointsWithCounts(parts: Omit<ReadOptions, 'downloads'> & { downloads: Downloads }) {
   return readEndpoints({ ...parts, downloads: (scope, path) => parts.downloads.total(scope, path) })
 }
 

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { ProjectRecord, TokenRecord } from '../../protocol/contract/records/people.js'
 import { PROVISIONING } from '../../protocol/registry/access/scope.js'
-import { type ApiEndpoint, endpoint } from '../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { API } from '../../protocol/rest/api/reads.js'
 import { newTokenShape } from '../../protocol/rest/shapes/new-token.js'
 import { pageFrom, pageQuery } from '../../protocol/rest/shapes/page.js'
@@ -49,7 +49,7 @@ export function tokenEndpoints(parts: {
   accounts: PrimaryAccounts
   federation: Pick<Federation, 'providerAccount'>
   providers: Pick<IdentityProviders, 'get'>
-}): ApiEndpoint[] {
+}) {
   const { accounts, federation, providers } = parts
   return [
     ...ownTokens(accounts),
@@ -59,7 +59,7 @@ export function tokenEndpoints(parts: {
   ]
 }
 
-function ownTokens(accounts: PrimaryAccounts): ApiEndpoint[] {
+function ownTokens(accounts: PrimaryAccounts) {
   return [
     endpoint({
       name: 'tokens.create',
@@ -108,7 +108,7 @@ function ownTokens(accounts: PrimaryAccounts): ApiEndpoint[] {
 }
 
 /** Lets auditors list the tokens of any user, so that administrators can revoke them. */
-function tokensOfUsers(accounts: PrimaryAccounts): ApiEndpoint[] {
+function tokensOfUsers(accounts: PrimaryAccounts) {
   return [
     endpoint({
       name: 'user_tokens.list',
@@ -127,7 +127,7 @@ function tokensOfUsers(accounts: PrimaryAccounts): ApiEndpoint[] {
   ]
 }
 
-function serviceTokens(accounts: PrimaryAccounts): ApiEndpoint[] {
+function serviceTokens(accounts: PrimaryAccounts) {
   const of = (project: ProjectRecord, name: string): ServiceAccountTokens =>
     accounts.tokensFor(accounts.projects.serviceAccount(project, name))
   return [
@@ -184,7 +184,7 @@ function providerTokens(
   accounts: PrimaryAccounts,
   federation: Pick<Federation, 'providerAccount'>,
   providers: Pick<IdentityProviders, 'get'>,
-): ApiEndpoint[] {
+) {
   const of = async (key: string, by: string): Promise<ServiceAccountTokens> => {
     if (providers.get(key).kind !== SCIM)
       throw new RegistryError('invalid', `${key} is not a SCIM provider; only SCIM providers have tokens`)

@@ -4,7 +4,7 @@ import type { LogKeys } from '../../../protocol/contract/log/keys.js'
 import { FLEET } from '../../../protocol/contract/records/changes.js'
 import type { RecoveryRecord } from '../../../protocol/contract/records/recovery.js'
 import { isEndorsed, newRecoveryKey, parseRecoveryKey, publicHalves } from '../../../protocol/contract/recovery/key.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { keyHalf, recoveryKeyShape, wholeRecoveryKeyShape } from '../../../protocol/rest/shapes/backups.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -23,7 +23,7 @@ export interface RecoveryOptions {
 
 const PATH = `${API}/recovery-key` as const
 
-export function recoveryEndpoints({ metadata, ledger, escrow, keys, nowMs }: RecoveryOptions): ApiEndpoint[] {
+export function recoveryEndpoints({ metadata, ledger, escrow, keys, nowMs }: RecoveryOptions) {
   const store = async (record: RecoveryRecord, by: string) => {
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'access', subject: 'recovery', id: 'key', record }], by })
     await escrow.refresh()

@@ -6,7 +6,7 @@ import { FLEET } from '../../../protocol/contract/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { SigningKeyType } from '../../../protocol/format/index-set.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { time } from '../../../protocol/rest/shapes/records.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -27,7 +27,7 @@ export interface SigningKeyOptions {
 
 const DAY_MS = 86_400_000
 
-export function signingKeyEndpoints(options: SigningKeyOptions): ApiEndpoint[] {
+export function signingKeyEndpoints(options: SigningKeyOptions) {
   const { formats, signingKeys, indexer, escrow, nowMs } = options
   return [
     endpoint({
@@ -85,7 +85,7 @@ export interface LogKeyOptions {
 /** A checkpoint has room for this many signatures, besides those of witnesses. */
 const MAX_SIGNING = 8
 
-export function logKeyEndpoints({ ledger, escrow, keys, signing, signer, nowMs }: LogKeyOptions): ApiEndpoint[] {
+export function logKeyEndpoints({ ledger, escrow, keys, signing, signer, nowMs }: LogKeyOptions) {
   return [
     endpoint({
       name: 'log.rotate_key',

@@ -1,14 +1,10 @@
 /** REST for the settings of backups. */
-import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
 import { backupSettingsResource } from '../../../protocol/rest/resources/backup-settings.js'
 import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import type { BackupWatch } from '../jobs.js'
 import type { BackupSetup } from './setup.js'
 
-export function backupSettingsEndpoints(parts: {
-  backupSetup: BackupSetup
-  backups: Pick<BackupWatch, 'refresh'>
-}): ApiEndpoint[] {
+export function backupSettingsEndpoints(parts: { backupSetup: BackupSetup; backups: Pick<BackupWatch, 'refresh'> }) {
   const { backupSetup, backups } = parts
   // The change is saved by then. The next regular look reports a place that cannot be read.
   const look = () => backups.refresh().catch(() => undefined)

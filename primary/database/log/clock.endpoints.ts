@@ -1,11 +1,11 @@
 /** An administrator settles a doubt about the primary's clock (clock.ts). */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { time } from '../../../protocol/rest/shapes/records.js'
 import type { PrimaryClock } from './clock.js'
 
-export function confirmClockEndpoint({ clock }: { clock: Pick<PrimaryClock, 'confirm' | 'dateMs'> }): ApiEndpoint {
+export function confirmClockEndpoint({ clock }: { clock: Pick<PrimaryClock, 'confirm' | 'dateMs'> }) {
   return endpoint({
     name: 'log.confirm_clock',
     method: 'POST',

@@ -4,7 +4,7 @@ import { requireJson } from '../../../protocol/http/body.js'
 import { accessRefused, refuseStale } from '../../../protocol/registry/access/refusal.js'
 import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
 import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { noPackage } from '../../../protocol/rest/api/packages.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import {
@@ -32,11 +32,11 @@ const BUILDS_OF_VERSION = 10
 const ID = /^\d{1,15}$/
 const numberedQuery = z.strictObject({ limit, after: afterNumber })
 
-export function buildEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
+export function buildEndpoints(parts: BuildEndpointParts) {
   return [...reportEndpoints(parts), ...readEndpoints(parts), versionEndpoint(parts)]
 }
 
-function reportEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
+function reportEndpoints(parts: BuildEndpointParts) {
   const record = (principal: Principal, report: BuildReport) => {
     const { user } = principal
     if (!user) throw accessRefused(parts.gate, principal, 'Only a user can do this')
@@ -92,7 +92,7 @@ function reportEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
   ]
 }
 
-function readEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
+function readEndpoints(parts: BuildEndpointParts) {
   const open = async (principal: Principal, id: string): Promise<[BuildReader, SeenBuild]> => {
     const reader = new BuildReader(parts, principal)
     const [build] = await reader.builds({ ids: ID.test(id) ? [id] : [], limit: 1 })
@@ -166,7 +166,7 @@ function readEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
   ]
 }
 
-function versionEndpoint(parts: BuildEndpointParts): ApiEndpoint {
+function versionEndpoint(parts: BuildEndpointParts) {
   return endpoint({
     name: 'version_builds.list',
     method: 'GET',

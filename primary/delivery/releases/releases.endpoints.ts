@@ -1,6 +1,6 @@
 /** REST endpoints that create, approve, promote and roll back releases. rights.ts decides who may do so. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import {
   promotionShape,
@@ -34,10 +34,7 @@ const acceptGaps = z
   .optional()
   .meta({ description: 'For administrators: the reason for promoting although the condition on advisories is unknown' })
 
-export function releaseEndpoints(parts: {
-  releases: OpenReleases
-  metadata: Pick<Metadata, 'accessAll'>
-}): ApiEndpoint[] {
+export function releaseEndpoints(parts: { releases: OpenReleases; metadata: Pick<Metadata, 'accessAll'> }) {
   const load = () => parts.releases.load()
   const replies = async () => new (await import('./replies.js')).ReleaseReplies(await load())
   return [

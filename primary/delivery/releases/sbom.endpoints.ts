@@ -1,13 +1,12 @@
 /** The REST endpoint for the SBOM of a release. */
 
 import { z } from 'zod'
-import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { sbomFormatQuery } from '../../protection/sbom/sbom.endpoints.js'
 import type { ReleaseSbomParts } from './sbom.js'
 
-export function releaseSbomEndpoint(parts: ReleaseSbomParts): ApiEndpoint {
+export function releaseSbomEndpoint(parts: ReleaseSbomParts) {
   return endpoint({
     name: 'sbom.of_release',
     method: 'GET',

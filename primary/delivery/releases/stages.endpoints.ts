@@ -1,7 +1,6 @@
 /** REST endpoints for stages. Everybody who sees a repository of a stage sees the stage, and only administrators change it. */
 
 import type { StageRecord } from '../../../protocol/contract/records/releases.js'
-import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
 import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import { type ShownStage, stageResource, storedConditions } from '../../../protocol/rest/resources/stage.js'
 import { replyFrom } from '../../../protocol/rest/resources/stored.js'
@@ -10,7 +9,7 @@ import type { ReleaseContext } from './context.js'
 import type { OpenReleases } from './open.js'
 import type { StageChanges } from './stages.js'
 
-export function stageEndpoints({ releases }: { releases: OpenReleases }): ApiEndpoint[] {
+export function stageEndpoints({ releases }: { releases: OpenReleases }) {
   const load = async () => (await releases.load()).context
   return endpointsOf(stageResource, {
     list: async ({ principal }) => {

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { noRepository } from '../../../protocol/registry/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API, seenMembers } from '../../../protocol/rest/api/reads.js'
 import { repositoryJson } from '../../../protocol/rest/shapes/records.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -29,7 +29,7 @@ const globs = z
 const time = z.iso.datetime({ offset: true })
 const earlier = z.strictObject({ fleet: z.string().max(64), epoch: z.int(), number: z.int().nonnegative(), at: time })
 
-export function exportEndpoint(parts: ExportEndpointParts): ApiEndpoint {
+export function exportEndpoint(parts: ExportEndpointParts) {
   const { metadata, pool, signing, nowMs } = parts
   return endpoint({
     name: 'export.create',

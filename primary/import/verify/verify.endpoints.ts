@@ -1,6 +1,6 @@
 /** Streams the findings of a verification while it runs. It is no job, so that users' passwords stay in memory and end with the request. */
 import { PassThrough } from 'node:stream'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import type { VerifyLine } from '../../../protocol/rest/shapes/import-verification.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -8,7 +8,7 @@ import { Pulse } from '../../../protocol/runtime/pulse.js'
 import type { LoadImports } from '../open.js'
 import { verifyOptions } from './options.js'
 
-export function verifyEndpoint({ imports }: { imports: LoadImports }): ApiEndpoint {
+export function verifyEndpoint({ imports }: { imports: LoadImports }) {
   return endpoint({
     name: 'imports.verify',
     method: 'POST',

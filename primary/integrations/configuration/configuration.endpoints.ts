@@ -1,7 +1,7 @@
 /** REST endpoints that export, rehearse and apply the configuration. The code behind them is loaded when it is first needed. */
 import { z } from 'zod'
 import { readJson } from '../../../protocol/http/body.js'
-import { type ApiEndpoint, endpoint, type UntypedCall } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint, type UntypedCall } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import {
   type ConfigurationResult,
@@ -27,7 +27,7 @@ export function configurationEndpoints({
   configuring: parts,
 }: {
   configuring: ApplyParts & { applying: SerialQueue }
-}): ApiEndpoint[] {
+}) {
   const targetFor = async (call: ConfigurationCall) =>
     (await import('./target.js')).liveTarget(parts, applicantOf(call))
   const run = async (call: ConfigurationCall, isDryRun: boolean): Promise<ConfigurationResult> => {

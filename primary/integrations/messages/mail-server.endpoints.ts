@@ -1,10 +1,9 @@
 /** REST for the mail server. */
-import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
 import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import { mailServerResource } from '../../../protocol/rest/resources/mail-server.js'
 import type { MailSetup } from './mail-setup.js'
 
-export function mailServerEndpoints({ mailSetup }: { mailSetup: MailSetup }): ApiEndpoint[] {
+export function mailServerEndpoints({ mailSetup }: { mailSetup: MailSetup }) {
   return endpointsOf(mailServerResource, {
     get: async () => mailSetup.shown,
     set: async ({ body, note }) => {

@@ -1,7 +1,7 @@
 /** "Tell me when …": the subscriptions of people, groups and channels, and test messages. */
 import { z } from 'zod'
 import { isRestricted } from '../../../protocol/registry/access/ownership.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { after, limit, pageFrom } from '../../../protocol/rest/shapes/page.js'
 import { subscriptionList, subscriptionShape, testMessageShape } from '../../../protocol/rest/shapes/subscriptions.js'
@@ -37,7 +37,7 @@ const draft = z.strictObject({
   daily_at: z.number().int().min(0).max(23).optional().meta({ description: 'One summary a day, at this hour in UTC' }),
 })
 
-export function subscriptionEndpoints({ subscriptions }: { subscriptions: LoadSubscriptions }): ApiEndpoint[] {
+export function subscriptionEndpoints({ subscriptions }: { subscriptions: LoadSubscriptions }) {
   return [
     endpoint({
       name: 'subscriptions.list',

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { refuseStale } from '../../../protocol/registry/access/refusal.js'
 import { answeringFor } from '../../../protocol/registry/catalogue/refused.js'
 import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { noPackage } from '../../../protocol/rest/api/packages.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { pluginFactList } from '../../../protocol/rest/shapes/plugins.js'
@@ -11,7 +11,7 @@ import type { OpenPlugins } from './open.js'
 
 const NONE = { items: [], is_complete: true }
 
-export function pluginFactsEndpoint(parts: ViewParts & { plugins: OpenPlugins }): ApiEndpoint {
+export function pluginFactsEndpoint(parts: ViewParts & { plugins: OpenPlugins }) {
   const { plugins, gate } = parts
   return endpoint({
     name: 'plugin_facts.list',

@@ -1,7 +1,7 @@
 /** REST endpoints that inspect, install and configure plugins, show their logs, and try a validator. */
 import { z } from 'zod'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { jobShape } from '../../../protocol/rest/shapes/jobs.js'
 import { afterNumber, limit, numberedPage, pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
@@ -50,7 +50,7 @@ const choices = z
   })
   .partial()
 
-export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpointParts): ApiEndpoint[] {
+export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpointParts) {
   const json = (plugin: InstalledPlugin, principal: Principal): z.input<typeof pluginShape> => {
     const failure = plugins.runtime.failureOf(plugin.name)
     return {

@@ -1,7 +1,6 @@
 /** REST endpoints for webhooks and their deliveries. */
 import { z } from 'zod'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
-import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
 import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import { EVENT_TYPES } from '../../../protocol/rest/resources/event-types.js'
 import { replyFrom, storedChanges } from '../../../protocol/rest/resources/stored.js'
@@ -12,7 +11,7 @@ import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Delivery, Webhook } from './webhook.js'
 import type { Webhooks } from './webhooks.js'
 
-export function webhookEndpoints(parts: { webhooks: Webhooks; gate: Pick<Gate, 'mayAdminister'> }): ApiEndpoint[] {
+export function webhookEndpoints(parts: { webhooks: Webhooks; gate: Pick<Gate, 'mayAdminister'> }) {
   const { webhooks, gate } = parts
   const json = (webhook: Webhook, principal: Principal) => webhookJson(webhook, gate.mayAdminister(principal))
   const withSecret = (webhook: Webhook, principal: Principal) => ({

@@ -11,7 +11,7 @@ import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { requireAccess } from '../../../protocol/registry/access/refusal.js'
 import { compareFiles } from '../../../protocol/rest/api/compare.js'
 import { contentsOf, contentsQuery } from '../../../protocol/rest/api/contents.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import type { ReadOptions } from '../../../protocol/rest/api/read-options.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { contentsShape } from '../../../protocol/rest/shapes/contents.js'
@@ -38,7 +38,7 @@ type QuarantineChanges = z.input<typeof quarantineChanges>
 
 const PATH = `${API}/repositories/{key}/quarantine` as const
 
-export function inspectionEndpoints({ gate, admission, open }: InspectionParts): ApiEndpoint[] {
+export function inspectionEndpoints({ gate, admission, open }: InspectionParts) {
   const previousOf = (context: AdmissionContext, principal: Principal, version: ReviewedVersion) =>
     previousVersion(context, open(context.repository, principal).held(), version)
   const earlierFiles = async (

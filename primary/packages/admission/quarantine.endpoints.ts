@@ -11,7 +11,7 @@ import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { isWorkload } from '../../../protocol/registry/access/ownership.js'
 import { requireAccess } from '../../../protocol/registry/access/refusal.js'
 import { hasReviews } from '../../../protocol/registry/rules/review.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { withFormerRoute } from '../../../protocol/rest/shapes/former-names.js'
 import { after, cursorAt, firstPage, limit, placeOf } from '../../../protocol/rest/shapes/page.js'
@@ -67,8 +67,8 @@ const DECISIONS = {
 
 type NamedVersion = VersionKey & Pick<ReviewDecision, 'fingerprint'>
 
-export function quarantineEndpoints(parts: QuarantineParts): ApiEndpoint[] {
-  const former = `${API}/repositories/{key}/held`
+export function quarantineEndpoints(parts: QuarantineParts) {
+  const former = `${API}/repositories/{key}/held` as const
   return [
     ...withFormerRoute(listEndpoint(parts), 'held.list', former),
     ...withFormerRoute(fileEndpoint(parts), 'held.file', `${former}/file`),
@@ -77,7 +77,7 @@ export function quarantineEndpoints(parts: QuarantineParts): ApiEndpoint[] {
   ]
 }
 
-function listEndpoint({ pool, admission }: QuarantineParts): ApiEndpoint {
+function listEndpoint({ pool, admission }: QuarantineParts) {
   return endpoint({
     name: 'quarantine.list',
     method: 'GET',
@@ -102,7 +102,7 @@ function listEndpoint({ pool, admission }: QuarantineParts): ApiEndpoint {
   })
 }
 
-function fileEndpoint({ gate, blobs, admission }: QuarantineParts): ApiEndpoint {
+function fileEndpoint({ gate, blobs, admission }: QuarantineParts) {
   return endpoint({
     name: 'quarantine.file',
     method: 'GET',
@@ -136,7 +136,7 @@ function fileEndpoint({ gate, blobs, admission }: QuarantineParts): ApiEndpoint 
   })
 }
 
-function decisionEndpoint({ admission }: QuarantineParts, verb: keyof typeof DECISIONS): ApiEndpoint {
+function decisionEndpoint<Verb extends keyof typeof DECISIONS>({ admission }: QuarantineParts, verb: Verb) {
   return endpoint({
     name: `quarantine.${verb}`,
     method: 'POST',

@@ -5,7 +5,7 @@ import type { RepositoryRecord } from '../../../protocol/contract/records/reposi
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { isWorkload } from '../../../protocol/registry/access/ownership.js'
 import { hasReviews } from '../../../protocol/registry/rules/review.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { cursorAt, firstPage, pageQuery, placeOf } from '../../../protocol/rest/shapes/page.js'
 import { reviewQueueShape } from '../../../protocol/rest/shapes/quarantine.js'
@@ -71,7 +71,7 @@ function reviewedBy({ gate, metadata }: ReviewQueueParts, principal: Principal):
     .sort((a, b) => (a.key < b.key ? -1 : 1))
 }
 
-export function reviewQueueEndpoint(parts: ReviewQueueParts): ApiEndpoint {
+export function reviewQueueEndpoint(parts: ReviewQueueParts) {
   return endpoint({
     name: 'quarantine.queue',
     method: 'GET',

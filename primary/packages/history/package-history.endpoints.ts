@@ -3,7 +3,7 @@ import type pg from 'pg'
 import { z } from 'zod'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { historyList } from '../../../protocol/rest/shapes/history.js'
 import { afterNumber, limit, packageName } from '../../../protocol/rest/shapes/page.js'
@@ -15,7 +15,7 @@ export interface PackageHistoryOptions extends ViewParts {
   authorOf: Prover['authorOf']
 }
 
-export function packageHistoryEndpoint(options: PackageHistoryOptions): ApiEndpoint {
+export function packageHistoryEndpoint(options: PackageHistoryOptions) {
   const histories = new PackageHistories(options.pool, options.authorOf)
   return endpoint({
     name: 'packages.history',

@@ -20,7 +20,7 @@ import { noFile, requireFile } from '../../../protocol/registry/access/visible-f
 import { changePackage } from '../../../protocol/registry/kinds/change-package.js'
 import { QUARANTINE_HEADER } from '../../../protocol/registry/serving/quarantine-notice.js'
 import type { Registry } from '../../../protocol/registry/serving/registry.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { artifactJson, artifactShape, propertiesShape, repositoryUrl } from '../../../protocol/rest/shapes/records.js'
 import { statisticsShape } from '../../../protocol/rest/shapes/statistics.js'
@@ -46,20 +46,11 @@ export interface ArtifactsOptions extends Pick<RestoreParts, 'pool'> {
   nowMs: () => number
 }
 
-export function artifactEndpoints(options: ArtifactsOptions): ApiEndpoint[] {
+export function artifactEndpoints(options: ArtifactsOptions) {
   return [...fileEndpoints(options), ...propertyEndpoints(options)]
 }
 
-function fileEndpoints({
-  pool,
-  metadata,
-  gate,
-  formats,
-  registry,
-  formatRoute,
-  restoreDays,
-  nowMs,
-}: ArtifactsOptions): ApiEndpoint[] {
+function fileEndpoints({ pool, metadata, gate, formats, registry, formatRoute, restoreDays, nowMs }: ArtifactsOptions) {
   return [
     endpoint({
       name: 'artifacts.put',
@@ -121,7 +112,7 @@ function fileEndpoints({
   ]
 }
 
-function propertyEndpoints(options: ArtifactsOptions): ApiEndpoint[] {
+function propertyEndpoints(options: ArtifactsOptions) {
   const { open, downloads } = options
   return [
     endpoint({

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Format } from '../../../protocol/format/format.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { shownPage } from '../../../protocol/registry/catalogue/shown-page.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { afterNumber, limit, packageName } from '../../../protocol/rest/shapes/page.js'
 import { removedList } from '../../../protocol/rest/shapes/records.js'
@@ -22,7 +22,7 @@ export interface RemovedOptions {
 
 const DAY_MS = 86_400_000
 
-export function removedEndpoint({ pool, gate, formats, restoreDays, nowMs }: RemovedOptions): ApiEndpoint {
+export function removedEndpoint({ pool, gate, formats, restoreDays, nowMs }: RemovedOptions) {
   return endpoint({
     name: 'artifacts.removed',
     method: 'GET',

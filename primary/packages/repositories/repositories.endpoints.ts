@@ -9,7 +9,7 @@ import type { Format } from '../../../protocol/format/format.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
 import { siteUrl } from '../../../protocol/http/request.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API, seenMembers } from '../../../protocol/rest/api/reads.js'
 import {
   asReadField,
@@ -140,7 +140,7 @@ export function repositoryEndpoints(parts: {
   metadata: Metadata
   gate: Gate
   formats: readonly Format[]
-}): ApiEndpoint[] {
+}) {
   const { repositories, metadata, gate, formats } = parts
   const fields = {
     name: name.optional(),
@@ -326,7 +326,7 @@ export function repositoryEndpoints(parts: {
   ]
 }
 
-function memberEndpoints(repositories: Repositories, metadata: Metadata, gate: Gate): ApiEndpoint[] {
+function memberEndpoints(repositories: Repositories, metadata: Metadata, gate: Gate) {
   return [
     endpoint({
       name: 'members.add',

@@ -9,7 +9,7 @@ import type { HashName, StoredBlob } from '../../../protocol/contract/records/fi
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { BareFileSupport } from '../../../protocol/format/bare-file.js'
 import type { PublishTarget } from '../../../protocol/format/repository.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { FORMER_PUBLISH_NAMES, withFormerFields } from '../../../protocol/rest/shapes/former-names.js'
 import { publishedShape, uploadShape } from '../../../protocol/rest/shapes/records.js'
@@ -36,7 +36,7 @@ const fields = z.record(z.string().max(64), z.string().max(4096)).meta({
   description: 'What the file itself does not tell, such as `path` (generic) or `coordinates` (Maven)',
 })
 
-export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
+export function uploadEndpoints(options: BareFilesOptions) {
   const complete = lru<StoredBlob>(COMPLETE_UPLOADS, COMPLETE_UPLOAD_MS)
   const supportOf = (repository: RepositoryRecord): BareFileSupport => {
     const support = options.formats.find((format) => format.name === repository.format)?.bareFiles

@@ -9,7 +9,7 @@ import type {
   RetentionRule,
 } from '../../../protocol/contract/records/repositories.js'
 import { Retention } from '../../../protocol/registry/retention/retention.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { afterNumber, limit, numberedPage } from '../../../protocol/rest/shapes/page.js'
 import { policyShape, removalList, restoreJobShape, victimList } from '../../../protocol/rest/shapes/retention.js'
@@ -42,7 +42,7 @@ export function retentionEndpoints({
   jobs,
   restoreDays,
   ...seeing
-}: RetentionEndpointsParts): ApiEndpoint[] {
+}: RetentionEndpointsParts) {
   return [
     endpoint({
       name: 'retention.get',
@@ -117,7 +117,7 @@ function refusePermanent({ key, format, type }: RepositoryRecord): void {
     )
 }
 
-function removalEndpoints(retentions: Retentions, jobs: Jobs): ApiEndpoint[] {
+function removalEndpoints(retentions: Retentions, jobs: Jobs) {
   return [
     endpoint({
       name: 'retention.removals',
@@ -165,7 +165,7 @@ function removalEndpoints(retentions: Retentions, jobs: Jobs): ApiEndpoint[] {
   ]
 }
 
-function projectEndpoints(projects: ProjectRetentions): ApiEndpoint[] {
+function projectEndpoints(projects: ProjectRetentions) {
   const path = `${API}/projects/{key}/retention` as const
   return [
     endpoint({

@@ -4,7 +4,7 @@ import type { RepositoryRecord } from '../../../protocol/contract/records/reposi
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { noRepository } from '../../../protocol/registry/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import { repositoryUrl } from '../../../protocol/rest/shapes/records.js'
@@ -19,7 +19,7 @@ export function snapshotEndpoints(parts: {
   members: (record: RepositoryRecord) => readonly { record: RepositoryRecord }[]
   metadata: Metadata
   gate: Gate
-}): ApiEndpoint[] {
+}) {
   const { metadata, gate } = parts
   const json = (record: RepositoryRecord, request: HttpRequest): z.input<typeof snapshotShape> => ({
     key: record.key,

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { enforcedBlocks } from '../../../protocol/registry/rules/review.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { FORMER_RULE_NAMES, withFormerFields } from '../../../protocol/rest/shapes/former-names.js'
 import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
@@ -29,7 +29,7 @@ export interface UpstreamEndpointsParts {
   }
 }
 
-export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsParts): ApiEndpoint[] {
+export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsParts) {
   const { credentials, origin } = upstreams
   return [
     endpoint({

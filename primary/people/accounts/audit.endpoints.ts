@@ -3,7 +3,7 @@
  * hash chain.
  */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { auditCheckShape, auditList, type auditShape } from '../../../protocol/rest/shapes/audit.js'
 import { afterNumber, limit, numberedPage } from '../../../protocol/rest/shapes/page.js'
@@ -27,7 +27,7 @@ const filter = {
 }
 type Filter = z.output<z.ZodObject<typeof filter>>
 
-export function auditEndpoints({ audit }: { audit: Audit }): ApiEndpoint[] {
+export function auditEndpoints({ audit }: { audit: Audit }) {
   const check = new AuditCheck(audit)
   return [
     endpoint({

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { refuseRestricted } from '../../../protocol/registry/access/ownership.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { time } from '../../../protocol/rest/shapes/records.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -44,12 +44,12 @@ export function isLogIn({ path }: { path: string }): boolean {
   return LOGIN_PATHS.has(path)
 }
 
-export function authEndpoints(parts: { accounts: PrimaryAccounts; metadata: Pick<Metadata, 'access'> }): ApiEndpoint[] {
+export function authEndpoints(parts: { accounts: PrimaryAccounts; metadata: Pick<Metadata, 'access'> }) {
   const { accounts, metadata } = parts
   return [...sessionEndpoints(accounts, metadata), ...consoleEndpoints(accounts)]
 }
 
-function sessionEndpoints(accounts: PrimaryAccounts, metadata: Pick<Metadata, 'access'>): ApiEndpoint[] {
+function sessionEndpoints(accounts: PrimaryAccounts, metadata: Pick<Metadata, 'access'>) {
   return [
     endpoint({
       name: 'auth.login',
@@ -102,7 +102,7 @@ function sessionEndpoints(accounts: PrimaryAccounts, metadata: Pick<Metadata, 'a
   ]
 }
 
-function consoleEndpoints({ consoleSessions }: PrimaryAccounts): ApiEndpoint[] {
+function consoleEndpoints({ consoleSessions }: PrimaryAccounts) {
   return [
     endpoint({
       name: 'sessions.list',

@@ -1,10 +1,10 @@
 /** Credentials that automated systems depend on, with their expiry dates. */
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { expiringList } from '../../../protocol/rest/shapes/expiring.js'
 import type { ExpiringCredentials } from './expiring.js'
 
-export function expiringEndpoints({ expiring }: { expiring: Pick<ExpiringCredentials, 'list'> }): ApiEndpoint[] {
+export function expiringEndpoints({ expiring }: { expiring: Pick<ExpiringCredentials, 'list'> }) {
   return [
     endpoint({
       name: 'expiring_credentials.list',

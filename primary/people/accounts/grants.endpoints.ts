@@ -6,7 +6,7 @@ import type { Action, GrantRecord } from '../../../protocol/contract/records/peo
 import { intersectPrefixes, literalPrefix, namesOne } from '../../../protocol/registry/access/path.js'
 import { BUILT_IN_ROLES } from '../../../protocol/registry/access/roles.js'
 import { grantSource, isEverybody, isForEverybody, type RuleSource } from '../../../protocol/registry/access/rule.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { effect, grantList, grantShape } from '../../../protocol/rest/shapes/grants.js'
 import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
@@ -60,7 +60,7 @@ const draft = z.strictObject({
   actions: actionList.optional(),
 })
 
-export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledger: Ledger }): ApiEndpoint[] {
+export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledger: Ledger }) {
   const write = (id: string, record: GrantRecord | null, by: string) =>
     ledger.commit({ scope: FLEET, steps: [{ kind: 'access', subject: 'grant', id, record }], by })
   return [

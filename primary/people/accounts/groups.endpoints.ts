@@ -1,5 +1,4 @@
 /** REST endpoints for groups and roles. */
-import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
 import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import { groupResource } from '../../../protocol/rest/resources/group.js'
 import { roleResource, type ShownRole } from '../../../protocol/rest/resources/role.js'
@@ -8,7 +7,7 @@ import { pageFrom } from '../../../protocol/rest/shapes/page.js'
 import type { Group, Groups } from './groups.js'
 import type { RoleDraft, Roles } from './roles.js'
 
-export function groupEndpoints({ accounts: { groups } }: { accounts: { groups: Groups } }): ApiEndpoint[] {
+export function groupEndpoints({ accounts: { groups } }: { accounts: { groups: Groups } }) {
   const json = (group: Group) => replyFrom(groupResource.shape, group)
   return endpointsOf(groupResource, {
     list: async ({ query }) => {
@@ -25,7 +24,7 @@ export function groupEndpoints({ accounts: { groups } }: { accounts: { groups: G
   })
 }
 
-export function roleEndpoints({ accounts: { roles } }: { accounts: { roles: Roles } }): ApiEndpoint[] {
+export function roleEndpoints({ accounts: { roles } }: { accounts: { roles: Roles } }) {
   const json = (role: RoleDraft, isBuiltIn = false): ShownRole => replyFrom(roleResource.shape, { ...role, isBuiltIn })
   return endpointsOf(roleResource, {
     list: async () => ({ items: roles.list().map((role) => json(role, role.builtIn)) }),

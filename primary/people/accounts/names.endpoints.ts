@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { accessRefused } from '../../../protocol/registry/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { nameKinds, nameList } from '../../../protocol/rest/shapes/names.js'
 import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
@@ -23,7 +23,7 @@ interface Name {
 
 const SHOWN = 20
 
-export function nameEndpoint({ metadata, gate, accounts }: NameParts): ApiEndpoint {
+export function nameEndpoint({ metadata, gate, accounts }: NameParts) {
   const named: Record<Kind, (reader: Principal) => Name[]> = {
     user: () => metadata.accessAll('user').map(({ name, email }) => ({ name, title: email ?? '' })),
     group: () => accounts.groups.list().map(({ name, description }) => ({ name, title: description })),

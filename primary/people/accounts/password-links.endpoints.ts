@@ -1,14 +1,14 @@
 /** Links with which users choose their own password, so that no administrator has to know it. */
 import { z } from 'zod'
 import { PASSWORD_LINK } from '../../../admin/password-link.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import type { PrimaryAccounts } from './accounts.js'
 import { LONGEST_LINK_DAYS } from './password-links.js'
 
 const link = z.object({ username: z.string(), email: z.string(), url: z.string(), expires_at: z.string() })
 
-export function passwordLinkEndpoints({ accounts }: { accounts: PrimaryAccounts }): ApiEndpoint[] {
+export function passwordLinkEndpoints({ accounts }: { accounts: PrimaryAccounts }) {
   const links = accounts.passwordLinks
   return [
     endpoint({

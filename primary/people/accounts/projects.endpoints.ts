@@ -4,7 +4,7 @@
 import { z } from 'zod'
 import type { ProjectMember, ProjectRecord } from '../../../protocol/contract/records/people.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import { projectList, projectShape } from '../../../protocol/rest/shapes/projects.js'
@@ -27,11 +27,11 @@ export interface ProjectsOptions {
   usage: (...scopes: string[]) => Promise<number>
 }
 
-export function projectEndpoints(options: ProjectsOptions): ApiEndpoint[] {
+export function projectEndpoints(options: ProjectsOptions) {
   return [...baseEndpoints(options), ...memberEndpoints(options), ...serviceAccountEndpoints(options)]
 }
 
-function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions): ApiEndpoint[] {
+function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions) {
   // A deny, or the scopes of a token, can hide some of a project's repositories from a member.
   const repositories = ({ key }: ProjectRecord, principal: Principal) =>
     metadata.repositories().filter((record) => record.project === key && gate.sees(principal, record))
@@ -119,7 +119,7 @@ function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions): Ap
   ]
 }
 
-function memberEndpoints({ projects, metadata }: ProjectsOptions): ApiEndpoint[] {
+function memberEndpoints({ projects, metadata }: ProjectsOptions) {
   const set = async (
     project: ProjectRecord,
     member: Omit<ProjectMember, 'role'>,
@@ -184,7 +184,7 @@ function memberEndpoints({ projects, metadata }: ProjectsOptions): ApiEndpoint[]
   ]
 }
 
-function serviceAccountEndpoints({ projects }: ProjectsOptions): ApiEndpoint[] {
+function serviceAccountEndpoints({ projects }: ProjectsOptions) {
   return [
     endpoint({
       name: 'service_accounts.list',

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { refuseRestricted } from '../../../protocol/registry/access/ownership.js'
 import { accessRefused } from '../../../protocol/registry/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import { passkeyList } from '../../../protocol/rest/shapes/passkeys.js'
@@ -25,7 +25,7 @@ const groups = z
   .max(200)
 const password = z.string().min(1).max(1024)
 
-export function userEndpoints(parts: { accounts: PrimaryAccounts; metadata: Metadata; gate: Gate }): ApiEndpoint[] {
+export function userEndpoints(parts: { accounts: PrimaryAccounts; metadata: Metadata; gate: Gate }) {
   const { accounts, metadata, gate } = parts
   const { users, passkeys } = accounts
   return [

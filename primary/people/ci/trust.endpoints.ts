@@ -4,7 +4,7 @@ import { readForm, validate } from '../../../protocol/http/body.js'
 import { json, type Reply } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import { statusOf } from '../../../protocol/http/status.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { trustRule, trustRuleList } from '../../../protocol/rest/shapes/trust.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -23,7 +23,7 @@ export function trustEndpoints(parts: {
   trustRules: TrustRules
   exchange: WorkloadExchange
   metadata: Pick<Metadata, 'access'>
-}): ApiEndpoint[] {
+}) {
   const { trustRules: rules, exchange, metadata } = parts
   return [
     endpoint({

@@ -1,6 +1,6 @@
 /** Identity providers, for administrators. Secrets can be written but never read. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import {
   linkedIdentityList,
@@ -24,12 +24,12 @@ const key = z
 const title = z.string().min(1).max(100)
 const subject = z.string().min(1).max(512)
 
-export function providerEndpoints(parts: { providers: IdentityProviders; federation: Federation }): ApiEndpoint[] {
+export function providerEndpoints(parts: { providers: IdentityProviders; federation: Federation }) {
   const { providers, federation } = parts
   return [...configuration(providers), ...syncing(providers), ...identities(providers, federation)]
 }
 
-function configuration(providers: IdentityProviders): ApiEndpoint[] {
+function configuration(providers: IdentityProviders) {
   return [
     endpoint({
       name: 'providers.list',
@@ -121,7 +121,7 @@ function configuration(providers: IdentityProviders): ApiEndpoint[] {
   ]
 }
 
-function syncing(providers: IdentityProviders): ApiEndpoint[] {
+function syncing(providers: IdentityProviders) {
   return [
     endpoint({
       name: 'providers.sync',
@@ -142,7 +142,7 @@ function syncing(providers: IdentityProviders): ApiEndpoint[] {
   ]
 }
 
-function identities(providers: IdentityProviders, federation: Federation): ApiEndpoint[] {
+function identities(providers: IdentityProviders, federation: Federation) {
   return [
     endpoint({
       name: 'identities.list',

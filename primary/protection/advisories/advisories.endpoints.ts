@@ -11,7 +11,7 @@ import { noRepository } from '../../../protocol/registry/access/refusal.js'
 import { type Advisory, isAtLeast, SEVERITIES } from '../../../protocol/registry/advisories/advisory.js'
 import { advisoryJson, findingJson } from '../../../protocol/registry/advisories/json.js'
 import { seesPackage, visibleAdvisories } from '../../../protocol/rest/api/advisories.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import type { FindUsedPackages } from '../../../protocol/rest/api/read-options.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import {
@@ -39,7 +39,7 @@ export interface AdvisoryParts {
 const PATH = `${API}/advisories` as const
 const PACKAGES_TOLD = 5
 
-export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
+export function advisoryEndpoints(parts: AdvisoryParts) {
   return [
     endpoint({
       name: 'advisories.list',

@@ -11,7 +11,7 @@ import {
 } from '../../../protocol/contract/records/advisories.js'
 import { FLEET, type Step } from '../../../protocol/contract/records/changes.js'
 import { DAY_MS } from '../../../protocol/registry/rules/minimum-age.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import {
   advisoryExceptionList,
@@ -55,7 +55,7 @@ const newException = z.strictObject({
   until: typedMoment,
 })
 
-export function advisoryPolicyEndpoints({ metadata, ledger }: AdvisoryPolicyParts): ApiEndpoint[] {
+export function advisoryPolicyEndpoints({ metadata, ledger }: AdvisoryPolicyParts) {
   const turn = new SerialQueue()
   const current = () => metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
   return [
@@ -94,7 +94,7 @@ export function advisoryPolicyEndpoints({ metadata, ledger }: AdvisoryPolicyPart
   ]
 }
 
-export function advisoryExceptionEndpoints(parts: AdvisoryPolicyParts): ApiEndpoint[] {
+export function advisoryExceptionEndpoints(parts: AdvisoryPolicyParts) {
   const { metadata, ledger, nowMs } = parts
   const commit = (id: string, record: AdvisoryExceptionRecord | null, by: string) =>
     ledger.commit({ scope: FLEET, steps: [{ kind: 'access', subject: 'advisoryException', id, record }], by })

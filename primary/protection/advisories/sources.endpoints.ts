@@ -1,7 +1,7 @@
 /** The sources of advisories: archives at URLs, which a job keeps up to date, and uploaded files. */
 import { z } from 'zod'
 import { type AdvisorySourceRecord, COVERED_TOPICS } from '../../../protocol/contract/records/advisories.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import {
   advisoryImportShape,
@@ -33,7 +33,7 @@ export const sourceUrl = z
     'must not contain credentials, since nodes can read it',
   )
 
-export function advisorySourceEndpoints({ advisories, jobs }: { advisories: Advisories; jobs: Jobs }): ApiEndpoint[] {
+export function advisorySourceEndpoints({ advisories, jobs }: { advisories: Advisories; jobs: Jobs }) {
   return [
     endpoint({
       name: 'advisory_sources.list',

@@ -5,7 +5,7 @@ import { labelOf } from '../../../protocol/format/reason.js'
 import { refuseStale } from '../../../protocol/registry/access/refusal.js'
 import { SEVERITIES } from '../../../protocol/registry/advisories/advisory.js'
 import { CatalogueView, ignoreRefusal, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { noPackage } from '../../../protocol/rest/api/packages.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { severityShape } from '../../../protocol/rest/shapes/advisories.js'
@@ -31,7 +31,7 @@ const ofVersion = z.strictObject({
     .meta({ description: 'Or a tag. Default: the newest version' }),
 })
 
-export function assessmentEndpoints(parts: AssessmentEndpointParts): ApiEndpoint[] {
+export function assessmentEndpoints(parts: AssessmentEndpointParts) {
   return [
     endpoint({
       name: 'assessment.get',

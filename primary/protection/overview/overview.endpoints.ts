@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { RepositoryMember } from '../../../protocol/format/repository.js'
 import { noRepository } from '../../../protocol/registry/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import {
   GUARDS,
@@ -25,7 +25,7 @@ export interface ProtectionOverviewParts {
   }
 }
 
-export function protectionOverviewEndpoints(parts: ProtectionOverviewParts): ApiEndpoint[] {
+export function protectionOverviewEndpoints(parts: ProtectionOverviewParts) {
   return [
     endpoint({
       name: 'protection.get',

@@ -7,7 +7,7 @@ import type { Format } from '../../../protocol/format/format.js'
 import { ADVISORY_RECIPES, type AdvisoryRecipe, OSV_ARCHIVES } from '../../../protocol/registry/advisories/recipes.js'
 import { checkedExceptions, NO_SAFEGUARDS } from '../../../protocol/registry/rules/safeguards.js'
 import { tellsDates } from '../../../protocol/registry/rules/undated.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { protectionStartShape } from '../../../protocol/rest/shapes/protection.js'
 import { safeguardsShape } from '../../../protocol/rest/shapes/safeguards.js'
@@ -46,7 +46,7 @@ const startBody = z.strictObject({
 
 type StartChoices = z.output<typeof startBody>
 
-export function protectionStartEndpoint(parts: ProtectionStartParts): ApiEndpoint {
+export function protectionStartEndpoint(parts: ProtectionStartParts) {
   return endpoint({
     name: 'protection.start',
     method: 'POST',

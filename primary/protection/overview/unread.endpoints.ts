@@ -1,7 +1,7 @@
 /** The REST endpoint behind the overview's "3 images not read whole": which versions these are, and why. */
 import { z } from 'zod'
 import { noRepository } from '../../../protocol/registry/access/refusal.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { limit } from '../../../protocol/rest/shapes/page.js'
 import { unreadList } from '../../../protocol/rest/shapes/protection.js'
@@ -13,7 +13,7 @@ export interface UnreadParts {
   inventory: Inventory
 }
 
-export function unreadEndpoint({ metadata, inventory }: UnreadParts): ApiEndpoint {
+export function unreadEndpoint({ metadata, inventory }: UnreadParts) {
   return endpoint({
     name: 'protection.unread',
     method: 'GET',

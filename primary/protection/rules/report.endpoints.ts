@@ -1,6 +1,6 @@
 /** REST endpoints for what a rule would have refused, and for what the guards have stopped. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { limit } from '../../../protocol/rest/shapes/page.js'
 import { refusalList, ruleReportShape } from '../../../protocol/rest/shapes/rules.js'
@@ -14,7 +14,7 @@ export interface ReportEndpointParts extends RuleReportParts {
   refusals: Pick<Refusals, 'lately'>
 }
 
-export function ruleReportEndpoints(parts: ReportEndpointParts): ApiEndpoint[] {
+export function ruleReportEndpoints(parts: ReportEndpointParts) {
   const { metadata, gate, rulesInForce, refusals } = parts
   return [
     endpoint({

@@ -1,7 +1,7 @@
 /** REST endpoints that list the rules in force, and that add, enforce and remove single rules. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { originInWords } from '../../../protocol/rest/shapes/rule-words.js'
 import {
@@ -34,7 +34,7 @@ type AuditNote = Record<string, unknown>
 
 const RULES = `${API}/rules` as const
 
-export function ruleEndpoints(parts: RuleEndpointParts): ApiEndpoint[] {
+export function ruleEndpoints(parts: RuleEndpointParts) {
   const { metadata, gate, rulesInForce, ruleBook } = parts
   return [
     endpoint({
@@ -85,7 +85,7 @@ export function ruleEndpoints(parts: RuleEndpointParts): ApiEndpoint[] {
   ]
 }
 
-function newRuleEndpoints(parts: RuleEndpointParts): ApiEndpoint[] {
+function newRuleEndpoints(parts: RuleEndpointParts) {
   const adding = { method: 'POST', access: 'administrator', reply: ruleShape, status: 201 } as const
   const add = async (rule: NewRule, by: string, note: AuditNote) => {
     const drafts = checkedRules(parts, rule)

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { FLEET } from '../../../protocol/contract/records/changes.js'
 import type { SafeguardsRecord } from '../../../protocol/contract/records/safeguards.js'
 import { checkedExceptions, NO_SAFEGUARDS } from '../../../protocol/registry/rules/safeguards.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { safeguardsShape } from '../../../protocol/rest/shapes/safeguards.js'
 import { readMoment } from '../../../protocol/runtime/moment.js'
@@ -16,7 +16,7 @@ export interface SafeguardParts {
   ledger: Pick<Ledger, 'commit'>
 }
 
-export function safeguardEndpoints({ metadata, ledger }: SafeguardParts): ApiEndpoint[] {
+export function safeguardEndpoints({ metadata, ledger }: SafeguardParts) {
   const current = () => metadata.access('safeguards', 'registry') ?? NO_SAFEGUARDS
   const turn = new SerialQueue()
   return [

@@ -5,7 +5,7 @@ import type { Format } from '../../../protocol/format/format.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import type { RepositoryMember } from '../../../protocol/format/repository.js'
 import { judgeOf, type RefusedParts } from '../../../protocol/registry/catalogue/refused.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { refusalJson } from '../../../protocol/rest/api/refusal.js'
 import { after, limit, packageName } from '../../../protocol/rest/shapes/page.js'
@@ -27,7 +27,7 @@ export interface WithheldParts {
 
 type Withheld = z.input<typeof withheldShape>
 
-export function withheldEndpoint(parts: WithheldParts): ApiEndpoint {
+export function withheldEndpoint(parts: WithheldParts) {
   return endpoint({
     name: 'withheld.list',
     method: 'GET',

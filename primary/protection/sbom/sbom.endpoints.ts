@@ -1,6 +1,6 @@
 /** REST endpoints for SBOMs: those that Cairn makes, and those that are attached to versions. */
 import { z } from 'zod'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { attachedSbomShape, sbomFormat, sbomList } from '../../../protocol/rest/shapes/sbom.js'
 import type { SbomCall, SbomParts } from './replies.js'
@@ -14,7 +14,7 @@ const ofVersion = z.strictObject({
   platform: z.string().min(1).max(100).optional().meta({ description: 'One image of an index, such as linux/arm64' }),
 })
 
-export function sbomEndpoints(parts: SbomParts): ApiEndpoint[] {
+export function sbomEndpoints(parts: SbomParts) {
   const load = () => import('./replies.js')
   const replies = async (call: SbomCall) => new (await load()).SbomReplies(parts, call)
   return [

@@ -3,7 +3,7 @@ import type { z } from 'zod'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { SignaturePolicy, TrustedSigner } from '../../../protocol/contract/records/signature-policy.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { signaturePolicyShape, signatureSettingsShape } from '../../../protocol/rest/shapes/signatures.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -23,7 +23,7 @@ export interface SignaturePolicyParts {
 
 const PATH = `${API}/repositories/{key}/signature-policy` as const
 
-export function signaturePolicyEndpoints(parts: SignaturePolicyParts): ApiEndpoint[] {
+export function signaturePolicyEndpoints(parts: SignaturePolicyParts) {
   const { repositories, formats, jobs } = parts
   const change = async ({ key }: RepositoryRecord, signatures: SignaturePolicy | null, by: string) => {
     const changed = await repositories.update(key, { signatures }, by)

@@ -2,7 +2,7 @@
 import type { z } from 'zod'
 import { FLEET } from '../../../protocol/contract/records/changes.js'
 import type { TrustRootRecord } from '../../../protocol/contract/records/signature-policy.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { trustRootShape } from '../../../protocol/rest/shapes/signatures.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
@@ -25,7 +25,7 @@ export interface TrustRootParts {
 const PATH = `${API}/trust-root` as const
 const MAX_BYTES = 256 * 1024
 
-export function trustRootEndpoints({ metadata, ledger, jobs, nowMs }: TrustRootParts): ApiEndpoint[] {
+export function trustRootEndpoints({ metadata, ledger, jobs, nowMs }: TrustRootParts) {
   const pin = async (record: TrustRootRecord | null, by: string) => {
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'access', subject: 'trustRoot', id: 'sigstore', record }], by })
     for (const { key, signatures } of metadata.repositories())

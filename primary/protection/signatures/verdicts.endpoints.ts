@@ -6,7 +6,7 @@ import type { Format } from '../../../protocol/format/format.js'
 import { refuseStale } from '../../../protocol/registry/access/refusal.js'
 import { inFull, type ShownVersion } from '../../../protocol/registry/catalogue/reader.js'
 import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { noPackage } from '../../../protocol/rest/api/packages.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { after, cursorAt, firstPage, limit, packageName, placeOf } from '../../../protocol/rest/shapes/page.js'
@@ -42,11 +42,11 @@ const text = z
   .max(1024)
   .regex(/^[^\0]*$/)
 
-export function signatureVerdictEndpoints(parts: VerdictEndpointParts): ApiEndpoint[] {
+export function signatureVerdictEndpoints(parts: VerdictEndpointParts) {
   return [versionEndpoint(parts), listEndpoint(parts), previewEndpoint(parts), verifyEndpoint(parts)]
 }
 
-function versionEndpoint(parts: VerdictEndpointParts): ApiEndpoint {
+function versionEndpoint(parts: VerdictEndpointParts) {
   return endpoint({
     name: 'signatures.version',
     method: 'GET',
@@ -89,7 +89,7 @@ async function requireVersion(view: CatalogueView, name: string, asked: string):
   return inFull(view.repository, found)
 }
 
-function listEndpoint({ pool, jobs }: VerdictEndpointParts): ApiEndpoint {
+function listEndpoint({ pool, jobs }: VerdictEndpointParts) {
   const tables = new SignatureTables(pool)
   return endpoint({
     name: 'signatures.list',
@@ -115,7 +115,7 @@ function listEndpoint({ pool, jobs }: VerdictEndpointParts): ApiEndpoint {
   })
 }
 
-function previewEndpoint({ signatures, admission, formats }: VerdictEndpointParts): ApiEndpoint {
+function previewEndpoint({ signatures, admission, formats }: VerdictEndpointParts) {
   return endpoint({
     name: 'signatures.preview',
     method: 'POST',
@@ -141,7 +141,7 @@ function previewEndpoint({ signatures, admission, formats }: VerdictEndpointPart
   })
 }
 
-function verifyEndpoint({ jobs }: VerdictEndpointParts): ApiEndpoint {
+function verifyEndpoint({ jobs }: VerdictEndpointParts) {
   return endpoint({
     name: 'signatures.verify',
     method: 'POST',

@@ -6,7 +6,7 @@ import { ownFormatName } from '../../../protocol/format/own-name.js'
 import { isRestricted, scopesOf } from '../../../protocol/registry/access/ownership.js'
 import { accessRefused } from '../../../protocol/registry/access/refusal.js'
 import { narrowedAdvisories, visibleAdvisories } from '../../../protocol/rest/api/advisories.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { limit, pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import {
@@ -50,7 +50,7 @@ const asked = z.strictObject({
   format: z.string().max(64).optional().meta({ description: 'Default: all. A package is blocked in one format only' }),
 })
 
-export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
+export function whoUsesEndpoints(parts: WhoUsesEndpointParts) {
   const { whoUses } = parts
   const advisoryParts = () => ({
     ...whoUses,
@@ -180,7 +180,7 @@ function outOfScope(action: 'replace' | 'remove', { name }: SavedLockFile): Regi
   )
 }
 
-function lockFileEndpoints({ whoUses, formats, nowMs }: WhoUsesEndpointParts): ApiEndpoint[] {
+function lockFileEndpoints({ whoUses, formats, nowMs }: WhoUsesEndpointParts) {
   return [
     endpoint({
       name: 'lock_files.save',

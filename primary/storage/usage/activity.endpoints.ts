@@ -1,7 +1,7 @@
 /** REST endpoints for the home pages: hourly traffic of the whole fleet, the versions that were published last, and popular packages. */
 import { z } from 'zod'
 import { type PopularParts, popularPackages } from '../../../protocol/registry/catalogue/popular.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { popularList, publishList, trafficList } from '../../../protocol/rest/shapes/activity.js'
 import { type RecentPublishesParts, recentPublishes } from './recent-publishes.js'
@@ -12,7 +12,7 @@ const MOST_PUBLISHES = 100
 
 export type ActivityEndpointsParts = RecentPublishesParts & PopularParts & { traffic: FleetTraffic }
 
-export function activityEndpoints(parts: ActivityEndpointsParts): ApiEndpoint[] {
+export function activityEndpoints(parts: ActivityEndpointsParts) {
   return [
     endpoint({
       name: 'traffic.list',

@@ -1,10 +1,10 @@
 /** The REST endpoint that tells how full the primary's disk is. */
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { diskShape } from '../../../protocol/rest/shapes/disk.js'
 import type { DiskForecast } from './disk-forecast.js'
 
-export function diskEndpoint({ disk }: { disk: () => Promise<DiskForecast> }): ApiEndpoint {
+export function diskEndpoint({ disk }: { disk: () => Promise<DiskForecast> }) {
   return endpoint({
     name: 'usage.disk',
     method: 'GET',

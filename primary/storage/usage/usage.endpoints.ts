@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
-import { type ApiEndpoint, endpoint } from '../../../protocol/rest/api/endpoint.js'
+import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { after, limit, pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import {
@@ -36,7 +36,7 @@ export function seenBy(
   return metadata.repositories().filter((record) => gate.maySeeMetadata(principal, record))
 }
 
-export function usageEndpoints({ reports, metadata, gate, jobs }: UsageEndpointsParts): ApiEndpoint[] {
+export function usageEndpoints({ reports, metadata, gate, jobs }: UsageEndpointsParts) {
   return [
     endpoint({
       name: 'usage.repositories',

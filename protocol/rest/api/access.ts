@@ -23,11 +23,11 @@ import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
 import { type sourceShape, whatList, type whatShape, whoList, type whoShape } from '../shapes/access.js'
 import { pageFrom, pageQuery } from '../shapes/page.js'
 import { actions } from '../shapes/records.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 
 const path = z.string().max(4096).optional().meta({ description: 'Left out: the repository as a whole' })
 
-export function accessEndpoints(metadata: Metadata, gate: Gate): ApiEndpoint[] {
+export function accessEndpoints(metadata: Metadata, gate: Gate) {
   return [
     endpoint({
       name: 'access.who',

@@ -5,7 +5,7 @@ import type { AddressBook } from '../../contract/wire/address-book.js'
 import { noRepository } from '../../registry/access/refusal.js'
 import { isWithinLimits } from '../../registry/access/rule.js'
 import { clientUrl, type FleetMachine, machineList } from '../shapes/addresses.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import type { ReadOptions } from './read-options.js'
 
 export interface AddressParts extends Pick<ReadOptions, 'metadata' | 'gate' | 'members'> {
@@ -15,7 +15,7 @@ export interface AddressParts extends Pick<ReadOptions, 'metadata' | 'gate' | 'm
 /** Lengths of the prefixes that the machines of one office may have in common, the narrowest network first. */
 const PREFIXES = { ipv4: [32, 24, 20, 16], ipv6: [64, 56, 48] }
 
-export function addressesEndpoint(parts: AddressParts): ApiEndpoint {
+export function addressesEndpoint(parts: AddressParts) {
   const { metadata, gate } = parts
   return endpoint({
     name: 'addresses.list',

@@ -16,7 +16,7 @@ import { CatalogueView, ignoreRefusal, type ViewParts } from '../../registry/cat
 import { RegistryError } from '../../runtime/errors.js'
 import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
 import { advisoryShape, versionAdvisoryList } from '../shapes/advisories.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { noPackage } from './packages.js'
 import type { FindUsedPackages } from './read-options.js'
 
@@ -27,7 +27,7 @@ export interface AdvisoryReadParts extends Pick<ViewParts, 'gate' | 'formats'> {
   findUsedPackages?: FindUsedPackages
 }
 
-export function advisoryReads(parts: AdvisoryReadParts & ViewParts): ApiEndpoint[] {
+export function advisoryReads(parts: AdvisoryReadParts & ViewParts) {
   return [advisoryEndpoint(parts), versionAdvisoriesEndpoint(parts)]
 }
 
@@ -85,7 +85,7 @@ export function seesPackage(
   return gate.maySeeMetadataBelow(principal, record, (path ? path(name) : name) ?? '')
 }
 
-function advisoryEndpoint(parts: AdvisoryReadParts): ApiEndpoint {
+function advisoryEndpoint(parts: AdvisoryReadParts) {
   return endpoint({
     name: 'advisories.get',
     method: 'GET',
@@ -115,7 +115,7 @@ function advisoryEndpoint(parts: AdvisoryReadParts): ApiEndpoint {
   })
 }
 
-function versionAdvisoriesEndpoint(parts: AdvisoryReadParts & ViewParts): ApiEndpoint {
+function versionAdvisoriesEndpoint(parts: AdvisoryReadParts & ViewParts) {
   return endpoint({
     name: 'version_advisories.list',
     method: 'GET',

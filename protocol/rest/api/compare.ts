@@ -21,7 +21,7 @@ import { comparisonShape } from '../shapes/comparison.js'
 import { after, limit, pageFrom } from '../shapes/page.js'
 import { pairsOf, SAME_FILE, SAME_PATH } from './compare/pairs.js'
 import { archiveOf } from './contents.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { noPackage } from './packages.js'
 import type { ReadOptions } from './read-options.js'
 import { filesOf } from './version-files.js'
@@ -38,7 +38,7 @@ const MAX_BYTES = 512 * 1024 * 1024
 const name = z.string().min(1).max(1024)
 const version = z.string().min(1).max(512).meta({ description: 'Or a tag' })
 
-export function compareEndpoint(reads: ReadOptions): ApiEndpoint {
+export function compareEndpoint(reads: ReadOptions) {
   return endpoint({
     name: 'versions.compare',
     method: 'GET',

@@ -15,7 +15,7 @@ import { clientOf } from '../../runtime/reading/reader.js'
 import type { Bytes } from '../../stores/blobs/store.js'
 import { contentsShape } from '../shapes/contents.js'
 import { after, limit } from '../shapes/page.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import type { ReadOptions } from './read-options.js'
 
 /** In bytes. Longer texts are cut. */
@@ -29,7 +29,7 @@ export const contentsQuery = z.strictObject({
   limit,
 })
 
-export function contentsEndpoint({ gate, metadata, formats, open, contents }: ReadOptions): ApiEndpoint {
+export function contentsEndpoint({ gate, metadata, formats, open, contents }: ReadOptions) {
   return endpoint({
     name: 'contents.get',
     method: 'GET',

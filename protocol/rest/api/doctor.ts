@@ -4,7 +4,7 @@ import { type HttpRequest, siteUrl } from '../../http/request.js'
 import type { DoctorFinding } from '../../process/doctor/examine.js'
 import type { Principal } from '../../stores/metadata/metadata.js'
 import { doctorShape } from '../shapes/doctor.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { API } from './reads.js'
 
 export interface DoctorVisit {
@@ -16,7 +16,7 @@ export interface DoctorVisit {
 
 export type Doctor = (visit: DoctorVisit) => Promise<DoctorFinding[]>
 
-export function doctorEndpoint({ doctor }: { doctor: Doctor }): ApiEndpoint {
+export function doctorEndpoint({ doctor }: { doctor: Doctor }) {
   return endpoint({
     name: 'doctor.get',
     method: 'GET',
@@ -28,7 +28,7 @@ export function doctorEndpoint({ doctor }: { doctor: Doctor }): ApiEndpoint {
   })
 }
 
-export function thoroughDoctorEndpoint({ doctor }: { doctor: Doctor }): ApiEndpoint {
+export function thoroughDoctorEndpoint({ doctor }: { doctor: Doctor }) {
   return endpoint({
     name: 'doctor.run',
     method: 'POST',
@@ -44,7 +44,7 @@ export interface WarningsParts {
   warnings: () => Promise<string[]>
 }
 
-export function warningsEndpoint({ warnings }: WarningsParts): ApiEndpoint {
+export function warningsEndpoint({ warnings }: WarningsParts) {
   return endpoint({
     name: 'doctor.warnings',
     method: 'GET',

@@ -1,6 +1,9 @@
 /**
  * A REST endpoint as a value: its name, who may call it, its input and its output. The same schemas validate requests and produce the
  * OpenAPI document. The access requirement has no default, so an endpoint without one does not compile.
+ *
+ * A function that makes endpoints declares no return type. The inferred one keeps each route with its schemas, and the commands take the
+ * types of their requests and replies from it (deploy/routes.ts).
  */
 import type { z } from 'zod'
 import type { ProjectRecord } from '../../contract/records/people.js'
@@ -50,6 +53,7 @@ type On<A extends AccessRequirement> = A extends { repository: string }
     : unknown
 
 export interface EndpointDefinition<
+  M extends Method,
   P extends string,
   A extends AccessRequirement,
   Q extends z.ZodObject | undefined,
@@ -58,7 +62,7 @@ export interface EndpointDefinition<
 > {
   /** `noun.verb`: operation id and audit action. */
   readonly name: string
-  readonly method: Method
+  readonly method: M
   readonly path: P
   readonly summary: string
   readonly access: A
@@ -91,18 +95,27 @@ export interface ApiEndpoint {
   handle(ask: UntypedCall): Promise<unknown>
 }
 
+/** An endpoint whose type still tells its route and its schemas. */
+export interface TypedEndpoint<M extends Method, P extends string, Q, B, R> extends ApiEndpoint {
+  readonly method: M
+  readonly path: P
+  /** This property exists only for the compiler. */
+  readonly schemas?: { query: Q; body: B; reply: R }
+}
+
 export type UntypedCall = EndpointCall<Record<string, string>, unknown, unknown> & {
   readonly repository?: RepositoryRecord
   readonly project?: ProjectRecord
 }
 
 export function endpoint<
+  M extends Method,
   const P extends string,
   const A extends AccessRequirement,
   R extends EndpointOutput,
   Q extends z.ZodObject | undefined = undefined,
   B extends EndpointInput = undefined,
->(definition: EndpointDefinition<P, A, Q, B, R>): ApiEndpoint {
+>(definition: EndpointDefinition<M, P, A, Q, B, R>): NoInfer<TypedEndpoint<M, P, Q, B, R>> {
   const { name, method, path, summary, access, asks = false, query, body, reply } = definition
   return {
     name,

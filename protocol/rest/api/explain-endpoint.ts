@@ -3,11 +3,11 @@
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Principal } from '../../stores/metadata/metadata.js'
 import { explanationShape } from '../shapes/explanation.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { type Explanation, explain, explainQuery } from './explain.js'
 import type { ReadOptions } from './read-options.js'
 
-export function explainEndpoint(reads: ReadOptions): ApiEndpoint {
+export function explainEndpoint(reads: ReadOptions) {
   return endpoint({
     name: 'repositories.explain',
     method: 'GET',

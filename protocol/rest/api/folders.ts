@@ -5,10 +5,10 @@ import { readFolder } from '../../registry/serving/folder.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { folderShape } from '../shapes/contents.js'
 import { after, limit } from '../shapes/page.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import type { ReadOptions } from './read-options.js'
 
-export function foldersEndpoint({ gate, open }: ReadOptions): ApiEndpoint {
+export function foldersEndpoint({ gate, open }: ReadOptions) {
   return endpoint({
     name: 'folders.get',
     method: 'GET',

@@ -11,13 +11,13 @@ import { publishMemberOf } from '../../registry/kinds/nested.js'
 import type { Principal } from '../../stores/metadata/metadata.js'
 import { clientUrl } from '../shapes/addresses.js'
 import { formatList, type formatShape, guideShape, repositoryUrl } from '../shapes/records.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { virtualOnes } from './install-source.js'
 import type { ReadOptions } from './read-options.js'
 
 type Versioning = z.output<typeof formatShape>['versioning']
 
-export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'metadata' | 'members'>): ApiEndpoint {
+export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'metadata' | 'members'>) {
   const { formats, gate, metadata } = parts
   return endpoint({
     name: 'repositories.guide',
@@ -63,7 +63,7 @@ export function targetOf(repository: RepositoryRecord, principal: Principal, req
   }
 }
 
-export function formatsEndpoint({ formats }: { formats: readonly Format[] }): ApiEndpoint {
+export function formatsEndpoint({ formats }: { formats: readonly Format[] }) {
   const example: GuideTarget = { base: 'https://registry.example', key: 'example', user: 'YOU', isPublic: true }
   return endpoint({
     name: 'formats.list',

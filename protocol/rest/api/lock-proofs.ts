@@ -18,7 +18,7 @@ import {
 import type { Principal } from '../../stores/metadata/metadata.js'
 import type { ProofBundle } from '../../stores/proofs/bundle.js'
 import type { Prover } from '../../stores/proofs/prover.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { holdingOf, type LocksOptions, lockBody, run } from './locks.js'
 
 /** Returns the scope that has a path, with this digest if one is given: the repository itself, or a member that the principal may read. */
@@ -62,7 +62,7 @@ export const lockProofsShape = z
 
 type LockedFileProof = z.infer<typeof fileShape>
 
-export function lockProofEndpoint(options: LocksOptions & { prover: Prover }, scopeOf: ScopeOf): ApiEndpoint {
+export function lockProofEndpoint(options: LocksOptions & { prover: Prover }, scopeOf: ScopeOf) {
   return endpoint({
     name: 'locks.prove',
     method: 'POST',

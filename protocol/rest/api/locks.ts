@@ -20,7 +20,7 @@ import { withPauses } from '../../runtime/pauses.js'
 import { pace } from '../../runtime/reading/pace.js'
 import type { Blobs } from '../../stores/blobs/store.js'
 import type { Principal } from '../../stores/metadata/metadata.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 
 export interface LocksOptions {
   formats: readonly Format[]
@@ -70,7 +70,7 @@ const foundShape = z
   })
   .meta({ id: 'LockedState' })
 
-export function lockEndpoints(options: LocksOptions): ApiEndpoint[] {
+export function lockEndpoints(options: LocksOptions) {
   return [
     endpoint({
       name: 'locks.ready',

@@ -15,14 +15,14 @@ import { CatalogueView } from '../../registry/catalogue/view.js'
 import type { Principal } from '../../stores/metadata/metadata.js'
 import { after, limit } from '../shapes/page.js'
 import { dependentList, foundPackageList, type searchCountsShape } from '../shapes/search.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import type { ReadOptions } from './read-options.js'
 import { refusalJson } from './refusal.js'
 import { searchArtifacts } from './search.js'
 
 const key = z.string().max(64).optional()
 
-export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
+export function packageSearchEndpoints(reads: ReadOptions) {
   return [
     endpoint({
       name: 'search.packages',

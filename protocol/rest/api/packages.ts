@@ -20,7 +20,7 @@ import { pace } from '../../runtime/reading/pace.js'
 import type { Principal } from '../../stores/metadata/metadata.js'
 import { packageList, packageShape, type versionFileShape, versionList, versionShape } from '../shapes/packages.js'
 import { after, limit } from '../shapes/page.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { factsJson } from './facts.js'
 import { targetOf } from './guide.js'
 import { installSource } from './install-source.js'
@@ -33,7 +33,7 @@ import { isRecorded, rowOf, rowsOf, type VersionRowJson } from './version-rows.j
 
 const name = z.string().min(1).max(1024)
 
-export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
+export function packageEndpoints(reads: ReadOptions) {
   return [
     endpoint({
       name: 'packages.list',

@@ -6,12 +6,12 @@ import { CatalogueView } from '../../registry/catalogue/view.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { Principal } from '../../stores/metadata/metadata.js'
 import { packagePlaceList } from '../shapes/search.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import type { ReadOptions } from './read-options.js'
 
 const MOST = 500
 
-export function placesEndpoint(reads: ReadOptions): ApiEndpoint {
+export function placesEndpoint(reads: ReadOptions) {
   return endpoint({
     name: 'places.find',
     method: 'POST',

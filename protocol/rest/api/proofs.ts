@@ -10,7 +10,7 @@ import type { Gate } from '../../registry/access/gate.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
 import type { Prover } from '../../stores/proofs/prover.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { lockProofEndpoint, type ScopeOf } from './lock-proofs.js'
 import type { LocksOptions } from './locks.js'
 import { API } from './reads.js'
@@ -23,7 +23,7 @@ export interface ProofOptions extends LocksOptions {
 
 const length = z.coerce.number().int().min(1).max(Number.MAX_SAFE_INTEGER)
 
-export function proofEndpoints(options: ProofOptions): ApiEndpoint[] {
+export function proofEndpoints(options: ProofOptions) {
   const { metadata, gate, prover } = options
   const scopeOf: ScopeOf = async (repository, principal, path, digest) =>
     gate.decide(principal, 'read', repository, path).allowed

@@ -33,7 +33,7 @@ import { accessEndpoints } from './access.js'
 import { advisoryReads } from './advisories.js'
 import { compareEndpoint } from './compare.js'
 import { contentsEndpoint } from './contents.js'
-import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { endpoint } from './endpoint.js'
 import { explainEndpoint } from './explain-endpoint.js'
 import { foldersEndpoint } from './folders.js'
 import { formatsEndpoint, guideEndpoint } from './guide.js'
@@ -46,7 +46,7 @@ import { searchArtifacts, searchQuery } from './search.js'
 
 export const API = '/api/v1'
 
-export function readEndpoints(reads: ReadOptions): ApiEndpoint[] {
+export function readEndpoints(reads: ReadOptions) {
   return [
     ...repositoryReads(reads),
     ...artifactReads(reads),
@@ -65,7 +65,7 @@ export function readEndpoints(reads: ReadOptions): ApiEndpoint[] {
   ]
 }
 
-function repositoryReads(reads: ReadOptions): ApiEndpoint[] {
+function repositoryReads(reads: ReadOptions) {
   const { metadata, gate, usage } = reads
   return [
     endpoint({
@@ -137,7 +137,7 @@ function repositoryReads(reads: ReadOptions): ApiEndpoint[] {
   ]
 }
 
-function artifactReads({ gate, metadata, formats, open, file: fileReply, downloads }: ReadOptions): ApiEndpoint[] {
+function artifactReads({ gate, metadata, formats, open, file: fileReply, downloads }: ReadOptions) {
   return [
     endpoint({
       name: 'artifacts.list',
@@ -194,7 +194,7 @@ function artifactReads({ gate, metadata, formats, open, file: fileReply, downloa
   ]
 }
 
-function otherReads(reads: ReadOptions): ApiEndpoint[] {
+function otherReads(reads: ReadOptions) {
   const { metadata, gate, formats } = reads
   return [
     endpoint({

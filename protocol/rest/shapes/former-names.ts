@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { RegistryError } from '../../runtime/errors.js'
 import { extended } from '../../runtime/extended.js'
-import type { ApiEndpoint } from '../api/endpoint.js'
+import type { Method, TypedEndpoint } from '../api/endpoint.js'
 
 type FormerFields<T, N> = { [K in keyof N & keyof T as N[K] & string]?: T[K] }
 type FormerSchemas<S extends z.ZodRawShape, N> = { [K in keyof N & keyof S as N[K] & string]: z.ZodOptional<S[K]> }
@@ -22,7 +22,11 @@ export const FORMER_BUILD_NAMES = { inputs: 'took' } as const
 export const FORMER_UNBLOCK_NAMES = { unblocked_images: 'released_images' } as const
 
 /** The endpoint at its current and its former route. The audit trail records both under the former name, which people filter by. */
-export function withFormerRoute(current: ApiEndpoint, name: string, path: string): ApiEndpoint[] {
+export function withFormerRoute<M extends Method, P extends string, Q, B, R, const Former extends string>(
+  current: TypedEndpoint<M, P, Q, B, R>,
+  name: string,
+  path: Former,
+): [TypedEndpoint<M, P, Q, B, R>, TypedEndpoint<M, Former, Q, B, R>] {
   const summary = `The former route of ${current.method} ${current.path}`
   return [
     { ...current, auditAction: name },
