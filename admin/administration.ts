@@ -4,10 +4,11 @@
  * the input.
  */
 
-import { isIndexSet } from '../protocol/format/index-set.js'
+import { isIndexSet } from '../protocol/contract/records/packages.js'
 import { ownFormatName } from '../protocol/format/own-name.js'
 import { readForm } from '../protocol/http/body.js'
 import { parsePath } from '../protocol/http/path.js'
+import { clientOf } from '../protocol/http/reading-client.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../protocol/http/request.js'
 import { publishMemberOf } from '../protocol/registry/kinds/nested.js'
@@ -15,7 +16,6 @@ import { hasReviews } from '../protocol/registry/rules/review.js'
 import { endpointMatcher } from '../protocol/rest/api/match.js'
 import { quarantineList } from '../protocol/rest/shapes/quarantine.js'
 import { RegistryError } from '../protocol/runtime/errors.js'
-import { clientOf } from '../protocol/runtime/reading/reader.js'
 import { questionBefore } from './confirmation.js'
 import type { Visitor } from './console-accounts.js'
 import { handleFileForm } from './file-form.js'

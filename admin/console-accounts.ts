@@ -1,7 +1,8 @@
 /** The console's port to the accounts: who the visitor is, and how to log in and out. */
+
+import type { Principal } from '../protocol/contract/records/principal.js'
 import type { Reply } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
-import type { Principal } from '../protocol/stores/metadata/metadata.js'
 
 /** The visitor of a page and the session in use. `session` is undefined for a visitor who has not logged in. */
 export interface Visitor {

@@ -4,12 +4,12 @@
  * Basic). Other sites cannot misuse the remembered credentials, since no request changes anything and pages cannot be framed.
  */
 
+import type { Principal } from '../protocol/contract/records/principal.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, isBrowser } from '../protocol/http/request.js'
 import { errorHeaders, statusOf } from '../protocol/http/status.js'
 import { RegistryError } from '../protocol/runtime/errors.js'
 import { isManualPath } from '../protocol/runtime/manual.js'
-import type { Principal } from '../protocol/stores/metadata/metadata.js'
 import { type PageReplies, pageFinder, showPage } from './administration.js'
 import { openAssets } from './assets.js'
 import type { Visitor } from './console-accounts.js'

@@ -5,10 +5,10 @@
 
 import { join } from 'node:path'
 import { formats } from '../formats/index.js'
-import { publicKeyObject } from '../protocol/contract/log/checkpoint.js'
 import { FLEET } from '../protocol/contract/records/changes.js'
 import type { RepositoryRecord } from '../protocol/contract/records/repositories.js'
 import type { Keyring } from '../protocol/contract/trust/certificate.js'
+import { publicKeyObject } from '../protocol/contract/trust/raw-key.js'
 import { shortageSentence } from '../protocol/contract/wire/sync-policy.js'
 import { advertisedUrl, clientUrls } from '../protocol/http/origin.js'
 import type { HttpRequest } from '../protocol/http/request.js'
@@ -31,6 +31,7 @@ import { RefusalTally } from '../protocol/registry/rules/refusal-tally.js'
 import { openCaches } from '../protocol/registry/serving/caches.js'
 import { openRegistry } from '../protocol/registry/serving/open.js'
 import type { Registry, RegistryOptions } from '../protocol/registry/serving/registry.js'
+import { artifactoryWrites } from '../protocol/rest/foreign/artifactory/dialect.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import { Prover } from '../protocol/stores/proofs/prover.js'
 import { passwordAtPrimary, readOnly } from './access/accounts.js'
@@ -301,6 +302,7 @@ async function compose(
     },
     outdated: guard,
     refusals,
+    dialect: artifactoryWrites,
     count: (record, path, times, by) => {
       const { scope, format } = record
       const atMs = by && replica.isTimeKnown ? Math.ceil(replica.nowMs) : undefined

@@ -1,12 +1,12 @@
 /** The loops over the entries of features, and the types that keep track of which parts the features provide. */
 
+import type { Principal } from '../protocol/contract/records/principal.js'
 import type { DoctorChecks } from '../protocol/process/doctor/examine.js'
 import type { Metrics } from '../protocol/process/observe/metrics.js'
 import type { PrimarySettings } from '../protocol/process/settings.js'
 import type { DoctorVisit } from '../protocol/rest/api/doctor.js'
 import type { ApiEndpoint } from '../protocol/rest/api/endpoint.js'
 import type { GuardRow, InboxItem } from '../protocol/rest/shapes/protection.js'
-import type { Principal } from '../protocol/stores/metadata/metadata.js'
 import { DeclaredState } from './database/declared-state.js'
 import type { EndpointMaker, Feature, FeatureConfiguration, ProtectionQuestion } from './feature.js'
 

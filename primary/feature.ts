@@ -7,6 +7,7 @@
  * The compiler refuses a list in which a feature needs a part that no earlier feature provides.
  */
 
+import type { Principal } from '../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../protocol/contract/records/repositories.js'
 import type { DoctorChecks } from '../protocol/process/doctor/examine.js'
 import type { Logger } from '../protocol/process/observe/log.js'
@@ -17,7 +18,6 @@ import type { ApiEndpoint } from '../protocol/rest/api/endpoint.js'
 import type { AttachedField, ConfigurationSection } from '../protocol/rest/resources/section.js'
 import type { GuardRow, InboxItem } from '../protocol/rest/shapes/protection.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
-import type { Principal } from '../protocol/stores/metadata/metadata.js'
 import type { DeclaredState } from './database/declared-state.js'
 import type { FeatureState } from './database/feature-state.js'
 import type { PrimaryClock } from './database/log/clock.js'

@@ -4,7 +4,7 @@
  */
 
 import { type ConsoleSite, UNATTENDED } from '../admin/site.js'
-import { inBuildStep } from '../protocol/contract/wire/build-step.js'
+import type { Principal } from '../protocol/contract/records/principal.js'
 import { ORIGIN_HEADER, POSITION_HEADER } from '../protocol/contract/wire/identity.js'
 import { RECEIPT_HEADER } from '../protocol/contract/wire/receipt.js'
 import type { AccessLogEntry, HotHandler, HttpHandler } from '../protocol/http/dispatcher.js'
@@ -19,11 +19,11 @@ import { type AppHandler, type AppOptions, clientPort, createApp } from '../prot
 import type { Tracing } from '../protocol/process/observe/tracing.js'
 import type { PrimarySettings } from '../protocol/process/settings.js'
 import type { Gate } from '../protocol/registry/access/gate.js'
+import { inBuildStep } from '../protocol/registry/serving/callers.js'
 import { withOwnApiPath } from '../protocol/rest/api/foreign-paths.js'
 import { RegistryError } from '../protocol/runtime/errors.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import { WriteReceipt } from '../protocol/stores/blobs/receipt.js'
-import type { Principal } from '../protocol/stores/metadata/metadata.js'
 import type { MetadataState } from '../protocol/stores/metadata/state.js'
 import type { PrimaryKeys } from './database/log/keys.js'
 import type { Signer } from './database/log/signer.js'

@@ -1,6 +1,6 @@
 /** The shape of the tree, kept by a test: who may import whom, what formats may not touch, one file that knows the HTTP library. */
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, normalize, relative } from 'node:path'
 import { it } from 'node:test'
 import { packageRoot } from '../deploy/root.js'
@@ -15,6 +15,9 @@ const MAY_IMPORT: Record<string, string[]> = {
   node: ['node', 'admin', 'formats', 'protocol'],
   deploy: ['deploy', 'primary', 'node', 'formats', 'admin', 'protocol', 'bench'],
 }
+
+/** The floors of protocol/, the lowest first. */
+const PROTOCOL_FLOORS = ['runtime', 'contract', 'stores', 'http', 'process', 'format', 'registry', 'rest']
 
 /** The folders of primary/, the upper floors first. What puts the program together stands above them all, and the type of an entry below. */
 const FLOORS = [
@@ -51,6 +54,34 @@ it('dependencies point down only', () => {
       .map((target) => `${path} -> ${target}`)
   })
   assert.deepEqual(wrong, [])
+})
+
+it('protocol/ consists of at most eight floors, each with a README', () => {
+  assert.ok(PROTOCOL_FLOORS.length <= 8)
+  assert.deepEqual(readdirSync(join(root, 'protocol')).sort(), [...PROTOCOL_FLOORS, 'README.md'].sort())
+  const undescribed = PROTOCOL_FLOORS.filter((floor) => !existsSync(join(root, 'protocol', floor, 'README.md')))
+  assert.deepEqual(undescribed, [])
+})
+
+it('a floor of protocol/ imports only floors below it, types included', () => {
+  const floorOf = (path: string) => PROTOCOL_FLOORS.indexOf(path.split('/')[1] ?? '')
+  const wrong = sources
+    .filter(({ path }) => top(path) === 'protocol')
+    .flatMap(({ path, files }) =>
+      files
+        .filter((target) => top(target) !== 'protocol' || floorOf(target) > floorOf(path))
+        .map((target) => `${path} -> ${target}`),
+    )
+  assert.deepEqual(wrong, [])
+})
+
+it('no folders of protocol/ import each other in a circle, types and subfolders included', () => {
+  const graph = new Map<string, string[]>()
+  for (const { path, files } of sources.filter((source) => top(source.path) === 'protocol')) {
+    const others = files.map(dirname).filter((folder) => folder !== dirname(path))
+    graph.set(dirname(path), [...(graph.get(dirname(path)) ?? []), ...others])
+  }
+  refuseCycles(graph)
 })
 
 it('folders of primary/ import only folders below them, types included', () => {
@@ -137,7 +168,10 @@ it('one file knows uWebSockets.js', () => {
 })
 
 it('no files import each other in a circle, types included', () => {
-  const graph = new Map(sources.map(({ path, files }) => [path, files]))
+  refuseCycles(new Map(sources.map(({ path, files }) => [path, files])))
+})
+
+function refuseCycles(graph: ReadonlyMap<string, readonly string[]>): void {
   const done = new Set<string>()
   const visit = (path: string, trail: string[]): void => {
     if (trail.includes(path)) assert.fail(`cycle: ${[...trail.slice(trail.indexOf(path)), path].join(' -> ')}`)
@@ -146,7 +180,7 @@ it('no files import each other in a circle, types included', () => {
     done.add(path)
   }
   for (const path of graph.keys()) visit(path, [])
-})
+}
 
 function* filesBelow(folder: string): Iterable<string> {
   for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {

@@ -1,6 +1,6 @@
 /** `cairn advisory list`: the advisories that affect stored versions, and what an empty list proves. */
 import { type Command, Option } from 'commander'
-import { SEVERITIES } from '../../protocol/registry/advisories/advisory.js'
+import { SEVERITIES } from '../../protocol/contract/records/advisory.js'
 import { printable, record, records } from '../client.js'
 import { EXIT } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal, tableOf } from '../terminal.js'

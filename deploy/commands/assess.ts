@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
 import { labelOf } from '../../protocol/format/reason.js'
-import { SEVERITIES } from '../../protocol/registry/advisories/advisory.js'
+import { SEVERITIES } from '../../protocol/contract/records/advisory.js'
 import type { assessmentShape } from '../../protocol/rest/shapes/assessment.js'
 import { OUTCOME_EXIT } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'

@@ -3,8 +3,8 @@
  * that the test never reaches an upstream.
  */
 import { formats } from '../../formats/index.js'
+import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import type { Format } from '../../protocol/format/format.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
 import type { Client } from '../client.js'
 import { usageError } from '../exit-code.js'
 

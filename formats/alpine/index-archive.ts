@@ -1,8 +1,8 @@
 /** Reads and writes APKINDEX.tar.gz. */
 import { gzipSync } from 'node:zlib'
 import type { PemSignedDocument, PemSigningKey } from '../../protocol/format/index-set.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import type { TgzLimits } from '../archive/gunzip.js'
 import { packedFile, tarEntries } from '../archive/pack-tgz.js'
 import { readTarFiles } from '../archive/tar-files.js'

@@ -1,7 +1,7 @@
 /** Reads the files of a tar archive one after the other, each as a stream. The archive can be packed with gzip. */
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { InflateMeter, type TgzLimits } from './gunzip.js'
 import { type TarFile, TarReader, type TarVisitor } from './tar.js'
 import { brokenArchive } from './tar-header.js'

@@ -1,5 +1,5 @@
 /** Reads chosen folders of a tar archive one after the other, each as a stream of its files and links. */
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import type { TgzLimits } from './gunzip.js'
 import type { PackedFile, PackedLink } from './pack-tgz.js'
 import { readTarFiles } from './tar-files.js'

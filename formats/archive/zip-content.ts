@@ -5,9 +5,9 @@
 
 import { pipeline, Readable } from 'node:stream'
 import { crc32, createInflateRaw, type InflateRaw, inflateRawSync } from 'node:zlib'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { copiedChunks } from '../../protocol/runtime/chunks.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { quoted } from '../text/quoted.js'
 import { ByteCursor } from './byte-cursor.js'
 import type { ZipEntry } from './zip.js'

@@ -3,7 +3,7 @@
  * permissions, comments, folders) is left out, so the same entries always give the same bytes. Only the directory and a few chunks are kept
  * in memory.
  */
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import type { ZipEntry } from './zip.js'
 import { readPacked } from './zip-content.js'
 import { MAX_32 } from './zip-extra.js'

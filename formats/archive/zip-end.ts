@@ -2,7 +2,7 @@
  * Reads the end record of a zip archive, which tells where the directory is. A 64-bit end record must be directly before its locator, where
  * all writers put it.
  */
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { MAX_32, readUInt64 } from './zip-extra.js'
 import { brokenZip, readRange } from './zip-range.js'
 

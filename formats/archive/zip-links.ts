@@ -1,7 +1,7 @@
 /** Checks the symbolic links of a zip archive that was read with `ZipLimits.irregular`, for clients that unpack them. */
 
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { quoted } from '../text/quoted.js'
 import { isInside } from './tar.js'
 import { LinkPaths } from './tar-links.js'

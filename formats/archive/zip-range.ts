@@ -1,7 +1,7 @@
 /** Bounded reads of a stored archive, and the error for archives that cannot be read. */
 
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 
 export const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 

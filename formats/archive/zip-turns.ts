@@ -1,8 +1,8 @@
 /** The entries of a large zip archive take a hundred megabytes of memory while it is examined, so such archives wait for each other. */
 
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { FairQueue } from '../../protocol/runtime/fair-queue.js'
 import type { ReadingClient } from '../../protocol/runtime/reading/reader.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { findEnd } from './zip-end.js'
 
 /** In bytes. Directories of this size have some tens of thousands of entries. */

@@ -6,9 +6,9 @@
  *     entry … entry | directory header … directory header | [64-bit end record, its locator] | end record, comment
  */
 
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { quoted } from '../text/quoted.js'
 import { isPlainPath } from './tar.js'
 import { findEnd } from './zip-end.js'

@@ -1,8 +1,8 @@
 /** GET /api/v1/crates?q&per_page&page: searches names, descriptions and keywords. A crate matches when it contains all words. */
 import { MAX_MATCHES } from '../../protocol/format/client-search.js'
+import type { AskUpstream } from '../../protocol/format/consult.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { countOf, searchFor, type UpstreamMatches } from '../search/client-search.js'
 import { isObject } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'

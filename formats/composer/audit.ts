@@ -5,12 +5,12 @@
  * (purpose.ts), and otherwise in the documents of its packages (package-notes.ts).
  */
 
+import type { Advisory, AffectedPackage, VersionSpan } from '../../protocol/contract/records/advisory.js'
+import type { AuditFinding } from '../../protocol/format/audit.js'
+import type { AskUpstream } from '../../protocol/format/consult.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import type { Advisory, AffectedPackage, VersionSpan } from '../../protocol/registry/advisories/advisory.js'
-import type { AuditFinding } from '../../protocol/registry/advisories/audit.js'
-import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { decodeForm } from '../../protocol/runtime/reading/form-fields.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'

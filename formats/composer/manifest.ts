@@ -1,8 +1,8 @@
 /** Reads the composer.json of an archive. Fields that Composer cannot load are refused, since they would break updates to other versions, too. */
 import { z } from 'zod'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checked } from '../../protocol/runtime/reading/checked.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { readDirectory, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
 import { checkLinks } from '../archive/zip-links.js'

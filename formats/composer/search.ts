@@ -1,10 +1,10 @@
 /** `composer search`, and the list of names for `--only-name`, `composer show --all` and imports. */
 
+import type { AskUpstream } from '../../protocol/format/consult.js'
 import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { newestOf } from '../../protocol/registry/catalogue/newest.js'
-import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { matches } from '../../protocol/runtime/glob.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { searchFor, type UpstreamMatches } from '../search/client-search.js'

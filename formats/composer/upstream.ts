@@ -3,13 +3,13 @@
  * itself. The hashed provider files of Composer 1 are not read.
  */
 
+import type { AskUpstream } from '../../protocol/format/consult.js'
 import type {
   DocumentRequest,
   DocumentSource,
   UpstreamListing,
   UpstreamProtocol,
 } from '../../protocol/format/upstream.js'
-import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { fieldsIn } from '../text/facts.js'

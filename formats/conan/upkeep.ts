@@ -1,9 +1,9 @@
 /** Removes the files of interrupted uploads a day after their first file arrived. */
 
 import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Principal } from '../../protocol/contract/records/principal.js'
 import type { Repository } from '../../protocol/format/repository.js'
 import { removeSurplus } from '../../protocol/registry/kinds/surplus.js'
-import type { Principal } from '../../protocol/stores/metadata/metadata.js'
 import { uploadedTo } from './reference.js'
 
 const DAY_MS = 86_400_000

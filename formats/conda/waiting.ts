@@ -3,9 +3,10 @@
  * after a minute. After a 503, conda and pixi ignore Retry-After, and no client shows the message. But all of them follow redirects.
  */
 
+import { AWAY } from '../../protocol/format/freshness.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import { AWAY, unlessLate } from '../../protocol/registry/kinds/checks.js'
+import { unlessLate } from '../../protocol/registry/kinds/checks.js'
 import { isUnanswered } from '../../protocol/registry/kinds/silence.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 

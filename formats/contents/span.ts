@@ -1,5 +1,5 @@
 /** A part of stored bytes, such as one member of an archive. Reading it costs no more than its own bytes. */
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 
 export interface ByteSpan {
   readonly bytes: Bytes

@@ -1,8 +1,8 @@
 /** Visits the files in an archive of any kind that package formats use. The first bytes tell the kind, not the name. */
 
 import type { ArchiveEntry } from '../../protocol/format/archives.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntries } from '../archive/zip-content.js'
 import { type ArchiveMember, membersOf } from './members.js'

@@ -4,7 +4,6 @@
  */
 
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import {
   bodyDigests,
@@ -17,6 +16,7 @@ import {
 } from '../../protocol/http/digests.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { checkPath } from './path.js'
 import { checkPreconditions } from './preconditions.js'
 import { recordFile, refuseOtherBytes, storedReply } from './record.js'

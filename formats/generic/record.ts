@@ -5,12 +5,12 @@
 
 import type { RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { digestHeaders } from '../../protocol/http/digests.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { isConditional, preconditionFailed } from './preconditions.js'
 
 type FileCall = RouteCall<{ path: string }>

@@ -11,7 +11,6 @@
 
 import { createHash } from 'node:crypto'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import {
   bodyDigests,
@@ -26,6 +25,7 @@ import { empty, type Reply } from '../../protocol/http/reply.js'
 import { accountKey } from '../../protocol/registry/access/ownership.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Upload } from '../../protocol/stores/blobs/store.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { recordFile, refuseOtherBytes } from './record.js'
 
 type FileCall = RouteCall<{ path: string }>

@@ -1,9 +1,9 @@
 /** Fetches objects from another LFS server. A folder is added to the upstream's address, so one repository can mirror a whole Git host. */
 import { z } from 'zod'
+import type { AskUpstream } from '../../protocol/format/consult.js'
 import type { FileLocator, LocatedFile, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { validate } from '../../protocol/http/body.js'
 import { encodePath } from '../../protocol/http/path.js'
-import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { parseJson } from '../text/json.js'

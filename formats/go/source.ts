@@ -5,10 +5,10 @@
  */
 
 import { isRefusedInput } from '../../protocol/format/imported-file.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { checkTotals, readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntry } from '../archive/zip-content.js'
 import type { ZipCopy } from '../archive/zip-copy.js'

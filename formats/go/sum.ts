@@ -1,7 +1,7 @@
 /** The checksums of modules in go.sum (golang.org/x/mod/sumdb/dirhash). All content is unpacked and verified while it is hashed. */
 import { createHash, type Hash } from 'node:crypto'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { readEntries, type ZipVisitor } from '../archive/zip-content.js'
 import type { ZipCopy } from '../archive/zip-copy.js'

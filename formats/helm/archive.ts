@@ -3,9 +3,9 @@
  * transfer, so that nothing is stored.
  */
 
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { ReadingClient } from '../../protocol/runtime/reading/reader.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { type TgzLimits, watchTgz } from '../archive/gunzip.js'
 import type { TarFile, TarVisitor } from '../archive/tar.js'
 import { readChartYaml } from './chart.reader.js'

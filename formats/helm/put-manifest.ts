@@ -5,8 +5,8 @@
 
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { clientOf } from '../../protocol/http/reading-client.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { clientOf } from '../../protocol/runtime/reading/reader.js'
 import { failure } from '../oci/failure.js'
 import type { Descriptor } from '../oci/manifest.js'
 import { blobPath } from '../oci/name.js'

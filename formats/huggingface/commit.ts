@@ -5,9 +5,9 @@
 
 import type { Manifest } from '../../protocol/contract/records/packages.js'
 import { waivable } from '../../protocol/format/imported-file.js'
+import { errorOf } from '../../protocol/format/reason.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/registry/kinds/change-package.js'
-import { errorOf } from '../../protocol/registry/kinds/screened/screened.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pastLimit } from '../../protocol/runtime/reading/budget.js'

@@ -6,7 +6,6 @@
 
 import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import { waivable, waivableReading } from '../../protocol/format/imported-file.js'
-import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import {
   bodyDigests,
@@ -16,10 +15,11 @@ import {
   fileDigests,
   mergeDigests,
 } from '../../protocol/http/digests.js'
+import { clientOf } from '../../protocol/http/reading-client.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { bounded } from '../../protocol/runtime/bounded.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { clientOf } from '../../protocol/runtime/reading/reader.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { storeAgain } from '../generic/repeated.js'
 import { putChecksum } from './checksum.js'
 import { showFinishedVersions } from './finished.js'

@@ -6,10 +6,11 @@
  */
 
 import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Principal } from '../../protocol/contract/records/principal.js'
 import type { LastFileTimes } from '../../protocol/format/growth.js'
-import type { PublishTarget, Repository } from '../../protocol/format/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { removeSurplus } from '../../protocol/registry/kinds/surplus.js'
-import type { Principal } from '../../protocol/stores/metadata/metadata.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { announced } from './announced.js'
 import { showOverdueSteps } from './finished.js'
 import { type Retention, retentionOf } from './policy.js'

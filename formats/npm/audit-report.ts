@@ -1,7 +1,7 @@
 /** The advisories that the registry knows, in the two forms in which npm's clients read them. */
 
+import type { AuditFinding, RepositoryAudit } from '../../protocol/format/audit.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import type { AuditFinding, RepositoryAudit } from '../../protocol/registry/advisories/audit.js'
 import { rangeText } from '../../protocol/registry/advisories/json.js'
 import { hash32 } from '../../protocol/runtime/hash32.js'
 import { Budget } from '../../protocol/runtime/reading/budget.js'

@@ -5,9 +5,9 @@
  */
 
 import type { StoredBlob } from '../../protocol/contract/records/files.js'
-import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { readEntry } from './entry.js'
 import { bundlePath, tarballPath } from './name.js'

@@ -1,9 +1,9 @@
 /** Inspects a stored package (.nupkg, .snupkg): a zip archive with exactly one .nuspec in its top folder. */
 
 import { createHash } from 'node:crypto'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry, unpackOne } from '../archive/zip-content.js'
 import { quoted } from '../text/quoted.js'

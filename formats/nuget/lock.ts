@@ -14,8 +14,8 @@ import {
   withoutVersion,
 } from '../../protocol/format/lock-file.js'
 import type { Repository } from '../../protocol/format/repository.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { findEnd } from '../archive/zip-end.js'
 import { readRange } from '../archive/zip-range.js'

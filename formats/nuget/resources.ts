@@ -1,6 +1,6 @@
 /** Reads the service index of an upstream: where its resources are. */
 
-import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
+import type { AskUpstream } from '../../protocol/format/consult.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'

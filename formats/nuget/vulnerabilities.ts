@@ -4,11 +4,11 @@
  * search the list themselves, so one that may lack vulnerabilities comes with a warning, which they print.
  */
 
+import type { VersionSpan } from '../../protocol/contract/records/advisory.js'
+import type { AskUpstream } from '../../protocol/format/consult.js'
 import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { VersionSpan } from '../../protocol/registry/advisories/advisory.js'
-import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'

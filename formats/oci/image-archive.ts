@@ -5,10 +5,10 @@
 
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import type { TgzLimits } from '../archive/gunzip.js'
 import { readTarFiles, type StreamedFile } from '../archive/tar-files.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'

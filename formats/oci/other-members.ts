@@ -4,8 +4,8 @@
  */
 
 import type { RouteCall } from '../../protocol/format/route.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { checkStored, hashesFor } from './digest.js'
 import type { Descriptor } from './manifest.js'
 import { blobPath } from './name.js'

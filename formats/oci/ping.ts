@@ -3,11 +3,11 @@
  * only learns here how to get a token, and would otherwise push without one. A client without an account gets a token for anonymous access.
  */
 
+import type { Principal } from '../../protocol/contract/records/principal.js'
 import type { RootCall } from '../../protocol/format/root-route.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Principal } from '../../protocol/stores/metadata/metadata.js'
 import { VERSION_HEADER } from './failure.js'
 
 export async function ping(call: RootCall): Promise<Reply> {

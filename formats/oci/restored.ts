@@ -5,8 +5,9 @@
 
 import type { Step } from '../../protocol/contract/records/changes.js'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import type { PublishTarget, Repository } from '../../protocol/format/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { entryOf } from './entry.js'
 import { MANIFEST_LIMIT, type ParsedManifest, parseManifest } from './manifest.js'
 import { blobPath, manifestPath } from './name.js'

@@ -5,11 +5,12 @@
  */
 
 import type { Step } from '../../protocol/contract/records/changes.js'
+import type { Principal } from '../../protocol/contract/records/principal.js'
 import type { FormatSetting } from '../../protocol/format/format.js'
-import type { PublishTarget, Repository } from '../../protocol/format/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import { removeSurplus } from '../../protocol/registry/kinds/surplus.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import type { Principal } from '../../protocol/stores/metadata/metadata.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { MANIFEST_LIMIT } from './manifest.js'
 import { imageOf, manifestPath } from './name.js'
 import { Relations } from './relations.js'

@@ -3,11 +3,11 @@
  * it. It belongs to its user, image and repository. The data survives a restart, and is then hashed again.
  */
 
-import type { PublishTarget } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Upload } from '../../protocol/stores/blobs/store.js'
+import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { acceptBlob, BLOB_LIMIT, blobReply } from './accept.js'
 import { checkDigest, hashesFor } from './digest.js'
 import { errorReply, failure, VERSION_HEADER } from './failure.js'

@@ -7,11 +7,11 @@
  *     GET  /v1/vulns/{id}                                                    → document
  */
 
+import type { Advisory, VersionSpan } from '../../protocol/contract/records/advisory.js'
+import type { RepositoryAudit } from '../../protocol/format/audit.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import type { Advisory, VersionSpan } from '../../protocol/registry/advisories/advisory.js'
-import type { RepositoryAudit } from '../../protocol/registry/advisories/audit.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { advisoryUrl, notAuditedError } from '../text/audit.js'

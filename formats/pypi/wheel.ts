@@ -2,8 +2,8 @@
 
 import { waivable } from '../../protocol/format/imported-file.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
 import { quoted } from '../text/quoted.js'

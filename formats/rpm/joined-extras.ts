@@ -6,10 +6,10 @@
 import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { IndexSetParts } from '../../protocol/format/index-set.js'
 import { unpackStream } from '../../protocol/registry/kinds/unpack-list.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import type { RepomdFile } from './repomd.js'
 
 export interface MemberExtra extends RepomdFile {

@@ -6,9 +6,9 @@
  */
 
 import type { ClientMatch, ClientSearch } from '../../protocol/format/client-search.js'
+import type { AskUpstream } from '../../protocol/format/consult.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
-import type { AskUpstream } from '../../protocol/registry/serving/upstream-questions.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { JsonObject } from '../text/json.js'
 import { namesIn } from './names.js'

@@ -2,7 +2,7 @@
 
 import type { Package } from '../../protocol/contract/records/packages.js'
 import type { Repository } from '../../protocol/format/repository.js'
-import { prefixesToSearch, withoutNestedPrefixes } from '../../protocol/registry/access/path.js'
+import { prefixesToSearch, withoutNestedPrefixes } from '../../protocol/runtime/prefixes.js'
 
 /** `allowedPrefixes`: the prefixes of the names that the client may read. Callers must still check access to each package. */
 export async function* packagesWithin(

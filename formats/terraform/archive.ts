@@ -1,9 +1,9 @@
 /** Checks the archives of providers and modules, and finds out what their entries record. All functions throw `invalid`. */
 
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import type { TgzLimits } from '../archive/gunzip.js'
 import { readTarFiles } from '../archive/tar-files.js'
 import { readDirectory, type ZipLimits } from '../archive/zip.js'

@@ -4,9 +4,9 @@
  * can be left out. The same archive always gives the same entries. Everything here throws `invalid` or `too_large`.
  */
 
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { type PackedFile, packedFile, packTgz } from '../archive/pack-tgz.js'
 import { readTarFiles } from '../archive/tar-files.js'
 import { brokenArchive } from '../archive/tar-header.js'

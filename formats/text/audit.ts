@@ -1,10 +1,10 @@
 /** What the audit routes of several formats share. They report the advisories that the registry knows besides those of the upstreams. */
 
+import type { Advisory } from '../../protocol/contract/records/advisory.js'
+import type { RepositoryAudit } from '../../protocol/format/audit.js'
+import type { Consult, WithholdingReason } from '../../protocol/format/consult.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type HttpRequest, siteUrl } from '../../protocol/http/request.js'
-import type { Advisory } from '../../protocol/registry/advisories/advisory.js'
-import type { RepositoryAudit } from '../../protocol/registry/advisories/audit.js'
-import type { Consult, WithholdingReason } from '../../protocol/registry/serving/upstream-questions.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** The severities that clients know, from the lowest. */

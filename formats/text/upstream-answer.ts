@@ -1,6 +1,6 @@
 /** Reads an upstream's answer to a question that not every upstream supports. */
 
-import type { UpstreamAnswer } from '../../protocol/registry/serving/upstream-questions.js'
+import type { UpstreamAnswer } from '../../protocol/format/consult.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { FairQueue } from '../../protocol/runtime/fair-queue.js'
 import { isOverBudget } from '../../protocol/runtime/reading/budget.js'

@@ -5,9 +5,9 @@
 
 import type { RecordedFile } from '../../protocol/contract/records/files.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Arrival } from '../../protocol/stores/arrival.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { rangeWithin } from '../../protocol/stores/disk/disk-bytes.js'
 
 /** uv gives up after 30 seconds without a byte. */

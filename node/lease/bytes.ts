@@ -1,7 +1,8 @@
 /** The blobs of a node together with those published at it, which are read from their own store, since they may not exist anywhere else. */
 
 import type { Digest, RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
-import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
+import type { Blobs, Upload, WriteOptions } from '../../protocol/stores/blobs/store.js'
 import type { OwnBlobs } from '../disk/disk.js'
 
 export class ReceivedBlobs implements Blobs {

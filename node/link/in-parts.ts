@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import type { ByteRange } from '../../protocol/http/range.js'
+import type { ByteRange } from '../../protocol/runtime/bytes.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 
 export type GetRange = (range: ByteRange, signal: AbortSignal | undefined) => Promise<AsyncIterable<Uint8Array>>

@@ -7,7 +7,8 @@ import type { Digest, StoredBlob } from '../../protocol/contract/records/files.j
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { decodeDraft } from '../../protocol/contract/wire/draft.js'
 import { unpackListing } from '../../protocol/contract/wire/packed-listing.js'
-import { AWAY, unlessLate } from '../../protocol/registry/kinds/checks.js'
+import { AWAY } from '../../protocol/format/freshness.js'
+import { unlessLate } from '../../protocol/registry/kinds/checks.js'
 import { notGuessed } from '../../protocol/registry/kinds/not-guessed.js'
 import type { OriginFileRequest } from '../../protocol/registry/kinds/origin.js'
 import {

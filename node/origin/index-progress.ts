@@ -5,9 +5,9 @@
  */
 import { z } from 'zod'
 import type { Position } from '../../protocol/contract/records/changes.js'
+import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { Format } from '../../protocol/format/format.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
 import { withNestedMembers } from '../../protocol/registry/kinds/nested.js'
 import { type IndexProgress, indexPatience } from '../../protocol/registry/serving/index-progress.js'
 import { deadline } from '../../protocol/runtime/deadline.js'

@@ -2,22 +2,18 @@
  * The primary as the origin of a node's remote repositories. The primary asks the upstream and records the result, and the node waits until
  * its own replica has that record. Clients of the node receive a file while it is still arriving at the primary.
  */
-
 import type { Position } from '../../protocol/contract/records/changes.js'
 import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { ArrivingAsk } from '../../protocol/contract/wire/arriving.js'
+import type { OriginCheck, UpstreamFreshness } from '../../protocol/format/freshness.js'
 import { isOutage } from '../../protocol/registry/kinds/checks.js'
-import type {
-  OriginCheck,
-  OriginFileRequest,
-  RepositoryOrigin,
-  UpstreamFreshness,
-} from '../../protocol/registry/kinds/origin.js'
+import type { OriginFileRequest, RepositoryOrigin } from '../../protocol/registry/kinds/origin.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ARRIVAL_WINDOW, Arrival } from '../../protocol/stores/arrival.js'
-import type { Bytes, WriteOptions } from '../../protocol/stores/blobs/store.js'
+import type { WriteOptions } from '../../protocol/stores/blobs/store.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from '../link/link.js'
 import { ArrivingFile, type ArrivingFileParts } from './arriving-file.js'
 import type { LinkDrafts } from './drafts.js'

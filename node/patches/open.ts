@@ -1,9 +1,9 @@
 /** Puts together what a node needs for patches. */
 import { join } from 'node:path'
 import type { ArrivingAsk } from '../../protocol/contract/wire/arriving.js'
+import { LEAST_PATCHED_BYTES } from '../../protocol/contract/wire/patch.js'
 import { errorFields, type Logger } from '../../protocol/process/observe/log.js'
 import type { NodeSettings } from '../../protocol/process/settings.js'
-import { LEAST_PATCHED_BYTES } from '../../protocol/registry/similar-files.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
 import { KeptPatches } from '../../protocol/stores/deltas/kept-patches.js'

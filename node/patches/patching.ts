@@ -5,12 +5,12 @@
  */
 
 import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
-import { MOST_BASES } from '../../protocol/contract/wire/patch.js'
-import { LEAST_PATCHED_BYTES, type ScopedBlob } from '../../protocol/registry/similar-files.js'
+import { LEAST_PATCHED_BYTES, MOST_BASES } from '../../protocol/contract/wire/patch.js'
+import type { ScopedBlob } from '../../protocol/registry/similar-files.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import type { TimerClock } from '../../protocol/runtime/clock.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import type { PatchInput } from '../../protocol/stores/deltas/patches.js'
 import { geometryOf } from '../mesh/fetching/pieces.js'
 import type { PieceRebuilder, RebuiltTransfer } from '../mesh/fetching/rebuilder.js'

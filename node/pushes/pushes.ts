@@ -5,12 +5,12 @@
  */
 import { rm } from 'node:fs/promises'
 import type { Digest, RecordedFile } from '../../protocol/contract/records/files.js'
+import type { ReceiptEntry } from '../../protocol/contract/wire/receipt.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
-import type { ReceiptEntry } from '../../protocol/stores/blobs/receipt.js'
 import type { Cache } from '../../protocol/stores/cache/cache.js'
 import { BodyCopy, type CopySpace } from './body-copy.js'
 import { dropAll, UnfinishedUploads } from './unfinished-uploads.js'

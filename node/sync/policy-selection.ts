@@ -1,9 +1,9 @@
 /** Which files of one repository a sync policy wants, and how new each one is. What versions and platforms are comes from the format. */
 
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import { isSelective, type SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
 import type { Format } from '../../protocol/format/format.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
 import { wantedPlatform } from '../../protocol/format/platform.js'
 import { newestFirst } from '../../protocol/registry/catalogue/newest.js'
 import { lru } from '../../protocol/runtime/lru.js'

@@ -11,10 +11,9 @@ import {
   type ArrivingBody,
   blockHashes,
 } from '../../protocol/contract/wire/arriving.js'
-import { ASSUMED_BYTES } from '../../protocol/contract/wire/patch.js'
+import { ASSUMED_BYTES, LEAST_PATCHED_BYTES } from '../../protocol/contract/wire/patch.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { lastModifiedHeader } from '../../protocol/registry/serving/file-reply.js'
-import { LEAST_PATCHED_BYTES } from '../../protocol/registry/similar-files.js'
 import type { Arrival } from '../../protocol/stores/arrival.js'
 
 /** The longest wait without a byte for the node's clients, and how often the upstream's speed is looked at meanwhile. */

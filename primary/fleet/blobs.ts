@@ -2,9 +2,10 @@
 import type pg from 'pg'
 import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
 import { type BundleAsk, type BundledBlob, encodeBundled } from '../../protocol/contract/wire/swarm.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { bundle } from '../../protocol/stores/blobs/bundle.js'
-import type { Blobs, Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { BaselinePublisher } from '../database/log/baselines.js'
 

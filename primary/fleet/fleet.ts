@@ -40,6 +40,7 @@ import { LEAF_BYTES } from '../../protocol/contract/log/merkle.js'
 import { FLEET } from '../../protocol/contract/records/changes.js'
 import type { Digest } from '../../protocol/contract/records/files.js'
 import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
+import type { Principal } from '../../protocol/contract/records/principal.js'
 import { peerIdOf } from '../../protocol/contract/trust/peer-id.js'
 import type { AddressBook } from '../../protocol/contract/wire/address-book.js'
 import { MAX_QUESTIONS_BYTES } from '../../protocol/contract/wire/borrowed-rows.js'
@@ -51,7 +52,7 @@ import { decodeRangeAsk } from '../../protocol/contract/wire/range.js'
 import { decodeBundleAsk, decodePieceAnswer } from '../../protocol/contract/wire/swarm.js'
 import { policyFor } from '../../protocol/contract/wire/sync-policy.js'
 import { MOST_WANTED_LEAVES } from '../../protocol/contract/wire/wanted.js'
-import { withheldReply } from '../../protocol/contract/wire/withheld.js'
+import { withheldDocument } from '../../protocol/contract/wire/withheld.js'
 import { readJson } from '../../protocol/http/body.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
@@ -61,7 +62,7 @@ import type { IndexProgress } from '../../protocol/registry/serving/index-progre
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
-import type { Metadata, Principal } from '../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { RangeAnswerer, shownTo } from '../../protocol/stores/proofs/ranges.js'
 import type { BaselinePublisher } from '../database/log/baselines.js'
 import { readLog, readLogPage } from '../database/log/entries.js'
@@ -246,7 +247,7 @@ export class Fleet {
       case 'GET indexes':
         return this.#indexes(query.get('scope') ?? '', sees)
       case 'GET arriving':
-        return this.#upstreams.arriving(query, sees).catch(withheldReply)
+        return this.#upstreams.arriving(query, sees).catch((error: unknown) => json(withheldDocument(error), 403))
       case 'PUT leases':
       case 'POST leases':
         return this.#options.leaseReturns.handle(node, request.path.split('/').slice(4), request)

@@ -4,10 +4,10 @@
  * builds add nothing to the log, and removing the one join key ends all its nodes.
  */
 
-import { publicKeyObject } from '../../protocol/contract/log/checkpoint.js'
 import type { LogKeys } from '../../protocol/contract/log/keys.js'
 import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
 import { type NodeCertificate, verifyCertificate } from '../../protocol/contract/trust/certificate.js'
+import { publicKeyObject } from '../../protocol/contract/trust/raw-key.js'
 import {
   NODE_HEADER,
   nodeRevokedError,

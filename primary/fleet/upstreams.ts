@@ -2,10 +2,10 @@
 
 import type { Position } from '../../protocol/contract/records/changes.js'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { decodeArrivingAsk } from '../../protocol/contract/wire/arriving.js'
 import { ageHeaders } from '../../protocol/format/age-headers.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
 import type { Repository } from '../../protocol/format/repository.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { notGuessed } from '../../protocol/registry/kinds/not-guessed.js'

@@ -1,9 +1,9 @@
 /** Brings the bytes of an item into the content store, and verifies them against what the source has listed. */
 
 import type { Digest, PromisedHashes, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { wholeBlob } from '../../protocol/stores/blobs/compared-write.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import type { Destination } from './destination.js'
 import { DIGITS } from './placed-item.js'
 import type { RebuildStore, SourceItem } from './source.js'

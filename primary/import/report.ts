@@ -4,7 +4,8 @@
  */
 import { z } from 'zod'
 import type { ImportReportLine, ImportStatus } from '../../protocol/rest/shapes/imports.js'
-import { cursorAt, firstPage, placeOf } from '../../protocol/rest/shapes/page.js'
+import { firstPage } from '../../protocol/rest/shapes/page.js'
+import { cursorAt, placeOf } from '../../protocol/runtime/cursor.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 import type { RepositoryDifference } from './differences.js'
 import { DIFFERING, IS_OPEN, type ItemState, type Journal } from './journal.js'

@@ -6,7 +6,7 @@
 import type { PromisedHashes } from '../../protocol/contract/records/files.js'
 import type { RepositoryType } from '../../protocol/contract/records/repositories.js'
 import type { CopiedFiles } from '../../protocol/format/inventory.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import type { ExportedRecord } from '../../protocol/stores/export/manifest.js'
 import type { SourcePeople } from './people/people.js'
 import type { SourceHttp } from './source-http.js'

@@ -1,9 +1,10 @@
 /** Lists the files that were published here since an import began, which are needed for moving back. */
 import { z } from 'zod'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
+import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import type { publishedSince } from '../../protocol/rest/shapes/imports.js'
-import { cursorAt, firstPage, placeOf } from '../../protocol/rest/shapes/page.js'
+import { firstPage } from '../../protocol/rest/shapes/page.js'
+import { cursorAt, placeOf } from '../../protocol/runtime/cursor.js'
 import type { ImportRecord } from './import-table.js'
 import { markInLog } from './imported-records.js'
 import type { Journal } from './journal.js'

@@ -1,8 +1,8 @@
 /** What the routes of formats may do with accounts: log in, and create, exchange and revoke tokens. */
 
 import type { TokenRecord } from '../contract/records/people.js'
+import type { Principal } from '../contract/records/principal.js'
 import type { HttpRequest } from '../http/request.js'
-import type { Principal } from '../stores/metadata/metadata.js'
 
 /** Accounts, as the log-in routes of formats need them. Only the primary writes accounts; a node forwards these requests. */
 export interface Accounts {

@@ -1,5 +1,5 @@
 /** Headers that tell how old a reply with data from an upstream is. */
-import type { UpstreamFreshness } from '../registry/kinds/origin.js'
+import type { UpstreamFreshness } from './freshness.js'
 
 /**
  * RFC 9111 section 5.5 deprecates warnings, but clients that know them show them. `code`: from RFC 7234, unless the format needs another

@@ -1,7 +1,7 @@
 /** How the console, comparisons and validators look into archives without knowing their kinds. */
 
 import type { Digest } from '../contract/records/files.js'
-import type { Bytes } from '../stores/blobs/store.js'
+import type { Bytes } from '../runtime/bytes.js'
 
 /** Reads archives of every kind that package formats use (formats/contents.ts). */
 export interface ArchiveReader {

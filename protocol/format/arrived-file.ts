@@ -1,4 +1,4 @@
-import type { Bytes } from '../stores/blobs/store.js'
+import type { Bytes } from '../runtime/bytes.js'
 
 /** A file of an upstream, as a format reads it to learn what the upstream's listing does not tell (`UpstreamProtocol.factsIn`). */
 export interface ArrivedUpstreamFile {

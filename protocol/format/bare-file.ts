@@ -5,7 +5,7 @@
 
 import type { StoredBlob } from '../contract/records/files.js'
 import type { HttpRequest } from '../http/request.js'
-import type { Bytes } from '../stores/blobs/store.js'
+import type { Bytes } from '../runtime/bytes.js'
 import type { Repository } from './repository.js'
 
 export interface BareFile {

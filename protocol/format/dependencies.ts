@@ -5,8 +5,8 @@
 
 import type { RecordedFile } from '../contract/records/files.js'
 import type { VersionRecord } from '../contract/records/packages.js'
+import type { Bytes } from '../runtime/bytes.js'
 import type { ReadingClient } from '../runtime/reading/reader.js'
-import type { Bytes } from '../stores/blobs/store.js'
 import type { VersionDependency } from './facts.js'
 import type { LockContent } from './lock-file.js'
 import type { Repository } from './repository.js'

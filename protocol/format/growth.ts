@@ -4,7 +4,7 @@
  */
 import type { PackageFile, RecordedFile } from '../contract/records/files.js'
 import type { VersionKey, VersionRecord } from '../contract/records/packages.js'
-import type { PublishTarget } from './repository.js'
+import type { PublishTarget } from '../stores/publish-target.js'
 
 /** A folder whose files all belong to one version, whichever records own them. */
 export interface VersionFolder {

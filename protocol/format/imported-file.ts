@@ -5,9 +5,9 @@
 
 import type { FileRecord } from '../contract/records/packages.js'
 import type { HttpRequest } from '../http/request.js'
+import type { Bytes } from '../runtime/bytes.js'
 import { singleChunk } from '../runtime/chunks.js'
 import { RegistryError } from '../runtime/errors.js'
-import type { Bytes } from '../stores/blobs/store.js'
 import type { BareFile, ClientRequest } from './bare-file.js'
 import type { Repository } from './repository.js'
 

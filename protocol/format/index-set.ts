@@ -13,13 +13,9 @@ import type { Digest, HashName, PromisedHashes, StoredBlob } from '../contract/r
 import type { OfferedVersion } from '../contract/records/listing.js'
 import type { VersionRecord } from '../contract/records/packages.js'
 import type { RepositoryRecord } from '../contract/records/repositories.js'
+import type { Bytes } from '../runtime/bytes.js'
 import type { RegistryError } from '../runtime/errors.js'
-import type { Bytes } from '../stores/blobs/store.js'
-
-/** A set is recorded as a package with this name, and a single version ''. No ecosystem has packages whose names end with a slash. */
-export function isIndexSet(packageName: string): boolean {
-  return packageName.endsWith('/')
-}
+import type { SigningKeyType } from '../runtime/openpgp/key-material.js'
 
 /** What a client is told when the build that is due has failed or takes too long. */
 export const OUTDATED_INDEX = 'This index may lack the latest changes'
@@ -68,8 +64,6 @@ export interface IndexFile {
   /** The path contains the digest of the content. The file stays readable for some generations of the set. */
   isNamedByDigest?: boolean
 }
-
-export type SigningKeyType = 'ed25519' | 'rsa'
 
 /** Signs with the OpenPGP key of the repository, and also with the key before, while clients change from that one to the new one. */
 export interface IndexSigner {

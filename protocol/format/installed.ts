@@ -2,8 +2,8 @@
 
 import type { RecordedFile } from '../contract/records/files.js'
 import type { VersionKey } from '../contract/records/packages.js'
+import type { Bytes } from '../runtime/bytes.js'
 import type { ReadingClient } from '../runtime/reading/reader.js'
-import type { Bytes } from '../stores/blobs/store.js'
 
 /** `version` is as the format records it; '' if the file does not tell. Texts are the publisher's, and may contain anything. */
 export interface InstalledPackage extends VersionKey {

@@ -4,7 +4,7 @@
  */
 
 import type { StoredBlob } from '../contract/records/files.js'
-import type { Bytes } from '../stores/blobs/store.js'
+import type { Bytes } from '../runtime/bytes.js'
 import type { Repository } from './repository.js'
 
 /** 'sha512:…' in lowercase hexadecimal, or a hash specific to an ecosystem, such as 'h1:…'. */

@@ -4,8 +4,8 @@
  * round trip, so a format names only what clients nearly always fetch.
  */
 
+import type { Bytes } from '../runtime/bytes.js'
 import type { ReadingClient } from '../runtime/reading/reader.js'
-import type { Bytes } from '../stores/blobs/store.js'
 import type { Grammar } from './grammar.js'
 import type { Repository } from './repository.js'
 

@@ -6,6 +6,7 @@
 import type { PackageFile } from '../contract/records/files.js'
 import type { UpstreamDates, VersionKey, VersionReview } from '../contract/records/packages.js'
 import type { UndatedChoice } from '../contract/records/safeguards.js'
+import { type RefusedVersion, RegistryError } from '../runtime/errors.js'
 
 /** The kinds of rules that can refuse a version. */
 export const REFUSING = [
@@ -86,4 +87,14 @@ export function firstOf(judges: readonly VersionJudge[]): VersionJudge | undefin
 
 export function labelOf({ package: name, version }: VersionKey): string {
   return version === '' ? name : `${name}@${version}`
+}
+
+export function errorOf(
+  { rule, reason, isFrozen }: VersionRefusal,
+  { package: name, version }: RefusedVersion,
+): RegistryError {
+  return new RegistryError('forbidden', reason, {
+    code: rule,
+    about: { package: name, version, ...(isFrozen && { isFrozen }) },
+  })
 }

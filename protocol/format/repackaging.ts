@@ -1,7 +1,7 @@
 /** For ecosystems that no database of advisories names, but whose packages are those of another ecosystem, packed anew. */
 
 import type { VersionKey } from '../contract/records/packages.js'
-import type { Bytes } from '../stores/blobs/store.js'
+import type { Bytes } from '../runtime/bytes.js'
 
 export interface Repackaging {
   /** The format of the original packages. */

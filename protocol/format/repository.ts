@@ -3,26 +3,15 @@
  * nothing about formats. The same interface exists on the primary and on nodes.
  */
 
-import type { Position, Step } from '../contract/records/changes.js'
-import type { PromisedHashes, RecordedFile, StoredBlob } from '../contract/records/files.js'
-import type {
-  FileRecord,
-  Package,
-  RemovedFile,
-  VersionKey,
-  VersionRecord,
-  VersionReview,
-} from '../contract/records/packages.js'
+import type { PromisedHashes, RecordedFile } from '../contract/records/files.js'
+import type { FileRecord, Package, VersionKey, VersionRecord, VersionReview } from '../contract/records/packages.js'
 import type { RepositoryRecord } from '../contract/records/repositories.js'
-import type { AWAY } from '../registry/kinds/checks.js'
-import type { DatedFile, FileDates } from '../registry/kinds/dates.js'
-import type { OriginCheck, UpstreamFreshness } from '../registry/kinds/origin.js'
-import type { SignatureWithKey } from '../runtime/openpgp/signing-key.js'
+import type { Bytes } from '../runtime/bytes.js'
 import type { Arrival } from '../stores/arrival.js'
-import type { WriteReceipt } from '../stores/blobs/receipt.js'
-import type { Bytes, Upload, WriteOptions } from '../stores/blobs/store.js'
-import type { PageRequest, Principal } from '../stores/metadata/metadata.js'
-import type { SigningKeyType } from './index-set.js'
+import type { PageRequest } from '../stores/metadata/metadata.js'
+import type { PublishTarget } from '../stores/publish-target.js'
+import type { DatedFile, FileDates } from './file-dates.js'
+import type { AWAY, OriginCheck, UpstreamFreshness } from './freshness.js'
 import type { JudgedVersion, VersionRefusal } from './reason.js'
 import type { Outline } from './sections.js'
 import type { PackageIdentity } from './upstream.js'
@@ -213,55 +202,4 @@ export interface WithheldTag {
 export interface RepositoryMember {
   record: RepositoryRecord
   repository: SingleRepository
-}
-
-export interface PublishTarget {
-  readonly record: RepositoryRecord
-  /** Reads the records of a version and its file in one question, so that the checks of a publish and the ledger find them in memory. */
-  lookUp(name: string, version: string, path: string): Promise<void>
-  /**
-   * Stores bytes before any name refers to them. They are durable when this returns. Throws `over_quota`, before or during the transfer,
-   * when the quota is exceeded.
-   */
-  receive(body: AsyncIterable<Uint8Array>, options: WriteOptions & { length?: number }): Promise<StoredBlob>
-  /**
-   * Like `receive`, for the bytes of a recorded file, which the content store may have lost or damaged. They need no room in the quota. The
-   * body must throw instead of ending if it has other bytes.
-   */
-  receiveAgain(known: StoredBlob, body: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void>
-  /** Whether the content store lacks the bytes of a recorded file. Always false at a node, which holds only some files. */
-  hasLost(file: StoredBlob): Promise<boolean>
-  /** The same target for bodies that may be a blob of the content store: `receive` does not write that blob again. */
-  knowing(stored: StoredBlob): PublishTarget
-  /** The same target, which tells the listener why a version that it has committed is quarantined. Format modules know this name. */
-  telling(onQuarantined: (sentence: string) => void): PublishTarget
-  /** The same target, which shows the steps of each commit to `check` first. Nothing is committed if that throws. */
-  checking(check: (steps: readonly Step[]) => Promise<void>): PublishTarget
-  /** The same target, which notes in the receipt what it stores. */
-  noting(receipt: WriteReceipt | undefined): PublishTarget
-  /** Starts an upload in several requests, under an id that the caller chooses (at most 64 hexadecimal digits). */
-  begin(id: string): Promise<Upload>
-  resume(id: string): Promise<Upload | undefined>
-  /** Throws `over_quota` when the repository has no room for this many more bytes. */
-  checkRoom(bytes: number): Promise<void>
-  /**
-   * Commits all steps or none, at consecutive places of the log.
-   * `unchanged` is an optimistic lock: the package's stamp number as the writer read it. Throws `conflict` if it has changed.
-   * `present`: versions that must exist; otherwise throws `missing`.
-   * Throws `conflict` (with a sentence) for a version or path that is taken, `over_quota`, `missing`.
-   */
-  commit(
-    steps: Step[],
-    by: Principal,
-    unchanged?: { package: string; last: number },
-    present?: readonly VersionKey[],
-  ): Promise<Position>
-  /** A file that was removed, however long ago. */
-  removed(path: string): Promise<RemovedFile | undefined>
-  /** A removed file that is still within its retention period, so that a `restore` of its version brings it back. */
-  restorable(path: string): Promise<RemovedFile | undefined>
-  /** Signs a text with the repository's newest OpenPGP key. A node has no such key, and uses a temporary one. */
-  sign(text: string, type: SigningKeyType): Promise<SignatureWithKey>
-  /** The time that commits record, in ISO 8601. Formats have no clock of their own. */
-  now(): string
 }

@@ -3,9 +3,9 @@
  * checks the principal itself.
  */
 
+import type { Principal } from '../contract/records/principal.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
-import type { Principal } from '../stores/metadata/metadata.js'
 import type { Accounts } from './accounts.js'
 import type { Repository } from './repository.js'
 

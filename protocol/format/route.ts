@@ -3,15 +3,16 @@
 import type { Digest, RecordedFile } from '../contract/records/files.js'
 import type { FileRecord } from '../contract/records/packages.js'
 import type { Action } from '../contract/records/people.js'
+import type { Principal } from '../contract/records/principal.js'
 import type { RepositoryRecord } from '../contract/records/repositories.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
-import type { RepositoryAudit } from '../registry/advisories/audit.js'
-import type { Consult } from '../registry/serving/upstream-questions.js'
-import type { Principal } from '../stores/metadata/metadata.js'
+import type { PublishTarget } from '../stores/publish-target.js'
 import type { Accounts } from './accounts.js'
+import type { RepositoryAudit } from './audit.js'
 import type { ClientMatches, ClientSearch } from './client-search.js'
-import type { PublishTarget, Repository } from './repository.js'
+import type { Consult } from './consult.js'
+import type { Repository } from './repository.js'
 
 type Name<S extends string> = S extends `${infer N}${'*' | `.${string}`}` ? N : S
 /** The parameters of a pattern such as '/:package/-/:file' or '/:path*' (the star matches any number of segments). */

@@ -4,8 +4,7 @@ import type { PromisedHashes } from '../contract/records/files.js'
 import type { OfferedVersion, PackageListing } from '../contract/records/listing.js'
 import type { Manifest, VersionKey } from '../contract/records/packages.js'
 import type { RepositoryRecord } from '../contract/records/repositories.js'
-import type { OwningVersion } from '../registry/kinds/origin.js'
-import type { Bytes } from '../stores/blobs/store.js'
+import type { Bytes } from '../runtime/bytes.js'
 import type { ArrivedUpstreamFile } from './arrived-file.js'
 import type { VersionFacts } from './facts.js'
 import type { UpstreamIndexSupport } from './index-set.js'
@@ -288,4 +287,14 @@ export interface DocumentSource {
   rest(): AsyncIterable<Uint8Array>
   /** A part of the document that it refers to, at the same host. All parts together have the size limit of one document. */
   part(url: string): Promise<Uint8Array>
+}
+
+export interface OwningVersion {
+  version: string
+  /** Hashes that the bytes must have. */
+  promised: PromisedHashes | undefined
+  /** ISO 8601: the date that the upstream's index gives for the file. */
+  publishedAt?: string | undefined
+  /** ISO 8601: a date from the index that counts unless the file's Last-Modified is later. */
+  notBefore?: string | undefined
 }

@@ -1,9 +1,5 @@
 /** Parses a Range header with one byte range (RFC 9110, section 14). Requests for several ranges get the whole body. */
-export interface ByteRange {
-  start: number
-  /** Exclusive. */
-  end: number
-}
+import type { ByteRange } from '../runtime/bytes.js'
 
 /** 'all': send everything. 'none': the requested range does not exist. */
 export function parseRangeHeader(header: string, size: number): ByteRange | 'all' | 'none' {

@@ -2,7 +2,7 @@
  * A reply is a value. HEAD, ranges, conditional requests, compression and backpressure are applied to it in one place (conditional.ts,
  * engine/server.ts); handlers only return the complete reply to a plain GET.
  */
-import type { Bytes } from '../stores/blobs/store.js'
+import type { Bytes } from '../runtime/bytes.js'
 
 export interface Reply {
   status: number

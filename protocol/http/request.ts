@@ -1,8 +1,8 @@
 /** A request as handlers see it, independent of the HTTP library. */
 
 import type { StoredBlob } from '../contract/records/files.js'
-import type { PublishTarget } from '../format/repository.js'
 import type { WriteReceipt } from '../stores/blobs/receipt.js'
+import type { PublishTarget } from '../stores/publish-target.js'
 
 export interface HttpRequest {
   /** Identifies the request in X-Request-Id and in the log. */

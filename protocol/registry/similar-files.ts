@@ -6,6 +6,7 @@
 
 import type { StoredBlob } from '../contract/records/files.js'
 import type { FileRecord } from '../contract/records/packages.js'
+import { LEAST_PATCHED_BYTES } from '../contract/wire/patch.js'
 import type { Format } from '../format/format.js'
 import { pace } from '../runtime/reading/pace.js'
 import type { Metadata } from '../stores/metadata/metadata.js'
@@ -18,8 +19,6 @@ export interface SimilarFilesParts {
 
 export type ScopedBlob = StoredBlob & { scope: string }
 
-/** A smaller file crosses a thin line in about the time that a patch needs to begin. */
-export const LEAST_PATCHED_BYTES = 1_048_576
 /** A base that is so many times smaller than the file saves too little. */
 const SMALLER = 6
 const [GLANCE, PAGE, MOST_RECORDS] = [64, 1000, 20_000]

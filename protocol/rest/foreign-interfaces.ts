@@ -1,5 +1,6 @@
 /** Answers the REST calls of Artifactory and Nexus that pipelines make, and refuses their other calls with Cairn's own way. */
 
+import type { Principal } from '../contract/records/principal.js'
 import { commonCredentials } from '../format/format.js'
 import { ownFormatName } from '../format/own-name.js'
 import { parsePath } from '../http/path.js'
@@ -11,7 +12,6 @@ import type { OutdatedRecords } from '../registry/serving/outdated.js'
 import { withManualLink } from '../registry/serving/refusals.js'
 import { RegistryError } from '../runtime/errors.js'
 import { Slots } from '../runtime/slots.js'
-import type { Principal } from '../stores/metadata/metadata.js'
 import { artifactory } from './foreign/artifactory/routes.js'
 import { SEARCH_LIMITS, SearchBudget, type SearchLimits } from './foreign/budget.js'
 import { type ForeignParts, type ForeignProduct, notOffered } from './foreign/call.js'

@@ -5,9 +5,9 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { FileRecord } from '../contract/records/packages.js'
-import type { ByteRange } from '../http/range.js'
+import type { ByteRange, Bytes } from '../runtime/bytes.js'
 import { isInterruption } from './blobs/resumed.js'
-import type { Bytes, ReadWritten, WriteOptions } from './blobs/store.js'
+import type { ReadWritten, WriteOptions } from './blobs/store.js'
 import { rangeWithin } from './disk/disk-bytes.js'
 
 export interface ArrivalParts {

@@ -7,7 +7,8 @@ import { createHash, randomBytes } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
 import { rootOf } from '../../protocol/contract/log/merkle.js'
 import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
-import type { Blobs, Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
+import type { Blobs } from '../../protocol/stores/blobs/store.js'
 
 export interface Subject {
   readonly blobs: Blobs

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, it, type TestContext } from 'node:test'
 import { formats } from '../../formats/index.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
+import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import { conanOf, digestOf, layerOf, plant } from '../access/flowers.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 

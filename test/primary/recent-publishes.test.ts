@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { recentPublishes } from '../../primary/storage/usage/recent-publishes.js'
-import type { Principal } from '../../protocol/stores/metadata/metadata.js'
+import type { Principal } from '../../protocol/contract/records/principal.js'
 import { CONFIG, digestOf, imageOf, indexOf } from '../formats/oci/images.js'
 import { testFleet } from '../support/fleet.js'
 import { grant, MemoryFleet } from '../support/memory-fleet.js'

@@ -1,7 +1,7 @@
 /** Nothing enters a sealed stage except by promotion, and a stage names the ways around its conditions that are still open. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { isIndexSet } from '../../protocol/format/index-set.js'
+import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import type { Place } from '../formats/script.js'
 import { stagedScripts } from '../formats/scripts.js'
 import { ADMIN_PASSWORD } from '../support/fleet.js'

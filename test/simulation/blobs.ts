@@ -3,10 +3,11 @@
 import type { OwnBlobs } from '../../node/disk/disk.js'
 import type { IncomingBlob, Store } from '../../node/mesh/fetching/store.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { BlobPiece } from '../../protocol/stores/blobs/piece.js'
-import type { Bytes, ListedBlob } from '../../protocol/stores/blobs/store.js'
+import type { ListedBlob } from '../../protocol/stores/blobs/store.js'
 import { MemoryBlobs } from '../support/memory-blobs.js'
 
 export class KeptBlobs extends MemoryBlobs implements OwnBlobs {

@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict'
 import { Timeline } from '../../bench/simulation/timeline.js'
-import { rawPublicKey } from '../../protocol/contract/log/checkpoint.js'
 import type { Change, Position, Step } from '../../protocol/contract/records/changes.js'
 import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
 import type { TokenRecord } from '../../protocol/contract/records/people.js'
+import { rawPublicKey } from '../../protocol/contract/trust/raw-key.js'
 import { newToken } from '../../protocol/registry/access/token.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { repositoryRecord } from '../contracts/metadata.js'

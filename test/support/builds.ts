@@ -1,6 +1,6 @@
 /** Files as successive builds make them, for tests of patches. */
 
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { BufferedBytes } from '../../protocol/stores/disk/disk-bytes.js'
 import { Random } from './random.js'
 

@@ -1,7 +1,7 @@
 /** Go modules as zip files, for tests. */
 
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
 import { type ArchiveDraft, type ZipDraft, zip } from './zip-writer.js'
 
 export interface ModuleDraft {

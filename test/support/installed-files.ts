@@ -1,6 +1,6 @@
 /** Writes the files by which installed packages are found: the databases of rpm, and programs that name what they were built from. */
 import { deflateSync } from 'node:zlib'
-import type { Bytes } from '../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { rpmHeader } from './rpm-package.js'
 
 /** A header as rpm stores it. `padding`: the length of its description. */

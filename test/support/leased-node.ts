@@ -10,10 +10,10 @@ import { Pending } from '../../node/lease/pending.js'
 import { PendingReturner as Bringing } from '../../node/lease/returning.js'
 import { LeaseReturns as Taking } from '../../primary/fleet/lease-returns.js'
 import { Leases } from '../../primary/fleet/leases.js'
-import { rawPublicKey } from '../../protocol/contract/log/checkpoint.js'
 import { FLEET, type Position, type Step } from '../../protocol/contract/records/changes.js'
 import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { rawPublicKey } from '../../protocol/contract/trust/raw-key.js'
 import type { Accounts } from '../../protocol/format/accounts.js'
 import { problem } from '../../protocol/http/status.js'
 import { Gate } from '../../protocol/registry/access/gate.js'
@@ -22,6 +22,7 @@ import { searchForClient } from '../../protocol/registry/catalogue/client-search
 import { HostedRepository } from '../../protocol/registry/kinds/hosted.js'
 import type { PrimaryForwarder } from '../../protocol/registry/serving/forwarding.js'
 import { Registry, type RegistryOptions } from '../../protocol/registry/serving/registry.js'
+import { artifactoryWrites } from '../../protocol/rest/foreign/artifactory/dialect.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
@@ -354,6 +355,7 @@ function registryOver(
   const { privateKey: key, publicKey } = generateKeyPairSync('ed25519')
   const primary = () => [rawPublicKey(publicKey)]
   return new Registry({
+    dialect: artifactoryWrites,
     urlKeys: { fleet: 'fleet', own: () => ({ key }), primary, logTime: () => new Date(), nowMs: Date.now },
     metadata: state,
     access: gate,

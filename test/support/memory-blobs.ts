@@ -2,10 +2,11 @@
 import { randomBytes } from 'node:crypto'
 import type { Digest, HashName, StoredBlob } from '../../protocol/contract/records/files.js'
 import { bounded } from '../../protocol/runtime/bounded.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Hasher } from '../../protocol/stores/blobs/hashing.js'
 import { isUploadId } from '../../protocol/stores/blobs/layout.js'
-import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../protocol/stores/blobs/store.js'
+import type { ContentStore, ListedBlob, Upload, WriteOptions } from '../../protocol/stores/blobs/store.js'
 import { BufferedBytes } from '../../protocol/stores/disk/disk-bytes.js'
 import { absent } from '../../protocol/stores/disk/trees.js'
 

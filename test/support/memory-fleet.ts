@@ -15,11 +15,11 @@ import { Repositories } from '../../primary/packages/repositories/repositories.j
 import { UpstreamClient, type UpstreamClientOptions } from '../../primary/packages/upstream/client.js'
 import { UpstreamOrigin } from '../../primary/packages/upstream/origin.js'
 import { UpstreamQueries } from '../../primary/packages/upstream/queries.js'
-import { rawPublicKey } from '../../protocol/contract/log/checkpoint.js'
 import { FLEET, type FleetRecordStep, type Step } from '../../protocol/contract/records/changes.js'
 import type { Digest } from '../../protocol/contract/records/files.js'
 import type { GrantRecord, TokenRecord, UserRecord } from '../../protocol/contract/records/people.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { rawPublicKey } from '../../protocol/contract/trust/raw-key.js'
 import type { Accounts } from '../../protocol/format/accounts.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
 import type { ReasonSource } from '../../protocol/format/reason.js'
@@ -41,6 +41,7 @@ import { ListingCache } from '../../protocol/registry/kinds/remote/listings.js'
 import { RemoteRepository } from '../../protocol/registry/kinds/remote/remote.js'
 import type { PrimaryForwarder } from '../../protocol/registry/serving/forwarding.js'
 import { Registry } from '../../protocol/registry/serving/registry.js'
+import { artifactoryWrites } from '../../protocol/rest/foreign/artifactory/dialect.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { SigningKey } from '../../protocol/runtime/openpgp/signing-key.js'
 import { MemoryCatalogueStore } from '../../protocol/stores/catalogue-store.js'
@@ -185,6 +186,7 @@ export class MemoryFleet {
     })
     this.origin = origin
     this.primary = new Registry({
+      dialect: artifactoryWrites,
       ...shared,
       urlKeys: this.#urlKeys({ key: KEYS.primary.privateKey }),
       indexed: (scope) => this.indexer.built(scope),
@@ -238,6 +240,7 @@ export class MemoryFleet {
     ledger.state.onChange((change) => this.catalogue.note(change))
     this.catalogue.start()
     this.node = new Registry({
+      dialect: artifactoryWrites,
       ...shared,
       access: this.nodeGate,
       urlKeys: this.#urlKeys({ key: KEYS.node.privateKey, node: 'node' }),

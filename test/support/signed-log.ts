@@ -1,10 +1,11 @@
 /** A primary's log without a primary: turns a memory ledger's changes into signed batches. */
 import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
 import { signBeginning } from '../../protocol/contract/log/beginning.js'
-import { rawPublicKey, signCheckpoint } from '../../protocol/contract/log/checkpoint.js'
+import { signCheckpoint } from '../../protocol/contract/log/checkpoint.js'
 import { encodeChange, type LogItem, leafOf } from '../../protocol/contract/log/entry.js'
 import { Frontier } from '../../protocol/contract/log/merkle.js'
 import { LogTree } from '../../protocol/contract/log/tree.js'
+import { rawPublicKey } from '../../protocol/contract/trust/raw-key.js'
 import type { ProvableLog } from '../../protocol/stores/proofs/prover.js'
 import type { MemoryLedger } from './memory-ledger.js'
 

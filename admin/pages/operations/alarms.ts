@@ -1,6 +1,7 @@
 /** What needs the attention of operators: the doctor's failures and warnings. */
 import type { z } from 'zod'
-import { doctorShape, type findingShape } from '../../../protocol/rest/shapes/doctor.js'
+import type { findingShape } from '../../../protocol/process/doctor/finding.js'
+import { doctorShape } from '../../../protocol/rest/shapes/doctor.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type Content, html } from '../../html.js'
 import { api, type RestQuery, type RestReader } from '../../rest.js'

@@ -1,6 +1,7 @@
 /** The list of `cairn doctor`: every check, and what to do about each problem. */
 import type { z } from 'zod'
-import { doctorShape, type findingShape } from '../../../protocol/rest/shapes/doctor.js'
+import type { findingShape } from '../../../protocol/process/doctor/finding.js'
+import { doctorShape } from '../../../protocol/rest/shapes/doctor.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import type { AdminPage, PageContext, PageView } from '../page.js'

@@ -1,8 +1,8 @@
 /** Notifications: what the visitor, their groups and their channels are told about, and the form that adds to that. */
 import type { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { repositoryShape } from '../../../protocol/rest/shapes/records.js'
 import { subscriptionList, subscriptionShape, testMessageShape } from '../../../protocol/rest/shapes/subscriptions.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { FieldBuilder, FieldChoice } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'

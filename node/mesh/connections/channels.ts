@@ -19,8 +19,8 @@ import {
   type TLSSocket,
 } from 'node:tls'
 import { z } from 'zod'
-import { rawPublicKey } from '../../../protocol/contract/log/checkpoint.js'
 import { peerIdOf } from '../../../protocol/contract/trust/peer-id.js'
+import { rawPublicKey } from '../../../protocol/contract/trust/raw-key.js'
 import { abortable } from '../../../protocol/runtime/abortable.js'
 import { deadlineBy } from '../../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'

@@ -19,6 +19,7 @@ import {
   type PieceAsk,
   type SwarmAsk,
 } from '../../../protocol/contract/wire/swarm.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -26,7 +27,6 @@ import { KeyCounts } from '../../../protocol/runtime/key-counts.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
 import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { bundle } from '../../../protocol/stores/blobs/bundle.js'
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import type { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import type { BandwidthLimits } from '../bandwidth-limits.js'
 import type { GuessedBlobs } from '../fetching/guessed-blobs.js'

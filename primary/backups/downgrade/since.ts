@@ -1,6 +1,6 @@
 /** What was changed after a position of the log, for somebody who is about to take it back. */
 import type pg from 'pg'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 
 export interface PublishedVersion {

@@ -8,7 +8,7 @@ import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { MergeSupport, VersionMerge } from '../../../protocol/format/growth.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
-import { withholds } from '../../../protocol/registry/rules/review.js'
+import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import { includesFile } from '../../packages/admission/versions.js'
 import { undated } from '../../packages/repositories/version-files.js'
 

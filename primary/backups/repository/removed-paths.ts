@@ -4,8 +4,8 @@
  */
 
 import type { Step } from '../../../protocol/contract/records/changes.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import { type Rows, rowKey, type Tables } from '../../../protocol/contract/records/rows.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import type { BackedUpRepository } from './records.js'

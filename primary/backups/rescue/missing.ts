@@ -6,7 +6,7 @@
 import type pg from 'pg'
 import { formats } from '../../../formats/index.js'
 import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'

@@ -6,7 +6,7 @@
 import { pipeline } from 'node:stream/promises'
 import pg from 'pg'
 import { from as copyFrom } from 'pg-copy-streams'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import {

@@ -15,7 +15,7 @@ import {
 } from 'node:crypto'
 import { chmod, mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { rawPublicKey } from '../../../protocol/contract/log/checkpoint.js'
+import { rawPublicKey } from '../../../protocol/contract/trust/raw-key.js'
 
 export interface PrimaryKeys {
   /** The first key of the log, 32 raw bytes. */

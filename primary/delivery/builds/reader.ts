@@ -7,11 +7,12 @@
 
 import type pg from 'pg'
 import type { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { BuildFact, BuildFacts } from '../../../protocol/contract/records/workload.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { hasScopes, scopesOf } from '../../../protocol/registry/access/ownership.js'
 import type { buildShape } from '../../../protocol/rest/shapes/builds.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type BuildFile, FILE_COLUMNS } from './build-file.js'
 import type { BuildStep } from './build-table.js'
 import { isPromotedTo, laterRepositories } from './origin.js'

@@ -1,11 +1,11 @@
 /** Checks what a build reports, and adds it to the build's record. */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { BuildFact } from '../../../protocol/contract/records/workload.js'
 import { cleanFacts } from '../../../protocol/contract/wire/build-step.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import { hasScopes } from '../../../protocol/registry/access/ownership.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { BuildFile } from './build-file.js'
 import type { AddedToBuild, BuildStanding, BuildStep, BuildTable } from './build-table.js'
 import { type BuildSender, headOf, separated, stepKeyOf } from './identity.js'

@@ -5,6 +5,7 @@
 
 import type pg from 'pg'
 import type { FileRecord, VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { beginsWith } from '../../../protocol/registry/access/path.js'
@@ -12,7 +13,7 @@ import { pathsInScope } from '../../../protocol/registry/access/rule.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import { inFull, readPackage, type ShownVersion } from '../../../protocol/registry/catalogue/reader.js'
 import type { Registry } from '../../../protocol/registry/serving/registry.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type BuildFile, type BuildFileParts, buildFilesOf } from './build-file.js'
 import { isPublishedBy } from './origin.js'
 

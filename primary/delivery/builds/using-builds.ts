@@ -1,7 +1,7 @@
 /** The builds that have an affected version among their inputs, even if the version has been removed since. */
 
 import type { z } from 'zod'
-import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import type { usingBuildShape } from '../../../protocol/rest/shapes/builds.js'
 import { FORMER_BUILD_NAMES, withFormerFields } from '../../../protocol/rest/shapes/former-names.js'

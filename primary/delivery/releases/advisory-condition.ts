@@ -5,12 +5,12 @@
  * follows from files that it may not see, such as a private parent POM.
  */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { recordsOf } from '../../../protocol/contract/records/releases.js'
+import { distinctGaps, type Gap, gapsIn, outcomeOf } from '../../../protocol/format/outcome.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
-import { distinctGaps, type Gap, gapsIn, outcomeOf } from '../../../protocol/registry/advisories/outcome.js'
 import type { StageConditions } from '../../../protocol/rest/resources/stage.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type {
   Assess,
   AssessedVersion,

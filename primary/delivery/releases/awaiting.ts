@@ -1,7 +1,7 @@
 /** The releases that wait for the approval of one principal. */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { storedConditions } from '../../../protocol/rest/resources/stage.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { ReleaseContext } from './context.js'
 import { withheldIn } from './findings.js'
 import { hasApproved } from './history.js'

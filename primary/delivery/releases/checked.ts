@@ -1,5 +1,5 @@
 /** The inputs and results of checking a stage's conditions. */
-import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import type { Gap } from '../../../protocol/format/outcome.js'
 import type { ConditionKind } from '../../../protocol/rest/resources/stage.js'
 import type { SourceVersion } from './contents.js'
 import type { StageRepository } from './stage-repository.js'

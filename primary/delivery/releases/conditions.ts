@@ -1,6 +1,7 @@
 /** Checks the conditions of a stage for a release. A check that cannot be made is `unknown`, and stops a promotion like one that fails. */
 
 import { LRUCache } from 'lru-cache'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { StageRecord } from '../../../protocol/contract/records/releases.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
@@ -8,7 +9,7 @@ import { reasonsOf } from '../../../protocol/registry/rules/review.js'
 import { storedConditions } from '../../../protocol/rest/resources/stage.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import type { ParallelQueue } from '../../../protocol/runtime/parallel.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
 import type { SignatureVerdicts } from '../../protection/signatures/verdicts.js'

@@ -1,11 +1,12 @@
 /** The dependencies that the operations on releases share. */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { ReleaseAction, ReleaseEntry, StageRecord } from '../../../protocol/contract/records/releases.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { type Format, formatMissingError } from '../../../protocol/format/format.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import type { Registry } from '../../../protocol/registry/serving/registry.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Release, ReleaseHistory } from './history.js'
 import { ReleaseRights } from './rights.js'
 import { gapsOfStage } from './stage-gaps.js'

@@ -1,17 +1,11 @@
 /** What advisories and blocks say about the versions of a release, and about those that a rollback brings back into use. */
 
+import { bySeverity } from '../../../protocol/contract/records/advisory.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { type ReleasedVersion, recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
+import { distinctGaps, type Gap, gapsIn, type Outcome, outcomeOf } from '../../../protocol/format/outcome.js'
 import { labelOf } from '../../../protocol/format/reason.js'
-import { bySeverity } from '../../../protocol/registry/advisories/advisory.js'
-import {
-  distinctGaps,
-  type Gap,
-  gapsIn,
-  type Outcome,
-  outcomeOf,
-} from '../../../protocol/registry/advisories/outcome.js'
 import { storedConditions } from '../../../protocol/rest/resources/stage.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { includesFile, shownAs } from '../../packages/admission/versions.js'
 import type {
   Assess,

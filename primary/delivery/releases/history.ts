@@ -6,12 +6,13 @@
 import type pg from 'pg'
 import { decodeChange } from '../../../protocol/contract/log/entry.js'
 import type { Change } from '../../../protocol/contract/records/changes.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { ReleasedVersion, ReleaseEntry, StageRecord } from '../../../protocol/contract/records/releases.js'
 import type { RowKey, Table, Tables } from '../../../protocol/contract/records/rows.js'
 import { existedAt } from '../../../protocol/registry/access/ownership.js'
 import { releaseName } from '../../../protocol/rest/resources/release.js'
 import { lru } from '../../../protocol/runtime/lru.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { repositoryAfter } from '../../../protocol/stores/metadata/restored-repository.js'
 
 /** Its `scopes` are those that the repositories have now, also after a restore. */

@@ -1,8 +1,8 @@
 /** Releases and stages of a primary. Their code is loaded when it is first needed. */
 
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { OpenReleasesParts } from './assemble.js'
 import type { AwaitedApproval } from './awaiting.js'
 import type { Releases } from './releases.js'

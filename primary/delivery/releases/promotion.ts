@@ -1,12 +1,12 @@
 /** Decides whether a release may enter a stage, and with which steps. Nothing is committed here. */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { StageRecord } from '../../../protocol/contract/records/releases.js'
 import { recordsOf } from '../../../protocol/contract/records/releases.js'
 import { rowKey } from '../../../protocol/contract/records/rows.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { ParallelQueue } from '../../../protocol/runtime/parallel.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { CheckedVersion } from './checked.js'
 import { sourceVersion } from './contents.js'

@@ -1,9 +1,10 @@
 /** What stages add to the area Protection: their row in the overview, and the approvals that wait in the inbox. */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { hasConditions } from '../../../protocol/rest/resources/stage.js'
 import type { GuardRow, InboxItem } from '../../../protocol/rest/shapes/protection.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { ProtectionQuestion } from '../../feature.js'
 import { refusedBy, type StoppedParts } from '../../protection/overview/stopped.js'
 import type { OpenReleases } from './open.js'

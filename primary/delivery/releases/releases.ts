@@ -4,11 +4,11 @@
  */
 
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { type ReleaseEntry, recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
 import type { RefusalTally } from '../../../protocol/registry/rules/refusal-tally.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Assess } from '../../protection/assessment/assessment.js'
 import { type AwaitedApproval, awaitedApprovals } from './awaiting.js'
 import type { CheckedCondition } from './checked.js'

@@ -3,9 +3,10 @@
 import type { z } from 'zod'
 import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { type ReleasedVersion, recordsOf } from '../../../protocol/contract/records/releases.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import { gapsIn } from '../../../protocol/registry/advisories/outcome.js'
+import { gapsIn } from '../../../protocol/format/outcome.js'
 import type {
   promotionShape,
   releaseList,
@@ -14,7 +15,6 @@ import type {
   versionReleasesShape,
 } from '../../../protocol/rest/resources/release.js'
 import { storedConditions } from '../../../protocol/rest/resources/stage.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
 import { type ReleasedOutcome, withheldIn } from './findings.js'
 import { hasApproved, placesOf, type Release } from './history.js'

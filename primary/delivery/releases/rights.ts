@@ -1,6 +1,7 @@
 /** A release has no rights of its own: the gate decides about the paths of its files in the stages' repositories. */
 
 import type { Action, UserRecord } from '../../../protocol/contract/records/people.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { StageRecord } from '../../../protocol/contract/records/releases.js'
 import { type ReleasedVersion, recordsOf } from '../../../protocol/contract/records/releases.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
@@ -9,7 +10,7 @@ import { isWorkload } from '../../../protocol/registry/access/ownership.js'
 import { accessRefused, requireAccess } from '../../../protocol/registry/access/refusal.js'
 import { isService } from '../../../protocol/registry/access/rule.js'
 import { storedConditions } from '../../../protocol/rest/resources/stage.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { hasApproved, type Release } from './history.js'
 import type { Stages } from './stages.js'
 

@@ -1,10 +1,10 @@
 /** REST endpoints for stages. Everybody who sees a repository of a stage sees the stage, and only administrators change it. */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { StageRecord } from '../../../protocol/contract/records/releases.js'
 import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import { type ShownStage, stageResource, storedConditions } from '../../../protocol/rest/resources/stage.js'
 import { replyFrom } from '../../../protocol/rest/resources/stored.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { ReleaseContext } from './context.js'
 import type { OpenReleases } from './open.js'
 import type { StageChanges } from './stages.js'

@@ -4,8 +4,9 @@
  */
 import type pg from 'pg'
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import { LEAST_PATCHED_BYTES } from '../../../protocol/contract/wire/patch.js'
 import type { Repository } from '../../../protocol/format/repository.js'
-import { LEAST_PATCHED_BYTES, type SimilarFilesParts, similarFiles } from '../../../protocol/registry/similar-files.js'
+import { type SimilarFilesParts, similarFiles } from '../../../protocol/registry/similar-files.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { bestBase } from '../../../protocol/stores/deltas/best-base.js'
 import { crossingFingerprint } from '../../../protocol/stores/export/crossed-files.js'

@@ -1,5 +1,6 @@
 /** Sends the signed manifest of an export. `cairn export` then downloads the files that it names. */
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { noRepository } from '../../../protocol/registry/access/refusal.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
@@ -8,7 +9,6 @@ import { repositoryJson } from '../../../protocol/rest/shapes/records.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { matches, matchesAny } from '../../../protocol/runtime/glob.js'
 import { deltasShape, type ExportedRepository, type ExportHead } from '../../../protocol/stores/export/manifest.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { numberAt } from './changes.js'
 import { type ExportParts, manifestBytes } from './manifest-lines.js'
 

@@ -5,10 +5,10 @@
  */
 import { createHash } from 'node:crypto'
 import { basename, dirname } from 'node:path'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import {
   BY_DIGEST,
   type ExportedRecord,

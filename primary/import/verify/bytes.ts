@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import type { FindingPlace } from './findings.js'

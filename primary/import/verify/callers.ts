@@ -3,9 +3,9 @@
  * and could lock the account.
  */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { commonCredentials } from '../../../protocol/format/format.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { authorizationOf, type UpstreamCredential } from '../../packages/upstream/credentials.js'
 import { readDocument } from '../../packages/upstream/document.js'
 import type { SourceHttp } from '../source-http.js'

@@ -5,8 +5,8 @@
 
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RevisionSupport } from '../../../protocol/format/imported-file.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Repository } from '../../../protocol/format/repository.js'
 import { encodePath } from '../../../protocol/http/path.js'
 import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'

@@ -1,6 +1,7 @@
 /** Compares who may publish. The source gets an empty upload that it cannot store (sources/client-views.ts); at Cairn, the gate is asked. */
+
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { publishMemberOf } from '../../../protocol/registry/kinds/nested.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { RepositoryPair } from './pair.js'
 import type { VerifyRun } from './run.js'
 import { discard } from './sides.js'

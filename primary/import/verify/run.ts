@@ -1,7 +1,7 @@
 /** What the steps of one verification share. */
 import { eachOf } from '../../../formats/text/inventory.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RequestTarget } from '../../../protocol/registry/serving/resolver.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { ImportParts } from '../parts.js'
 import type { ImportPlan } from '../plan.js'
 import type { ClientView } from '../sources/client-views.js'

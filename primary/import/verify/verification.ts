@@ -3,13 +3,13 @@
  * question that found no answer. It knows neither formats nor products, and does not read the import's journal.
  */
 import { setMaxListeners } from 'node:events'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { errorFields } from '../../../protocol/process/observe/log.js'
 import { Addresses } from '../../../protocol/registry/serving/addresses.js'
 import { Resolver } from '../../../protocol/registry/serving/resolver.js'
 import type { VerifyLine } from '../../../protocol/rest/shapes/import-verification.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Slots } from '../../../protocol/runtime/slots.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { credentialOf } from '../../packages/repositories/repositories.endpoints.js'
 import type { OriginCredential } from '../../packages/upstream/credentials.js'
 import { urlOf, withSource } from '../connect.js'

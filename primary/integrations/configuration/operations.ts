@@ -1,11 +1,12 @@
 /** Calls endpoints by name in this process. The calls pass through REST itself, with its access checks, schemas and audit trail. */
+
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { ArrivedBody } from '../../../protocol/http/body.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { ApiEndpoint } from '../../../protocol/rest/api/endpoint.js'
 import { type Api, type ApiOptions, serveApi } from '../../../protocol/rest/api/serve.js'
 import type { FieldValues, OperationCall } from '../../../protocol/rest/resources/section.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 
 /** On whose behalf a configuration is read or applied. */
 export interface Applicant extends Pick<HttpRequest, 'id' | 'remote' | 'origin' | 'prefix' | 'signal'> {

@@ -5,13 +5,14 @@
  */
 
 import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { withNestedMembers } from '../../../protocol/registry/kinds/nested.js'
 import { matches } from '../../../protocol/runtime/glob.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Subscription, WaitingEvent } from './subscription.js'
 
 export interface AudienceParts {

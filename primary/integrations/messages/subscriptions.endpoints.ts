@@ -1,12 +1,12 @@
 /** "Tell me when …": the subscriptions of people, groups and channels, and test messages. */
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { isRestricted } from '../../../protocol/registry/access/ownership.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { after, limit, pageFrom } from '../../../protocol/rest/shapes/page.js'
 import { subscriptionList, subscriptionShape, testMessageShape } from '../../../protocol/rest/shapes/subscriptions.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { LoadSubscriptions } from './open.js'
 import { CHATS, TOPIC_NAMES, TOPICS } from './subscription.js'
 import type { ShownSubscription, Subscriber, SubscriptionDraft } from './subscriptions.js'

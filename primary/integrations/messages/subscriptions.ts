@@ -4,12 +4,12 @@
  * individually.
  */
 import { randomUUID } from 'node:crypto'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { noRepository } from '../../../protocol/registry/access/refusal.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { hashedId } from '../../events/event.js'
 import { groupNames } from '../../people/accounts/groups.js'
 import type { MessageRoute } from './audience.js'

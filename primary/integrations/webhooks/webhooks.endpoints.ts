@@ -1,5 +1,6 @@
 /** REST endpoints for webhooks and their deliveries. */
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import { EVENT_TYPES } from '../../../protocol/rest/resources/event-types.js'
@@ -7,7 +8,6 @@ import { replyFrom, storedChanges } from '../../../protocol/rest/resources/store
 import { type ShownWebhook, webhookResource } from '../../../protocol/rest/resources/webhook.js'
 import { deliveryResource, type ListedDelivery } from '../../../protocol/rest/resources/webhook-delivery.js'
 import { numberedPage } from '../../../protocol/rest/shapes/page.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { Delivery, Webhook } from './webhook.js'
 import type { Webhooks } from './webhooks.js'
 

@@ -5,8 +5,9 @@
 
 import type { Position, Step } from '../../../protocol/contract/records/changes.js'
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
-import { isReviewRefusal, withholds } from '../../../protocol/registry/rules/review.js'
+import { isReviewRefusal } from '../../../protocol/registry/rules/review.js'
 import type { Proposal } from '../../../protocol/stores/metadata/ledger.js'
+import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 import { tagsIn, versionOf } from './tags.js'
 import type { CommittedVersion } from './validator.js'

@@ -5,10 +5,11 @@
  */
 
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import { labelOf } from '../../../protocol/format/reason.js'
-import { NO_RULES, withholds } from '../../../protocol/registry/rules/review.js'
 import { RuleSet } from '../../../protocol/registry/rules/rule-set.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 
 /** Why a parent keeps the version from being approved; undefined: none does. */

@@ -2,8 +2,8 @@
 
 import type { Manifest, VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { Repository } from '../../../protocol/format/repository.js'
-import { withholds } from '../../../protocol/registry/rules/review.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 import type { ReviewedVersion } from './decisions.js'
 import { storedVersion } from './stored.js'

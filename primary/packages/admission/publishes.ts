@@ -19,14 +19,13 @@ import {
   NEEDS_QUARANTINED,
   reasonsOf,
   reviewRefusal,
-  withholds,
 } from '../../../protocol/registry/rules/review.js'
 import { type ErrorDetails, RegistryError } from '../../../protocol/runtime/errors.js'
 import { SIGNATURES_PAGE } from '../../../protocol/runtime/manual.js'
 import { ChangeBatch } from '../../../protocol/stores/metadata/batch.js'
 import { overwriteRulesOf, refuseIfChanged } from '../../../protocol/stores/metadata/conditions.js'
 import { changeOf, type Proposal } from '../../../protocol/stores/metadata/ledger.js'
-import { marked, markOf, REVIEW_PATH, unmarked } from '../../../protocol/stores/metadata/review-mark.js'
+import { marked, markOf, REVIEW_PATH, unmarked, withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import type { CandidateDraft } from './candidate.js'
 import type { AdmissionContext } from './context.js'
 import { approvalSteps } from './decisions.js'

@@ -1,8 +1,8 @@
 /** A tag keeps pointing to the old version until the new version is approved, so that clients keep getting what they got before. */
 import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
-import { withholds } from '../../../protocol/registry/rules/review.js'
 import { matchesWithExceptions } from '../../../protocol/runtime/glob.js'
+import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 
 /** The tags that the steps give to a version. */

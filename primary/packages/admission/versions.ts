@@ -2,8 +2,8 @@
 
 import type { PackageFile, RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { Manifest, ReviewNote, VersionKey, VersionReview } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { reasonsOf } from '../../../protocol/registry/rules/review.js'
 
 /** False for indexes, layers, unfinished uploads and other records that only the format uses. A revision counts as a version. */

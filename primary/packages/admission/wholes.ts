@@ -5,7 +5,8 @@
 
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { Composition } from '../../../protocol/format/composition.js'
-import { AWAITS_APPROVAL, withholds } from '../../../protocol/registry/rules/review.js'
+import { AWAITS_APPROVAL } from '../../../protocol/registry/rules/review.js'
+import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import type { AdmissionContext } from './context.js'
 
 /** Whether a usable version contains the one that arrives with these tags, or is described by it. */

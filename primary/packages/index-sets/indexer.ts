@@ -5,8 +5,8 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import type { Change } from '../../../protocol/contract/records/changes.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { REPLACED_FILES } from '../../../protocol/registry/kinds/remote/replaced.js'
 import { type IndexProgress, indexPatience } from '../../../protocol/registry/serving/index-progress.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'

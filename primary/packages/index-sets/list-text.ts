@@ -9,10 +9,10 @@ import { constants, crc32, deflateRaw } from 'node:zlib'
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { ListEntry, ListFrame } from '../../../protocol/format/index-set.js'
 import { unpackList } from '../../../protocol/registry/kinds/unpack-list.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { fnv1a } from '../../../protocol/runtime/hash32.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 
 const deflate = promisify(deflateRaw)
 

@@ -2,6 +2,7 @@
 
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { AWAY } from '../../../protocol/format/freshness.js'
 import type {
   IndexSetSupport,
   MemberNotes,
@@ -9,7 +10,7 @@ import type {
   UpstreamIndexSupport,
 } from '../../../protocol/format/index-set.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
-import { AWAY, isOutage, unlessLate } from '../../../protocol/registry/kinds/checks.js'
+import { isOutage, unlessLate } from '../../../protocol/registry/kinds/checks.js'
 import { unlessSilent } from '../../../protocol/registry/kinds/silence.js'
 import { addsNothing } from '../../../protocol/registry/kinds/virtual/merged-sets.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'

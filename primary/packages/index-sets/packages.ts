@@ -1,8 +1,9 @@
 /** The packages that the indexes of a repository list: its own, or those of its members as the virtual repository shows them. */
 
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import { type IndexSetSupport, isIndexSet } from '../../../protocol/format/index-set.js'
+import type { IndexSetSupport } from '../../../protocol/format/index-set.js'
 import type { Repository, RepositoryMember } from '../../../protocol/format/repository.js'
 import { type ReadableBlobs, RecordedRepository } from '../../../protocol/registry/kinds/recorded.js'
 import { usableVersions } from '../../../protocol/registry/kinds/usable.js'

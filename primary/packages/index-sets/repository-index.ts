@@ -5,15 +5,15 @@
 import { createHash } from 'node:crypto'
 import type { HashName, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import {
-  type DerivedFile,
-  type IndexFile,
-  type IndexSetParts,
-  type IndexSetSupport,
-  isIndexSet,
-  type StoredList,
-  type UpstreamSet,
+import type {
+  DerivedFile,
+  IndexFile,
+  IndexSetParts,
+  IndexSetSupport,
+  StoredList,
+  UpstreamSet,
 } from '../../../protocol/format/index-set.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'

@@ -7,8 +7,8 @@
  */
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import type { SigningKeyType } from '../../../protocol/format/index-set.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { SigningKeyType } from '../../../protocol/runtime/openpgp/key-material.js'
 import { SigningKey, type StoredSigningKey } from '../../../protocol/runtime/openpgp/signing-key.js'
 import { firstScope } from '../../../protocol/stores/metadata/restored-repository.js'
 import { seal, unseal } from '../../database/sealing.js'

@@ -4,6 +4,7 @@
  */
 
 import type { Digest, ScopedPath, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { asRequest, type BareFile } from '../../../protocol/format/bare-file.js'
 import type { Format } from '../../../protocol/format/format.js'
@@ -14,7 +15,7 @@ import { kindOf } from '../../../protocol/http/status.js'
 import { QUARANTINE_HEADER } from '../../../protocol/registry/serving/quarantine-notice.js'
 import type { Registry } from '../../../protocol/registry/serving/registry.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface BareFilesOptions {
   formats: readonly Format[]

@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
 import { z } from 'zod'
 import { FLEET } from '../../../protocol/contract/records/changes.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
 import {
   addedEntries,

@@ -20,6 +20,7 @@ import { RemoteRepository } from '../../../protocol/registry/kinds/remote/remote
 import type { OpenCaches } from '../../../protocol/registry/serving/caches.js'
 import { type AheadOptions, openRegistry } from '../../../protocol/registry/serving/open.js'
 import type { Registry, RegistryOptions } from '../../../protocol/registry/serving/registry.js'
+import { artifactoryWrites } from '../../../protocol/rest/foreign/artifactory/dialect.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { repositoryAfter } from '../../../protocol/stores/metadata/restored-repository.js'
@@ -148,6 +149,7 @@ export function openRepositories(
     refusals: refusals.pending,
     holders: holdersIn(pool),
     gateway: upstreams.gateway,
+    dialect: artifactoryWrites,
     advisories: parts.knownAdvisories,
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),
     ...caches,

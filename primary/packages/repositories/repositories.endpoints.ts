@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
@@ -27,7 +28,7 @@ import {
 } from '../../../protocol/rest/shapes/records.js'
 import { changedRules, checkNewRules, givesRules, ruleFields } from '../../../protocol/rest/shapes/rule-fields.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { parsePemKeys } from '../index-sets/pem-keys.js'
 import { parseKeys } from '../openpgp/public-keys.js'
 import type { OtherCredentialChanges, UpstreamCredential } from '../upstream/credentials.js'

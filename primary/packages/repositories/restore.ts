@@ -1,10 +1,12 @@
 /** Brings back removed versions, with everything that their format wants restored beside them, and files that were deleted singly. */
 
 import type { Step } from '../../../protocol/contract/records/changes.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { Format } from '../../../protocol/format/format.js'
-import type { PublishTarget, Repository } from '../../../protocol/format/repository.js'
+import type { Repository } from '../../../protocol/format/repository.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import type { PublishTarget } from '../../../protocol/stores/publish-target.js'
 import { type RestoreFileParts, restoreFile } from './restore-file.js'
 
 export interface RestoreParts extends RestoreFileParts {

@@ -3,11 +3,12 @@
  * does not stop the others.
  */
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { Repository } from '../../../protocol/format/repository.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import { lastFileTimes, type VersionFilesParts } from './version-files.js'
 

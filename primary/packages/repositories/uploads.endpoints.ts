@@ -2,13 +2,12 @@
  * Uploads of bare files: in one request, or in parts that can be continued after a broken connection. The upload belongs to its user and
  * repository. Its id contains the size of the file, so that nothing has to be kept beside the bytes.
  */
-
 import { createHash, randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import type { HashName, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { BareFileSupport } from '../../../protocol/format/bare-file.js'
-import type { PublishTarget } from '../../../protocol/format/repository.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { FORMER_PUBLISH_NAMES, withFormerFields } from '../../../protocol/rest/shapes/former-names.js'
@@ -16,7 +15,7 @@ import { publishedShape, uploadShape } from '../../../protocol/rest/shapes/recor
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import type { Upload } from '../../../protocol/stores/blobs/store.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { PublishTarget } from '../../../protocol/stores/publish-target.js'
 import { type BareFilesOptions, checkName, notPublishable, publishBareFile } from './bare-files.js'
 import { readComponentForm } from './component-form.js'
 

@@ -1,9 +1,9 @@
 /** Applies the retention rules of all repositories, shows in advance what they would remove, and brings back what they removed. */
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/contract/records/repositories.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { GivingWay, WITHOUT_RESTS } from '../../../protocol/runtime/giving-way.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import { type RestoreParts, restoreVersion } from '../repositories/restore.js'
 import { CachedFiles, type CachedFilesParts } from './cached-files.js'

@@ -2,7 +2,7 @@
 
 import type pg from 'pg'
 import type { Digest, StoredBlob } from '../../../protocol/contract/records/files.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import {
   type BlobKeeper,

@@ -2,8 +2,8 @@
 
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
-import type { OriginFileRequest, OwningVersion } from '../../../protocol/registry/kinds/origin.js'
+import type { OwningVersion, UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'

@@ -6,9 +6,10 @@ import type {
   RepositoryRecord,
   RepositorySnapshot,
 } from '../../../protocol/contract/records/repositories.js'
+import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import { type Format, formatMissingError } from '../../../protocol/format/format.js'
 import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
-import { enforcedBlocks, hasReviews, NO_RULES, withReviews } from '../../../protocol/registry/rules/review.js'
+import { enforcedBlocks, hasReviews, withReviews } from '../../../protocol/registry/rules/review.js'
 import { safeguardsFor } from '../../../protocol/registry/rules/safeguards.js'
 import type { Registry } from '../../../protocol/registry/serving/registry.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'

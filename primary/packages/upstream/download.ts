@@ -4,7 +4,7 @@
  * caller verifies; otherwise there is only the first reply.
  */
 
-import type { ByteRange } from '../../../protocol/http/range.js'
+import type { ByteRange } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { resumed } from '../../../protocol/stores/blobs/resumed.js'
 import { brokeOff, type UpstreamReply } from './client.js'

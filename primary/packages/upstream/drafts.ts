@@ -5,14 +5,15 @@
 
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { LARGEST_DRAFT } from '../../../protocol/contract/wire/draft.js'
+import type { OriginCheck } from '../../../protocol/format/freshness.js'
 import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'
-import type { OriginCheck, OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
+import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
 import {
   type AgedDraft,
   DRAFT_MS,
   Drafts,
   type FileDraft,
-  LARGEST_DRAFT,
   LARGEST_FILE_DRAFT,
   type ListingDraft,
   listingDraftMs,

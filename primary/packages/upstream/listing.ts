@@ -11,10 +11,10 @@ import {
   type OfferedVersion,
 } from '../../../protocol/contract/records/listing.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { OriginCheck } from '../../../protocol/format/freshness.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import { earliest } from '../../../protocol/registry/kinds/dates.js'
 import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'
-import type { OriginCheck } from '../../../protocol/registry/kinds/origin.js'
 import type { ListingCache } from '../../../protocol/registry/kinds/remote/listings.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'

@@ -1,8 +1,8 @@
 /** Files whose address only a further document of the upstream tells (`UpstreamProtocol.locateFile`). Addresses may expire, so none is kept. */
 
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import type { FileLocator, LocatedFile } from '../../../protocol/format/upstream.js'
-import type { OriginFileRequest, OwningVersion } from '../../../protocol/registry/kinds/origin.js'
+import type { FileLocator, LocatedFile, OwningVersion } from '../../../protocol/format/upstream.js'
+import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
 import { copiedChunks, singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { UpstreamReply } from './client.js'

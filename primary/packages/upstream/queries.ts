@@ -5,12 +5,9 @@
 
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { UpstreamAnswer, UpstreamQuestion } from '../../../protocol/format/consult.js'
 import type { Format } from '../../../protocol/format/format.js'
-import type {
-  UpstreamAnswer,
-  UpstreamGateway,
-  UpstreamQuestion,
-} from '../../../protocol/registry/serving/upstream-questions.js'
+import type { UpstreamGateway } from '../../../protocol/registry/serving/upstream-questions.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
 import { folderOf } from './addresses.js'

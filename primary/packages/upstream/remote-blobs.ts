@@ -11,16 +11,10 @@ import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/contrac
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { RepositoryOrigin } from '../../../protocol/registry/kinds/origin.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Arrival } from '../../../protocol/stores/arrival.js'
-import type {
-  Blobs,
-  Bytes,
-  ContentStore,
-  ListedBlob,
-  Upload,
-  WriteOptions,
-} from '../../../protocol/stores/blobs/store.js'
+import type { Blobs, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { isMutable } from './mutable.js'

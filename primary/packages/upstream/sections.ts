@@ -11,8 +11,8 @@ import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import { ALL_PACKAGES, encodeAbout, Listing } from '../../../protocol/contract/records/listing.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { OriginCheck } from '../../../protocol/format/freshness.js'
 import type { SectionSupport } from '../../../protocol/format/sections.js'
-import type { OriginCheck } from '../../../protocol/registry/kinds/origin.js'
 import {
   packText,
   readSectionDirectory,

@@ -4,8 +4,8 @@
  */
 
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { OriginCheck } from '../../../protocol/format/freshness.js'
 import type { DocumentRequest, UpstreamListing } from '../../../protocol/format/upstream.js'
-import type { OriginCheck } from '../../../protocol/registry/kinds/origin.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { documentOf, type UpstreamDocument } from './documents.js'

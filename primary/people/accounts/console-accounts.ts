@@ -1,9 +1,10 @@
 /** Implements the console's port to the accounts. Every log-in, logout and refusal is recorded in the audit trail. */
 import type { ConsoleAccounts } from '../../../admin/console-accounts.js'
 import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { IdentityProviders } from '../identity/providers.js'
 import type { PrimaryAccounts } from './accounts.js'
 import type { Audit } from './audit.js'

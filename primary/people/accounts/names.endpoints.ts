@@ -1,11 +1,12 @@
 /** Names that exist, for forms and shells that complete them. */
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { accessRefused } from '../../../protocol/registry/access/refusal.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { nameKinds, nameList } from '../../../protocol/rest/shapes/names.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Groups } from './groups.js'
 import type { Roles } from './roles.js'
 

@@ -6,11 +6,11 @@
 import { randomUUID } from 'node:crypto'
 import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { TokenRecord, UserRecord } from '../../../protocol/contract/records/people.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { TokenLifetime } from '../../../protocol/process/settings.js'
 import { isScope, scopesWithin } from '../../../protocol/registry/access/scope.js'
 import { isTokenText, newToken, tokenHash, tokenId } from '../../../protocol/registry/access/token.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { type Directory, dropToken } from './directory.js'
 
 export interface TokenDraft {

@@ -3,12 +3,13 @@
  * principal may see.
  */
 import { z } from 'zod'
+import { type Advisory, isAtLeast, SEVERITIES } from '../../../protocol/contract/records/advisory.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { RepositoryMember } from '../../../protocol/format/repository.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { noRepository } from '../../../protocol/registry/access/refusal.js'
-import { type Advisory, isAtLeast, SEVERITIES } from '../../../protocol/registry/advisories/advisory.js'
 import { advisoryJson, findingJson } from '../../../protocol/registry/advisories/json.js'
 import { seesPackage, visibleAdvisories } from '../../../protocol/rest/api/advisories.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
@@ -22,7 +23,7 @@ import {
   severityShape,
 } from '../../../protocol/rest/shapes/advisories.js'
 import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Advisories, AffectedVersion } from './advisories.js'
 import { type FindAffectedContents, outcomeOfList } from './list-outcome.js'
 

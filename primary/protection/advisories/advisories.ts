@@ -5,7 +5,7 @@ import type { RepositoryRecord } from '../../../protocol/contract/records/reposi
 import type { Format } from '../../../protocol/format/format.js'
 import type { Metrics } from '../../../protocol/process/observe/metrics.js'
 import type { AdvisoryFinding } from '../../../protocol/registry/advisories/advisor.js'
-import { type Advisory, packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import {
   type AdvisedVersion,
   type AdvisoryVerdict,

@@ -14,10 +14,10 @@ import type { AdvisedFormat } from '../../../protocol/registry/advisories/affect
 import { DeliveryTally } from '../../../protocol/registry/advisories/archives.js'
 import { advisoryIn, BUCKETS, bucketOf } from '../../../protocol/registry/advisories/table.js'
 import { bounded } from '../../../protocol/runtime/bounded.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isOverBudget } from '../../../protocol/runtime/reading/budget.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import { type AdvisoryRows, MOST_FILE_BYTES, RATINGS_TOLD, readAdvisoryFile, rowsOf } from './documents.reader.js'
 
 const MIB = 1024 * 1024

@@ -4,9 +4,9 @@
 
 import type { Change } from '../../../protocol/contract/records/changes.js'
 import type { FileRecord, Manifest, VersionKey } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
 import { subjectOf } from '../../../protocol/registry/advisories/affects.js'
 import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'

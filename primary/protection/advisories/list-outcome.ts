@@ -1,11 +1,11 @@
 /** Decides what a list of the advisories in some repositories proves. An empty list is clean only if sources cover all of them. */
 
+import { type Advisory, isAtLeast, type Severity } from '../../../protocol/contract/records/advisory.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { type Advisory, isAtLeast, type Severity } from '../../../protocol/registry/advisories/advisory.js'
+import { type Gap, type Outcome, outcomeOf } from '../../../protocol/format/outcome.js'
 import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
-import { type Gap, type Outcome, outcomeOf } from '../../../protocol/registry/advisories/outcome.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 
 /** The gaps name a version with an affected package inside, or else contents that were not read. `counts`: the advisories of interest. */
 export type FindAffectedContents = (

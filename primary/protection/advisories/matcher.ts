@@ -10,7 +10,7 @@ import { type AffectedNote, DEFAULT_POLICY } from '../../../protocol/contract/re
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { Advisor, AdvisoryFinding } from '../../../protocol/registry/advisories/advisor.js'
-import { isAtLeast } from '../../../protocol/registry/advisories/advisory.js'
+import { isAtLeast } from '../../../protocol/contract/records/advisory.js'
 import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'

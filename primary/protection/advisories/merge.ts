@@ -1,7 +1,7 @@
 /** Merges delivered advisories into the table of their source, and reports what has changed. Unchanged buckets are copied as they are. */
 import { setImmediate } from 'node:timers/promises'
 import type { AdvisoryCounts } from '../../../protocol/contract/records/advisories.js'
-import { type Advisory, packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import {
   type AdvisoryTable,
   advisoryIn,

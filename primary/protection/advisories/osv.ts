@@ -3,7 +3,7 @@
  * since their documents list the versions, too.
  */
 import { isObject, type JsonObject } from '../../../formats/text/json.js'
-import type { Advisory, AffectedPackage } from '../../../protocol/registry/advisories/advisory.js'
+import type { Advisory, AffectedPackage } from '../../../protocol/contract/records/advisory.js'
 import {
   type AdvisedFormat,
   canonicalName,

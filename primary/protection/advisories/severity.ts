@@ -3,7 +3,7 @@
  * Without a label, the severity follows from the base score of the advisory's newest CVSS vector.
  */
 import cvss from 'ae-cvss-calculator'
-import { type Advisory, isAtLeast, type Severity } from '../../../protocol/registry/advisories/advisory.js'
+import { type Advisory, isAtLeast, type Severity } from '../../../protocol/contract/records/advisory.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 
 const WORDS = new Map<string, Severity>([

@@ -1,5 +1,5 @@
 /** Turns the events of a range in an OSV document into spans of versions, with the result of the evaluation that the OSV schema describes. */
-import type { VersionSpan } from '../../../protocol/registry/advisories/advisory.js'
+import type { VersionSpan } from '../../../protocol/contract/records/advisory.js'
 import type { VersionOrder } from '../../../protocol/registry/advisories/affects.js'
 
 export const EVENT_KINDS = ['introduced', 'fixed', 'last_affected', 'limit'] as const

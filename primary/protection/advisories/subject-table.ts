@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
-import { packageKey, type Severity } from '../../../protocol/registry/advisories/advisory.js'
+import { packageKey, type Severity } from '../../../protocol/contract/records/advisory.js'
 import { type AdvisedFormat, type AdvisorySubject, spellingsOf } from '../../../protocol/registry/advisories/affects.js'
 
 /** A version as it is recorded in a repository. */

@@ -1,13 +1,13 @@
 /** What is asked, and what is answered, when a version is assessed. */
 
 import type { AdvisoryExceptionRecord } from '../../../protocol/contract/records/advisories.js'
+import type { Advisory, Severity } from '../../../protocol/contract/records/advisory.js'
 import type { Manifest, VersionKey } from '../../../protocol/contract/records/packages.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import type { Advisory, Severity } from '../../../protocol/registry/advisories/advisory.js'
+import type { Gap, Outcome } from '../../../protocol/format/outcome.js'
 import type { AdvisorySubject } from '../../../protocol/registry/advisories/affects.js'
-import type { Gap, Outcome } from '../../../protocol/registry/advisories/outcome.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 
 export interface AssessedVersion {
   /** The local or remote repository, or the snapshot of one, in which the version is recorded. */

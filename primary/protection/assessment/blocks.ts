@@ -4,6 +4,7 @@
  * component's format has. Blocks by licence or checksum count only for the version itself, since inventories do not record either.
  */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { BlockRule, RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { type JudgedVersion, UNDECIDED } from '../../../protocol/format/reason.js'
@@ -13,7 +14,7 @@ import { namesPackage } from '../../../protocol/registry/rules/minimum-age.js'
 import { parseBlockedRange } from '../../../protocol/registry/rules/range.js'
 import { enforcedBlocks, ownBlocks } from '../../../protocol/registry/rules/review.js'
 import { fingerprintOf } from '../../../protocol/stores/metadata/inherited-rules.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { AdvisedComponent, AssessedVersion } from './assessment.js'
 
 export interface BlockJudgeParts {

@@ -3,14 +3,14 @@
  * inventory from the table of dependencies. A caller that can wait asks the inventory itself, which reads what is missing.
  */
 
+import type { Gap } from '../../../protocol/format/outcome.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { subjectOf } from '../../../protocol/registry/advisories/affects.js'
 import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
-import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
-import { withholds } from '../../../protocol/registry/rules/review.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import { ONLY_DESCRIBED } from '../inventory/described-only.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { namesEndingLike } from '../inventory/naming.js'

@@ -2,7 +2,7 @@
 
 import type { Format } from '../../../protocol/format/format.js'
 import { subjectOf } from '../../../protocol/registry/advisories/affects.js'
-import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import type { Gap } from '../../../protocol/format/outcome.js'
 import { isInstalled, pinnedVersion } from '../../../protocol/registry/rules/requirement.js'
 import type { StoredDetails } from '../who-uses/dependency-table.js'
 import { holdsFor, type RowAccess } from '../who-uses/visibility.js'

@@ -5,7 +5,7 @@
  */
 
 import { labelOf } from '../../../protocol/format/reason.js'
-import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import type { Gap } from '../../../protocol/format/outcome.js'
 import { admits } from '../../../protocol/registry/rules/requirement.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { AdvisedComponent, AssessedVersion, AssessOptions } from './assessment.js'

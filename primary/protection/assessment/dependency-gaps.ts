@@ -1,5 +1,5 @@
 /** Tells SBOMs what the assessment says about the dependencies of a version that are not known. */
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { AssessedVersion } from './assessment.js'
 import { accessOf, type ComponentParts } from './components.js'
 import { declaredComponents } from './declared.js'

@@ -3,7 +3,7 @@
 import type { Format } from '../../../protocol/format/format.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
-import type { ListedFindings } from '../../../protocol/registry/catalogue/findings.js'
+import type { ListedFindings } from '../../../protocol/rest/api/listed-findings.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'

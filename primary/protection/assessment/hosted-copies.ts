@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { shownAs } from '../../packages/admission/versions.js'

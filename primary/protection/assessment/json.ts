@@ -1,7 +1,7 @@
 /** An assessment as REST describes it. A finding that several platforms of an index share counts once. */
 import type { z } from 'zod'
-import { SEVERITIES } from '../../../protocol/registry/advisories/advisory.js'
-import { gapsIn } from '../../../protocol/registry/advisories/outcome.js'
+import { SEVERITIES } from '../../../protocol/contract/records/advisory.js'
+import { gapsIn } from '../../../protocol/format/outcome.js'
 import type { assessmentShape, BriefAssessment } from '../../../protocol/rest/shapes/assessment.js'
 import type { Assessment, BlockFinding, VersionFinding } from './assessment.js'
 

@@ -1,14 +1,14 @@
 /** Assesses the entries of a page of versions or of search results, all in one call. */
 import type pg from 'pg'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
-import type { ListedFindings, ListedPackage } from '../../../protocol/registry/catalogue/findings.js'
 import { holderOf } from '../../../protocol/registry/catalogue/holder.js'
 import { inFull, type ShownVersion, shownVersion } from '../../../protocol/registry/catalogue/reader.js'
 import { type CatalogueView, ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { ListedFindings, ListedPackage } from '../../../protocol/rest/api/listed-findings.js'
 import type { Assess, AssessedVersion } from './assessment.js'
 import { briefJson } from './json.js'
 

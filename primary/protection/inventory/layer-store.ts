@@ -2,11 +2,11 @@
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
 import type { Format } from '../../../protocol/format/format.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import { type BlobRole, type LayerContents, readersOf, readLayer } from './layers.js'
 
 export interface LayerStoreParts {

@@ -5,11 +5,12 @@
  */
 import type pg from 'pg'
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { PackageInImage } from './image-inventory.js'
 
 export interface PackageNaming {

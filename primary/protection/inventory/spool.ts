@@ -1,9 +1,9 @@
 /** Keeps the archives inside an archive until the walk through it has ended: a few MiB in memory, and more in a file without a name. */
 import type { FileHandle } from 'node:fs/promises'
 import type { ByteSpan } from '../../../formats/contents/span.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { waitingRoom } from '../../../protocol/runtime/reading/waiting-room.js'
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 
 const MEMORY_BYTES = 4 * 1024 * 1024
 const CHUNK = 256 * 1024

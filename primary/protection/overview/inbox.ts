@@ -1,10 +1,11 @@
 /** The items of the inbox that come from advisories, safeguards and the quarantine. Each is shown only to those who can act on it. */
 
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import type { InboxItem } from '../../../protocol/rest/shapes/protection.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type ReviewQueueParts, reviewQueue } from '../../packages/admission/review-queue.js'
 import { exceptFor } from '../rules/rule-rows.js'
 import type { MalwareUse } from '../who-uses/malware-in-use.js'

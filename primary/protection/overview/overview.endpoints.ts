@@ -1,5 +1,6 @@
 /** REST endpoints for the overview of protection and for the inbox. Both are put together from the entries of features (feature.ts). */
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { RepositoryMember } from '../../../protocol/format/repository.js'
 import { noRepository } from '../../../protocol/registry/access/refusal.js'
@@ -13,7 +14,7 @@ import {
   type InboxItem,
   inboxList,
 } from '../../../protocol/rest/shapes/protection.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { ProtectionQuestion } from '../../feature.js'
 
 export interface ProtectionOverviewParts {

@@ -6,10 +6,11 @@
 
 import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../../protocol/contract/records/repositories.js'
+import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import type { RuleRecord } from '../../../protocol/contract/records/rules.js'
 import type { SafeguardsRecord } from '../../../protocol/contract/records/safeguards.js'
 import { withNestedMembers } from '../../../protocol/registry/kinds/nested.js'
-import { enforcedBlocks, NO_RULES, ownBlocks } from '../../../protocol/registry/rules/review.js'
+import { enforcedBlocks, ownBlocks } from '../../../protocol/registry/rules/review.js'
 import { NO_SAFEGUARDS, safeguardsFor } from '../../../protocol/registry/rules/safeguards.js'
 import { RULE_KINDS, type RuleInForce, type RuleOrigin } from '../../../protocol/rest/shapes/rules.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'

@@ -2,11 +2,11 @@
 
 import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { ReasonSource } from '../../../protocol/format/reason.js'
 import { Advisor } from '../../../protocol/registry/advisories/advisor.js'
 import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
-import { NO_RULES } from '../../../protocol/registry/rules/review.js'
 import { RuleSet } from '../../../protocol/registry/rules/rule-set.js'
 import { NO_SAFEGUARDS, safeguardReasons } from '../../../protocol/registry/rules/safeguards.js'
 import { withUndated } from '../../../protocol/registry/rules/undated.js'

@@ -2,10 +2,11 @@
 
 import type { RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { attachedKind, attachmentPath, isAttachment, type SbomKind } from '../../../protocol/format/attachment.js'
 import { asRequest } from '../../../protocol/format/bare-file.js'
-import type { PublishTarget } from '../../../protocol/format/repository.js'
 import { encodePath, parsePath } from '../../../protocol/http/path.js'
+import { clientOf } from '../../../protocol/http/reading-client.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { requireAccess } from '../../../protocol/registry/access/refusal.js'
@@ -14,8 +15,7 @@ import { type CatalogueView, ignoreRefusal } from '../../../protocol/registry/ca
 import { changePackage } from '../../../protocol/registry/kinds/change-package.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { clientOf } from '../../../protocol/runtime/reading/reader.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { PublishTarget } from '../../../protocol/stores/publish-target.js'
 import { type BareFilesOptions, refuseFailure } from '../../packages/repositories/bare-files.js'
 import { readSbom, SBOM_BYTES } from './uploaded.reader.js'
 

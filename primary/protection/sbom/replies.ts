@@ -1,9 +1,11 @@
 /** Answers the requests for SBOMs. The endpoints load this file when the first one arrives. */
 
 import type { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { SbomKind } from '../../../protocol/format/attachment.js'
 import { formatMissingError } from '../../../protocol/format/format.js'
+import { clientOf } from '../../../protocol/http/reading-client.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
 import { refuseStale, requireAccess } from '../../../protocol/registry/access/refusal.js'
@@ -12,8 +14,6 @@ import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalo
 import { noPackage } from '../../../protocol/rest/api/packages.js'
 import type { attachedSbomShape, sbomList } from '../../../protocol/rest/shapes/sbom.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { clientOf } from '../../../protocol/runtime/reading/reader.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { BareFilesOptions } from '../../packages/repositories/bare-files.js'
 import type { DependencyGaps } from '../assessment/dependency-gaps.js'
 import type { Inventory } from '../inventory/inventory.js'

@@ -9,7 +9,7 @@ import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalo
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { noPackage } from '../../../protocol/rest/api/packages.js'
 import { API } from '../../../protocol/rest/api/reads.js'
-import { after, cursorAt, firstPage, limit, packageName, placeOf } from '../../../protocol/rest/shapes/page.js'
+import { after, firstPage, limit, packageName } from '../../../protocol/rest/shapes/page.js'
 import {
   signaturePolicyShape,
   verdictList,
@@ -17,6 +17,7 @@ import {
   verdictShape,
   verdictState,
 } from '../../../protocol/rest/shapes/signatures.js'
+import { cursorAt, placeOf } from '../../../protocol/runtime/cursor.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Admission } from '../../packages/admission/admission.js'

@@ -2,7 +2,7 @@
  * How much of an advisory a principal may learn. A company's own advisories may name private packages, so those names stay hidden, unless a
  * version that the principal may see contains or needs the package.
  */
-import type { Advisory } from '../../../protocol/registry/advisories/advisory.js'
+import type { Advisory } from '../../../protocol/contract/records/advisory.js'
 import type { FindUsedPackages } from '../../../protocol/rest/api/read-options.js'
 import { packagesAffectedBy } from './affected-packages.js'
 import { type UseReport, type UseReportParts, visibleTo } from './report.js'

@@ -4,8 +4,8 @@
  */
 
 import { labelOf } from '../../../protocol/format/reason.js'
-import { type Advisory, packageKey } from '../../../protocol/registry/advisories/advisory.js'
-import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
+import type { Gap } from '../../../protocol/format/outcome.js'
 import type { FindAffectedContents } from '../advisories/list-outcome.js'
 import { namesEndingLike } from '../inventory/naming.js'
 import { packagesAffectedBy } from './affected-packages.js'

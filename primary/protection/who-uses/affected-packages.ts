@@ -2,7 +2,7 @@
 
 import type { Format } from '../../../protocol/format/format.js'
 import { hasTagsForVersions, splitTag } from '../../../protocol/format/tagged.js'
-import { type Advisory, packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import { looksLikeAdvisoryId } from '../../../protocol/registry/advisories/advisory-id.js'
 import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protocol/registry/advisories/affects.js'
 import { parseBlockedRange } from '../../../protocol/registry/rules/range.js'

@@ -11,7 +11,7 @@ import type { RepositoryRecord } from '../../../protocol/contract/records/reposi
 import type { DeclaredDependencies, DependencyGap, DependencySource } from '../../../protocol/format/dependencies.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
-import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'

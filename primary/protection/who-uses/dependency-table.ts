@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
-import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import {
   type AdvisedFormat,
   type AdvisedVersion,

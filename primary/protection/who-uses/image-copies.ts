@@ -1,7 +1,7 @@
 /** An image is the same under every name, and so is its block. A question about images therefore also searches for their copies. */
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
-import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
+import type { Gap } from '../../../protocol/format/outcome.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { digestsOf } from './tagged.js'
 

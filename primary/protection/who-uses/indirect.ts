@@ -3,7 +3,7 @@
  * are stored here and that the caller may see.
  */
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import { admits } from '../../../protocol/registry/rules/requirement.js'
 import { occurrencesOf } from './dependency-table.js'

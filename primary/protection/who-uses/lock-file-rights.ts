@@ -1,11 +1,12 @@
 /** Decides who sees and changes a saved lock file. It belongs to the account and the project that had their names when it was saved. */
 
 import type { ProjectRecord, UserRecord } from '../../../protocol/contract/records/people.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { existedAt, hasScopes } from '../../../protocol/registry/access/ownership.js'
 import { ACTIONS } from '../../../protocol/registry/access/roles.js'
 import { pathsInScope } from '../../../protocol/registry/access/rule.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { SavedLockFile } from './lock-files.js'
 
 interface LockFileRightsParts {

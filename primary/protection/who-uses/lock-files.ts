@@ -5,7 +5,7 @@
 import type pg from 'pg'
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { pastLimit } from '../../../protocol/runtime/reading/budget.js'

@@ -3,8 +3,8 @@
  * version that the format cannot have. Each is a gap, so that a slip in the question does not look like an all-clear.
  */
 import type pg from 'pg'
-import { packageKey } from '../../../protocol/registry/advisories/advisory.js'
-import type { Gap } from '../../../protocol/registry/advisories/outcome.js'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
+import type { Gap } from '../../../protocol/format/outcome.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { keysEndingWith, occurrencesOf } from './dependency-table.js'
 import { readVisibleRows, type UseVisibility } from './visibility.js'

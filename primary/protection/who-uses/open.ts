@@ -1,10 +1,10 @@
 /** Starts the background work for who-uses: indexing the dependencies of versions, and warning about blocked versions. */
 
 import { formats } from '../../../formats/index.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { PrimarySettings } from '../../../protocol/process/settings.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import type { OpenFleet } from '../../fleet/open.js'
 import { sendMail } from '../../integrations/messages/mail.js'
 import type { MailSetup } from '../../integrations/messages/mail-setup.js'

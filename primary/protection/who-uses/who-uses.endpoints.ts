@@ -1,8 +1,10 @@
 /** REST endpoints that say who uses a version, block it everywhere, and keep the lock files that the answer includes. */
 
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
+import { clientOf } from '../../../protocol/http/reading-client.js'
 import { isRestricted, scopesOf } from '../../../protocol/registry/access/ownership.js'
 import { accessRefused } from '../../../protocol/registry/access/refusal.js'
 import { narrowedAdvisories, visibleAdvisories } from '../../../protocol/rest/api/advisories.js'
@@ -17,8 +19,6 @@ import {
   whoUsesShape,
 } from '../../../protocol/rest/shapes/who-uses.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { clientOf } from '../../../protocol/runtime/reading/reader.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { lockFileQuery, readLockFile } from '../../fleet/lock-file.reader.js'
 import type { Advisories } from '../advisories/advisories.js'
 import { usedPackagesIn, withoutHiddenAdvisories } from './advisory-rights.js'

@@ -9,9 +9,10 @@
  */
 
 import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isUnreadable } from '../../../protocol/stores/blobs/descriptor.js'
-import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/stores/blobs/store.js'
+import type { ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/stores/blobs/store.js'
 import { isWhole } from './whole.js'
 
 export interface MoveOptions {

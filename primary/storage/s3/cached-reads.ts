@@ -4,10 +4,10 @@
  */
 
 import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isDiskFailure } from '../../../protocol/stores/blobs/descriptor.js'
 import type { HashedBlob } from '../../../protocol/stores/blobs/hashing.js'
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
 import type { Cache } from '../../../protocol/stores/cache/cache.js'
 import { BufferedBytes, rangeWithin } from '../../../protocol/stores/disk/disk-bytes.js'
 import type { PartialBlob } from '../../../protocol/stores/disk/partial.js'

@@ -4,13 +4,14 @@
  */
 import type pg from 'pg'
 import type { FileRecord, VersionKey } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { clearestTag } from '../../../protocol/registry/catalogue/newest.js'
-import { withholds } from '../../../protocol/registry/rules/review.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
 import type { Prover } from '../../../protocol/stores/proofs/prover.js'
 import { isAmong } from '../../database/postgres/among.js'
 

@@ -1,5 +1,6 @@
 /** REST endpoints for the space that repositories, packages and versions occupy, and for what deleting them would free. */
 import { z } from 'zod'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
@@ -11,7 +12,7 @@ import {
   type repositoryUsageShape,
   versionUsageList,
 } from '../../../protocol/rest/shapes/usage.js'
-import type { Metadata, Principal } from '../../../protocol/stores/metadata/metadata.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { RepositoryUse, UsageReports } from './usage-reports.js'
 

@@ -13,6 +13,7 @@
 import { createHash, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { RegistryError } from '../../runtime/errors.js'
+import { publicKeyObject, rawPublicKey } from '../trust/raw-key.js'
 
 export interface Checkpoint {
   fleet: string
@@ -27,7 +28,6 @@ export interface Checkpoint {
 const MAX_NOTE_CHARACTERS = 4096
 /** The byte that identifies the algorithm in signed notes. */
 const ED25519 = Buffer.of(0x01)
-const ED25519_SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
 
 export function signCheckpoint(checkpoint: Checkpoint, key: KeyObject): string {
   const body = noteBody(checkpoint)
@@ -91,25 +91,6 @@ export function parseVerifierKey(text: string): { fleet: string; publicKey: Uint
     throw new RegistryError('invalid', 'A log key has the form name+hexadecimal+base64, as GET /api/v1/log tells it')
   return { fleet, publicKey }
 }
-
-/** The 32 raw bytes of an Ed25519 public key. */
-export function rawPublicKey(key: KeyObject): Uint8Array {
-  return key.export({ type: 'spki', format: 'der' }).subarray(ED25519_SPKI_PREFIX.length)
-}
-
-/**
- * Caches key objects, because creating one costs more than checking a signature, and a node checks hundreds of checkpoints with one key.
- * The bytes must not be changed.
- */
-export function publicKeyObject(raw: Uint8Array): KeyObject {
-  const known = keyObjects.get(raw)
-  if (known) return known
-  const key = createPublicKey({ key: Buffer.concat([ED25519_SPKI_PREFIX, raw]), format: 'der', type: 'spki' })
-  keyObjects.set(raw, key)
-  return key
-}
-
-const keyObjects = new WeakMap<Uint8Array, KeyObject>()
 
 function signatureLine(body: string, name: string, key: KeyObject): string {
   const id = keyId(name, publicHalf(key))

@@ -9,7 +9,8 @@
 import { createHash, type KeyObject, sign, verify } from 'node:crypto'
 import { RegistryError } from '../../runtime/errors.js'
 import type { NodeRecord } from '../records/fleet.js'
-import { bodyOf, publicKeyObject } from './checkpoint.js'
+import { publicKeyObject } from '../trust/raw-key.js'
+import { bodyOf } from './checkpoint.js'
 
 export interface Witness {
   name: string

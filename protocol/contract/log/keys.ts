@@ -13,7 +13,8 @@
  */
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import { RegistryError } from '../../runtime/errors.js'
-import { type Checkpoint, cosign, isCosigned, parseNote, rawPublicKey } from './checkpoint.js'
+import { rawPublicKey } from '../trust/raw-key.js'
+import { type Checkpoint, cosign, isCosigned, parseNote } from './checkpoint.js'
 
 export interface Succession {
   /** 32 raw bytes each. */

@@ -3,7 +3,7 @@
  * recorded as a listing of the fleet, so that it is backed up, kept and sent to nodes like any other blob.
  */
 
-import type { Severity } from '../../registry/advisories/advisory.js'
+import type { Severity } from './advisory.js'
 import type { StoredBlob } from './files.js'
 import type { NoteStep } from './note-step.js'
 

@@ -118,3 +118,8 @@ export interface RemovedFile extends FileRecord {
   /** ISO 8601. */
   removedAt: string
 }
+
+/** An index set is recorded as a package with this name, and a single version ''. No ecosystem has packages whose names end with a slash. */
+export function isIndexSet(packageName: string): boolean {
+  return packageName.endsWith('/')
+}

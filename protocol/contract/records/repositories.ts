@@ -147,3 +147,11 @@ export interface FrozenRefusals {
   /** The packages and versions that advisories blocked. */
   advised?: [name: string, versions: string[]][]
 }
+
+export const NO_RULES: RepositoryRules = {
+  cooldownDays: 0,
+  cooldownExceptions: [],
+  blocked: [],
+  reservedNames: [],
+  mergedNames: [],
+}

@@ -18,9 +18,9 @@ import {
   verify,
 } from 'node:crypto'
 import { RegistryError } from '../../runtime/errors.js'
-import { publicKeyObject } from '../log/checkpoint.js'
 import type { LogKeys } from '../log/keys.js'
 import type { RecoveryRecord } from '../records/recovery.js'
+import { publicKeyObject } from '../trust/raw-key.js'
 
 export interface RecoveryKey {
   /** Ed25519. */

@@ -7,7 +7,7 @@
  *          X-Cairn-Rescue: <challenge> <signature, base64url>
  */
 import { type KeyObject, sign, verify } from 'node:crypto'
-import { publicKeyObject } from '../log/checkpoint.js'
+import { publicKeyObject } from '../trust/raw-key.js'
 
 export const RESCUE = '/rescue/v1/'
 export const RESCUE_HEADER = 'x-cairn-rescue'

@@ -1,6 +1,6 @@
 /** JSON signed by the key of a node or of the log. It is stored and sent as the exact text that was signed. */
 import { type KeyObject, sign, verify } from 'node:crypto'
-import { publicKeyObject } from '../log/checkpoint.js'
+import { publicKeyObject } from './raw-key.js'
 
 export interface SignedJson {
   /** JSON. */

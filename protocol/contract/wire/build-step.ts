@@ -1,17 +1,9 @@
 /** What the command line, nodes and the primary agree on about builds: the facts about a run of a CI system, and the mark on its publishes. */
-import type { HttpRequest } from '../../http/request.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { BUILD_FACTS, type BuildFact, type BuildFacts } from '../records/workload.js'
 
 /** The node of `cairn run` sets it on the requests that it forwards. Its value is the random id of the step. */
 export const BUILD_STEP_HEADER = 'x-cairn-build-step'
 export const LONGEST_FACT = 400
-
-/** The principal of a request that may publish. */
-export function inBuildStep(principal: Principal, { headers }: Pick<HttpRequest, 'headers'>): Principal {
-  const buildStep = headers.get(BUILD_STEP_HEADER)
-  return buildStep === undefined ? principal : { ...principal, buildStep }
-}
 
 /** Keeps the facts that have a value, without control characters, and addresses only without what may be a credential. */
 export function cleanFacts(given: Partial<Record<BuildFact, string | undefined>>): BuildFacts {

@@ -9,9 +9,17 @@
  */
 import { promisify } from 'node:util'
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib'
-import { isLearnable, LONGEST_PATH, MOST_PATHS } from '../../registry/ahead/past-builds.js'
 import { collect } from '../../runtime/chunks.js'
 import { RegistryError } from '../../runtime/errors.js'
+
+/** A longer build is learned in parts. */
+export const MOST_PATHS = 4000
+
+export const LONGEST_PATH = 400
+
+export function isLearnable(path: string): boolean {
+  return path.length <= LONGEST_PATH && /^\/[\x21-\x7e]*$/.test(path)
+}
 
 const MOST_BYTES = MOST_PATHS * (LONGEST_PATH + 1)
 

@@ -8,12 +8,13 @@
  * nor `file` says that the upstream has no such thing. Every other status than 200 means that there is no draft.
  */
 import { z } from 'zod'
-import { LARGEST_DRAFT } from '../../registry/kinds/remote/drafts.js'
 import { collect } from '../../runtime/chunks.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { jsonIn } from '../../runtime/reading/json-in.js'
 import type { StoredBlob } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
+
+export const LARGEST_DRAFT = 8 * 1024 * 1024
 
 export interface DraftHead {
   ageMs: number

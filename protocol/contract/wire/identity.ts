@@ -6,7 +6,7 @@
 import type { KeyObject } from 'node:crypto'
 import { decodeJwt, jwtVerify, SignJWT } from 'jose'
 import { RegistryError } from '../../runtime/errors.js'
-import { publicKeyObject } from '../log/checkpoint.js'
+import { publicKeyObject } from '../trust/raw-key.js'
 
 export const NODE_HEADER = 'x-cairn-node'
 /** Log position of a write, `epoch.number`, in replies to requests that change something. */

@@ -10,10 +10,10 @@
 import { createHash } from 'node:crypto'
 import { pipeline, Readable, type Transform } from 'node:stream'
 import { constants, createBrotliCompress, createBrotliDecompress } from 'node:zlib'
+import type { Bytes } from '../../runtime/bytes.js'
 import { collect, joinedChunks } from '../../runtime/chunks.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { pace } from '../../runtime/reading/pace.js'
-import type { Bytes } from '../../stores/blobs/store.js'
 
 /** A packed listing is kept in memory. One that would be larger travels like any other blob. */
 export const MOST_PACKED_BYTES = 8 * 1024 * 1024

@@ -13,6 +13,9 @@ import { checked } from '../../runtime/reading/checked.js'
 import { jsonIn } from '../../runtime/reading/json-in.js'
 import type { Digest } from '../records/files.js'
 
+/** A smaller file crosses a thin line in about the time that a patch needs to begin. */
+export const LEAST_PATCHED_BYTES = 1_048_576
+
 export const MOST_BASES = 12
 /** The size that is assumed of an upstream's file before its own is known. */
 export const ASSUMED_BYTES = 8_388_608

@@ -5,7 +5,17 @@
  */
 import { z } from 'zod'
 import { jsonIn } from '../../runtime/reading/json-in.js'
-import { MOST_RECEIPT_ENTRIES, type ReceiptEntry } from '../../stores/blobs/receipt.js'
+
+export type ReceiptEntry =
+  /** A file was stored at once. It may be a part of the body, or have been made from it. */
+  | { kind: 'file'; digest: string; beginning: string }
+  /** The body was appended to an upload in several requests. */
+  | { kind: 'part'; upload: string; start: number; end: number }
+  /** The upload has become a file. Without a digest, it was given up. */
+  | { kind: 'end'; upload: string; digest?: string | undefined }
+
+/** Keeps the header below 8 KiB. */
+export const MOST_RECEIPT_ENTRIES = 40
 
 /** In a request, it asks for a receipt. In the reply, it is the receipt as JSON. */
 export const RECEIPT_HEADER = 'x-cairn-receipt'

@@ -3,7 +3,6 @@
  * enough to explain and count the refusal as its own. Nodes of the previous version read only `detail`.
  */
 import { z } from 'zod'
-import { json, type Reply } from '../../http/reply.js'
 import { RegistryError } from '../../runtime/errors.js'
 
 /** Reviews are left out, because a node treats its own refusals of quarantined versions in further ways. */
@@ -13,12 +12,12 @@ const withheld = z.object({
   about: z.object({ package: z.string(), version: z.string(), isFrozen: z.boolean().optional() }),
 })
 
-/** Throws every other error again. */
-export function withheldReply(error: unknown): Reply {
+/** The body of a reply with the status 403. Throws every other error again. */
+export function withheldDocument(error: unknown): z.output<typeof withheld> {
   if (!(error instanceof RegistryError)) throw error
   const { data } = withheld.safeParse({ detail: error.message, code: error.code, about: error.about })
   if (!data) throw error
-  return json(data, 403)
+  return data
 }
 
 /** undefined: the document is another answer. */

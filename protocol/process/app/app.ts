@@ -3,14 +3,13 @@
  * the repositories. The primary and the nodes share this.
  */
 
-import type { AccessLogEntry } from '../../http/dispatcher.js'
+import type { AccessLogEntry, HotHandler } from '../../http/dispatcher.js'
 import type { ServeOptions } from '../../http/engine/server.js'
 import type { Engine } from '../../http/engine.js'
 import { withPathPrefix } from '../../http/path.js'
 import { json, type Reply } from '../../http/reply.js'
 import { type HttpRequest, isBrowser, isRead } from '../../http/request.js'
 import { problem, statusOf } from '../../http/status.js'
-import type { Registry } from '../../registry/serving/registry.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { isManualPath } from '../../runtime/manual.js'
 import { errorFields, type Logger, logRequest } from '../observe/log.js'
@@ -19,10 +18,20 @@ import type { PartSettings } from '../settings.js'
 
 export type AppHandler = (request: HttpRequest) => Promise<Reply> | Reply | undefined
 
+/** Answers the requests for repositories (serving/registry.ts). */
+interface RepositoryHandler {
+  /** A reply that was given before and is still right. */
+  hot: HotHandler
+  /** Whether the request is for a repository, although another handler has such a path. */
+  precedes(request: HttpRequest): boolean
+  /** undefined: the path is that of no repository. */
+  handle(request: HttpRequest): Promise<Reply> | Reply | undefined
+}
+
 export interface AppOptions {
   /** Tried in order before the repositories. A handler returns undefined if the path is not its own. */
   handlers: AppHandler[]
-  registry: Registry
+  registry: RepositoryHandler
   /** Answers at addresses that nothing else knows, except those of APIs: with the manual, or with a page that tells browsers so. */
   unknown?: AppHandler
   metrics: Metrics

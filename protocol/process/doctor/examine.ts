@@ -3,10 +3,10 @@
  * any other, so the list is complete when it matters most.
  */
 import type { z } from 'zod'
-import { findingShape } from '../../rest/shapes/doctor.js'
 import { abortable } from '../../runtime/abortable.js'
 import { deadline } from '../../runtime/deadline.js'
 import { RegistryError } from '../../runtime/errors.js'
+import { findingShape } from './finding.js'
 
 export type DoctorFinding = z.output<typeof findingShape>
 export type Diagnosis = Omit<DoctorFinding, 'check'>

@@ -1,6 +1,5 @@
 /** Traces by OpenTelemetry, as the parts see them. traces/open.ts decides whether they are on. */
 import type { serve } from '../../http/engine/server.js'
-import type { DatabasePort } from './traces/postgres.js'
 
 /** Each function wraps a port, so that its calls become spans while a sampled request is being answered. */
 export interface Tracing {
@@ -9,6 +8,14 @@ export interface Tracing {
   mesh<T extends MeshPort>(mesh: T): T
   database<T extends DatabasePort>(pool: T): T
   bucket<T>(bucket: string, operation: string, send: () => Promise<T>): Promise<T>
+}
+
+export interface Queryable {
+  query(...asked: never[]): unknown
+}
+
+export interface DatabasePort extends Queryable {
+  connect(): Promise<Queryable>
 }
 
 export interface MeshPort {

@@ -5,11 +5,12 @@
 
 import type { RecordedFile } from '../../contract/records/files.js'
 import type { FileRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import type { Repository } from '../../format/repository.js'
 import { pace } from '../../runtime/reading/pace.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { folderOfPackage, touches } from './denied-files.js'
 import type { Gate } from './gate.js'
 import { hidesLoosePart } from './loose-parts.js'

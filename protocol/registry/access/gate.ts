@@ -6,17 +6,19 @@
  */
 
 import type { Action, ProjectRecord, TokenRecord, UserRecord } from '../../contract/records/people.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { lru } from '../../runtime/lru.js'
+import { withoutNestedPrefixes } from '../../runtime/prefixes.js'
 import { isSameSecret } from '../../runtime/same-secret.js'
-import type { Access, Decision, Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
+import type { Access, Decision } from './access.js'
 import { type ClientCredentials, parseCredentials } from './credentials.js'
 import { ImportedTokens, loginName } from './imported.js'
 import { type IndexAt, indexPathsOf } from './index-paths.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
-import { withoutNestedPrefixes } from './path.js'
 import { type PathRights, pathRightsOf } from './path-rights.js'
 import { ACTIONS, actionsOf } from './roles.js'
 import {

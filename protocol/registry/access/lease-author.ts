@@ -4,10 +4,11 @@
  */
 
 import type { Step } from '../../contract/records/changes.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type Rows, rowKey } from '../../contract/records/rows.js'
 import type { LeaseEntry } from '../../contract/wire/lease.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { changedPackage } from '../../stores/metadata/reduce.js'
 import type { Gate } from './gate.js'
 

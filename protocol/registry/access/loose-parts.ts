@@ -6,6 +6,7 @@
  */
 
 import type { FileRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Composition } from '../../format/composition.js'
 import type { Format } from '../../format/format.js'
@@ -13,7 +14,6 @@ import type { Repository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { Memo } from '../../runtime/memo.js'
 import { pace } from '../../runtime/reading/pace.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { Gate } from './gate.js'
 
 interface UsedParts {

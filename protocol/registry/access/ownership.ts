@@ -2,8 +2,9 @@
  * The ownership of things that are kept under the name of an account or a project, such as lock files and build records. Two rules hold
  * for all of them. A name can be given again, and its later holder inherits nothing. Owning a thing does not lift the scopes of a token.
  */
+
+import type { Principal } from '../../contract/records/principal.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { scopesAdminister, scopesWithin } from './scope.js'
 
 const EVERYTHING = ['*']

@@ -5,10 +5,11 @@
  */
 
 import type { Action } from '../../contract/records/people.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { HttpRequest } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Decision, Principal } from '../../stores/metadata/metadata.js'
+import type { Decision } from './access.js'
 import type { Gate } from './gate.js'
 
 const STALE_RETRY_SECONDS = 30

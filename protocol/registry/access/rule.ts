@@ -21,20 +21,15 @@ import type {
   Subject,
   UserRecord,
 } from '../../contract/records/people.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Grammar } from '../../format/grammar.js'
 import { matchesAny } from '../../runtime/glob.js'
-import type { Decision, Metadata, Principal } from '../../stores/metadata/metadata.js'
+import { intersectPrefixes, withoutNestedPrefixes } from '../../runtime/prefixes.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { readOnlySentence } from '../../stores/snapshots/snapshot.js'
-import {
-  beginsWith,
-  exactly,
-  intersectPrefixes,
-  literalPrefix,
-  spellingsOf,
-  splitsPrefix,
-  withoutNestedPrefixes,
-} from './path.js'
+import type { Decision } from './access.js'
+import { beginsWith, exactly, literalPrefix, spellingsOf, splitsPrefix } from './path.js'
 import { actionsOf } from './roles.js'
 import { scopedPaths } from './scope.js'
 

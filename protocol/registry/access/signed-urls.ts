@@ -8,13 +8,14 @@
  */
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import { z } from 'zod'
-import { publicKeyObject, rawPublicKey } from '../../contract/log/checkpoint.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { verifyCertificate } from '../../contract/trust/certificate.js'
+import { publicKeyObject, rawPublicKey } from '../../contract/trust/raw-key.js'
 import { isSigned, type SignedJson, signed } from '../../contract/trust/signed.js'
 import type { HttpRequest } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { isWithinLimits } from './rule.js'
 
 export interface UrlSigningKeys {

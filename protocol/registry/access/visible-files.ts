@@ -4,11 +4,11 @@
  */
 
 import type { FileRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { Repository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
+import { prefixesToSearch } from '../../runtime/prefixes.js'
 import { withholdsBytes } from './denied-copies.js'
-import { prefixesToSearch } from './path.js'
 
 const READ_PAGE = 1000
 

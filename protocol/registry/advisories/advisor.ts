@@ -9,6 +9,7 @@ import {
   type AdvisoryPolicyRecord,
   DEFAULT_POLICY,
 } from '../../contract/records/advisories.js'
+import { type Advisory, bySeverity, idKey, isAtLeast } from '../../contract/records/advisory.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import {
   type JudgedVersion,
@@ -21,7 +22,6 @@ import { matches } from '../../runtime/glob.js'
 import { sha256 } from '../../runtime/sha256.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import { hasHadScope } from '../../stores/metadata/restored-repository.js'
-import { type Advisory, bySeverity, idKey, isAtLeast } from './advisory.js'
 import {
   type AdvisedFormat,
   type AdvisedVersion,

@@ -3,11 +3,11 @@
  * `undecided`, never a guess.
  */
 
+import type { Advisory, AffectedPackage, VersionSpan } from '../../contract/records/advisory.js'
 import type { Manifest, VersionKey } from '../../contract/records/packages.js'
 import type { AdvisorySupport } from '../../format/advisories.js'
 import type { Grammar } from '../../format/grammar.js'
 import { matchesAny } from '../../runtime/glob.js'
-import type { Advisory, AffectedPackage, VersionSpan } from './advisory.js'
 
 export type AdvisoryVerdict = 'affected' | 'undecided' | 'clear'
 

@@ -9,7 +9,7 @@ import type {
   EcosystemArchive,
   ImportedList,
 } from '../../contract/records/advisories.js'
-import type { Advisory, AffectedPackage } from './advisory.js'
+import type { Advisory, AffectedPackage } from '../../contract/records/advisory.js'
 import type { AdvisedFormat } from './affects.js'
 
 /** The smallest public databases have several hundred advisories, and a file that somebody wrote by hand has a few. */

@@ -3,19 +3,14 @@
  * not.
  */
 
+import type { Advisory, AffectedPackage } from '../../contract/records/advisory.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import type { AuditFinding, RepositoryAudit } from '../../format/audit.js'
+import type { Gap } from '../../format/outcome.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
-import type { Advisor, AdvisoryFinding } from './advisor.js'
-import type { Advisory, AffectedPackage } from './advisory.js'
+import type { Advisor } from './advisor.js'
 import { canonicalName, orderOf, subjectOf } from './affects.js'
 import type { KnownAdvisories } from './known.js'
-import type { Gap } from './outcome.js'
-
-export interface AuditFinding extends Pick<AdvisoryFinding, 'advisory'> {
-  /** What the advisory says about the package. */
-  entries: AffectedPackage[]
-  fixes: string[]
-}
 
 export interface AuditParts {
   known: KnownAdvisories
@@ -28,12 +23,9 @@ export interface AuditParts {
 
 const UNDECIDED = 'May apply, since it cannot be evaluated for this version'
 
-export class RepositoryAudit {
-  /** Why an empty report would mean nothing; undefined: a source covers the vulnerabilities of the ecosystem. */
+export class AdvisoryAudit implements RepositoryAudit {
   readonly gap: Gap | undefined
-  /** An archive of the ecosystem is known, so an upstream that cannot be asked need not fail the audit. */
   readonly isComplete: boolean
-  /** A source would cover the ecosystem, but its list is stale, or cannot be read on this machine. */
   readonly isImpaired: boolean
   readonly #advisor: Advisor
   readonly #parts: AuditParts
@@ -50,21 +42,18 @@ export class RepositoryAudit {
   /** undefined: no advisory names a package of the format. */
   static of(record: RepositoryRecord, parts: AuditParts): RepositoryAudit | undefined {
     const advisor = parts.known.advisor(record)
-    return advisor && new RepositoryAudit(advisor, parts)
+    return advisor && new AdvisoryAudit(advisor, parts)
   }
 
-  /** Changes whenever an answer may have changed, except when the organisation's own packages are added or removed. */
   get stamp(): string {
     return this.isComplete ? this.#advisor.digest : `${this.#advisor.digest}-partial`
   }
 
-  /** ISO 8601: when the newest list came. */
   get changedAt(): string {
     const times = this.#parts.metadata.accessAll('advisorySource').map(({ list }) => list?.at ?? '')
     return times.sort().at(-1) ?? ''
   }
 
-  /** The advisories that affect a version, and those that cannot be evaluated for it, whose summaries say so. Exceptions from blocks do not hide them. */
   async findings(name: string, version: string): Promise<AuditFinding[]> {
     const advisor = await this.#advisorOf(name)
     const subject = subjectOf(advisor.format, { package: name, version })
@@ -80,18 +69,15 @@ export class RepositoryAudit {
     })
   }
 
-  /** The advisories about any version of a package. */
   async about(name: string): Promise<Pick<AuditFinding, 'advisory' | 'entries'>[]> {
     const advisor = await this.#advisorOf(name)
     return advisor.advisories(name).map((advisory) => ({ advisory, entries: this.#entries(advisory, name) }))
   }
 
-  /** The names of all packages that may have advisories. */
   names(): Promise<ReadonlySet<string>> {
     return this.#parts.known.lists.names(this.#advisor.format.name)
   }
 
-  /** The advisory with this id or alias, with the packages of this format only. */
   withId(id: string): Advisory | undefined {
     const isOwn = ({ format }: AffectedPackage) => format === this.#advisor.format.name
     const found = this.#parts.known.lists.withId(id).find(({ affected }) => affected.some(isOwn))

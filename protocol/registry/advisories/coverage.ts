@@ -4,13 +4,13 @@
  */
 
 import type { AdvisorySourceRecord, EcosystemArchive } from '../../contract/records/advisories.js'
+import type { Severity } from '../../contract/records/advisory.js'
+import type { Gap } from '../../format/outcome.js'
 import { matches } from '../../runtime/glob.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
-import type { Severity } from './advisory.js'
 import type { AdvisedFormat } from './affects.js'
 import { coveredBy, distributionOf } from './archives.js'
 import type { AdvisoryLists } from './lists.js'
-import type { Gap } from './outcome.js'
 
 export interface CoverageParts {
   lists: Pick<AdvisoryLists, 'listOf' | 'failing'>

@@ -1,6 +1,7 @@
 /** Representation of advisories in the REST API. */
+
+import type { Advisory, VersionSpan } from '../../contract/records/advisory.js'
 import type { AdvisoryFinding } from './advisor.js'
-import type { Advisory, VersionSpan } from './advisory.js'
 
 export function advisoryJson({ id, aliases, summary, severity, cvss, url, published, modified }: Advisory) {
   return {

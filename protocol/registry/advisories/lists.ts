@@ -5,10 +5,10 @@
 import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import type { ImportedList } from '../../contract/records/advisories.js'
+import { type Advisory, bySeverity, idKey, packageKey, relatedKey } from '../../contract/records/advisory.js'
 import type { Digest } from '../../contract/records/files.js'
 import { SerialQueue } from '../../runtime/turn.js'
 import type { MetadataState } from '../../stores/metadata/state.js'
-import { type Advisory, bySeverity, idKey, packageKey, relatedKey } from './advisory.js'
 import { AdvisoryTable, BUCKETS, BUCKETS_AT_ONCE, keysIn, unpackRows } from './table.js'
 
 export interface AdvisoryListsParts {

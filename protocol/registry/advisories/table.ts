@@ -7,9 +7,9 @@
  *     row      key of the id \t keys of other ids and of packages, each followed by \t | the advisory in JSON \n
  */
 import { deflateSync, inflateSync } from 'node:zlib'
+import { type Advisory, idKey, packageKey, relatedKey } from '../../contract/records/advisory.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { hash32 } from '../../runtime/hash32.js'
-import { type Advisory, idKey, packageKey, relatedKey } from './advisory.js'
 
 export const BUCKETS = 4096
 /** Buckets that are worked on before other requests get their turn. */

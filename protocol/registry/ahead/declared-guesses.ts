@@ -5,7 +5,7 @@
  */
 
 import type { NextRequest } from '../../format/next-requests.js'
-import type { Bytes } from '../../stores/blobs/store.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { notGuessed } from '../kinds/not-guessed.js'
 import { LARGEST_FILE_DRAFT } from '../kinds/remote/drafts.js'
 import type { GuessCredit } from './credit.js'

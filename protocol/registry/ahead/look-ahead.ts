@@ -5,16 +5,17 @@
  */
 import { once } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import { isLearnable } from '../../contract/wire/builds.js'
 import type { NextRequest, NextRequestSource } from '../../format/next-requests.js'
 import { encodePath } from '../../http/path.js'
 import { isStream, isWhole, type Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { type TimerClock, wallClock } from '../../runtime/clock.js'
-import type { Bytes } from '../../stores/blobs/store.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { GuessCredits } from './credit.js'
-import { type BuildMemory, isLearnable } from './past-builds.js'
+import type { BuildMemory } from './past-builds.js'
 import { RunningBuild } from './running-build.js'
 
 export interface LookAheadParts {

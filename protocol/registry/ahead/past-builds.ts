@@ -3,6 +3,7 @@
  * and no callers. It is only a source of guesses, so it is small, forgets the builds that were of use least recently, and may be lost.
  */
 import { LRUCache } from 'lru-cache'
+import { isLearnable, MOST_PATHS } from '../../contract/wire/builds.js'
 
 /** Where a running build gets its guesses from, and leaves what it has learned: `PastBuilds`, or the primary as a node sees it. */
 export interface BuildMemory {
@@ -11,9 +12,8 @@ export interface BuildMemory {
   learn(scope: string, paths: readonly string[]): Promise<void>
 }
 
-/** A build with fewer requests gains nothing from guesses. A longer one is learned in parts. */
-export const [FEWEST_PATHS, MOST_PATHS] = [4, 4000]
-export const LONGEST_PATH = 400
+/** A build with fewer requests gains nothing from guesses. */
+export const FEWEST_PATHS = 4
 export const MOST_RECENT = 16
 /** Characters of all paths, and of those of one repository, which are searched for each question. */
 const [ALL_CHARACTERS, SCOPE_CHARACTERS] = [8_000_000, 2_000_000]
@@ -66,10 +66,6 @@ export class PastBuilds implements BuildMemory {
   toJSON(): [scope: string, builds: string[]][] {
     return [...this.#builds.entries()].reverse()
   }
-}
-
-export function isLearnable(path: string): boolean {
-  return path.length <= LONGEST_PATH && /^\/[\x21-\x7e]*$/.test(path)
 }
 
 function pathsOf(build: string): string[] {

@@ -3,10 +3,12 @@
  * guessed, a window ahead of the client. Only guesses that the client goes on to ask for widen the window, so guessing that does not pay
  * stops by itself. Requests that no past build explains are followed by what their packages declare (declared-guesses.ts).
  */
-import type { Bytes } from '../../stores/blobs/store.js'
+
+import { MOST_PATHS } from '../../contract/wire/builds.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import type { GuessCredit } from './credit.js'
 import { DeclaredGuesses, type DeclaredGuessesParts } from './declared-guesses.js'
-import { FEWEST_PATHS, MOST_PATHS, MOST_RECENT } from './past-builds.js'
+import { FEWEST_PATHS, MOST_RECENT } from './past-builds.js'
 
 export interface RunningBuildParts extends Pick<DeclaredGuessesParts, 'guess' | 'credit' | 'nowMs'> {
   recall(recent: readonly string[]): Promise<readonly string[]>

@@ -4,9 +4,9 @@
  */
 
 import type { PackageFile } from '../../contract/records/files.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { VersionRefusal } from '../../format/reason.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { Catalogue } from './catalogue.js'
 import { type CatalogueEntry, licenceOf, readEntry } from './entry.js'
 import { type CatalogueMatch, fold } from './match.js'

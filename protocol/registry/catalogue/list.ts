@@ -1,10 +1,10 @@
 /** Lists the packages of a repository that a principal may see, sorted over the whole repository. */
 import { z } from 'zod'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { VersionRefusal } from '../../format/reason.js'
-import { cursorAt, placeOf } from '../../rest/shapes/page.js'
 import { byBytes } from '../../runtime/byte-order.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
+import { cursorAt, placeOf } from '../../runtime/cursor.js'
 import { Best } from './best.js'
 import type { CatalogueParts } from './candidates.js'
 import { type CatalogueEntry, modifiedMs, readEntry } from './entry.js'

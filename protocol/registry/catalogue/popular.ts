@@ -1,7 +1,8 @@
 /** The packages that were downloaded most often. Sums are kept for whole packages, so repositories that a principal sees in part are left out. */
 
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { type CatalogueEntry, readEntry } from './entry.js'
 import type { ListParts } from './list.js'
 import { mayRefuse } from './refused.js'

@@ -1,8 +1,8 @@
 /** Searches the packages that a principal may see, and lists those that depend on one, page by page. */
 import { z } from 'zod'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import { cursorAt, placeOf } from '../../rest/shapes/page.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
+import { cursorAt, placeOf } from '../../runtime/cursor.js'
 import { Best } from './best.js'
 import {
   type CatalogueParts,

@@ -5,12 +5,12 @@
 
 import type { PackageFile } from '../../contract/records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import type { VersionRefusal } from '../../format/reason.js'
 import type { MemberRestriction, Repository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { Gate } from '../access/gate.js'
 import { ruleFor } from '../access/rule.js'
 import { type DescribedPackage, describePackage } from './entry.js'

@@ -7,10 +7,11 @@
  * A guess (remote/guessing.ts) asks before a client does. Its answer counts like any other, but its failure is forgotten.
  */
 import type { LRUCache } from 'lru-cache'
+import type { OriginCheck, UpstreamFreshness } from '../../format/freshness.js'
+import { AWAY } from '../../format/freshness.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { lru } from '../../runtime/lru.js'
 import { notGuessed } from './not-guessed.js'
-import type { OriginCheck, UpstreamFreshness } from './origin.js'
 
 /** How much is cached. `part`: good enough only if the origin cannot be asked. `final`: it never changes. */
 export type StoredState = 'nothing' | 'part' | 'all' | 'final'
@@ -66,9 +67,6 @@ interface Flight {
 
 /** A draft answers nothing, since it is not recorded. */
 type GuessOutcome = 'answered' | 'drafted'
-
-/** The result of waiting for an origin that fails or hangs. */
-export const AWAY = Symbol('away')
 
 const PATIENCE_MS = 3_000
 /** After the origin failed: delay before it is asked about the same object again. */

@@ -4,13 +4,11 @@
  * follows from records alone, so it is the same on every machine.
  */
 
-import type { PackageFile, RecordedFile } from '../../contract/records/files.js'
+import type { PackageFile } from '../../contract/records/files.js'
 import type { FileRecord, UpstreamDates } from '../../contract/records/packages.js'
+import type { DatedFile, FileDates } from '../../format/file-dates.js'
 import type { UpstreamProtocol } from '../../format/upstream.js'
 import { listsFile } from './unlisted.js'
-
-/** A recorded file, or one that is still arriving and has no `publishedAt` yet. */
-export type DatedFile = Pick<RecordedFile, 'upstreamAt' | 'declaredAt'> & Partial<Pick<FileRecord, 'publishedAt'>>
 
 export type ListedDates = UpstreamDates & { files: readonly PackageFile[] }
 
@@ -22,11 +20,6 @@ interface FileDateSources {
   listed: ListedDates | undefined
   /** The records of the files that date the version (`datedBy`). */
   leading: readonly FileRecord[]
-}
-
-export interface FileDates extends UpstreamDates {
-  /** The upstream may know more than the record of the file says. */
-  canAsk?: boolean
 }
 
 const NOT_KNOWN: UpstreamDates = { publishedAt: '' }

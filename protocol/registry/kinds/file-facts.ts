@@ -12,11 +12,11 @@ import type { Format } from '../../format/format.js'
 import type { SingleRepository } from '../../format/repository.js'
 import type { UpstreamProtocol } from '../../format/upstream.js'
 import { abortable } from '../../runtime/abortable.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { collect } from '../../runtime/chunks.js'
 import { deadline } from '../../runtime/deadline.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { lru } from '../../runtime/lru.js'
-import type { Bytes } from '../../stores/blobs/store.js'
 
 /** The files of one repository. */
 export interface UpstreamFileSource {

@@ -1,8 +1,8 @@
 /** Divides the text of a list into its entries while it streams. Text before the first entry and after the last one belongs to none. */
 
 import type { EntryShape } from '../../format/index-set.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Bytes } from '../../stores/blobs/store.js'
 import { unpackList } from './unpack-list.js'
 
 const NOTHING = Buffer.alloc(0)

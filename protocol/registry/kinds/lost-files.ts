@@ -2,7 +2,7 @@
 
 import type { Manifest } from '../../contract/records/packages.js'
 import { isAttachment } from '../../format/attachment.js'
-import type { PublishTarget } from '../../format/repository.js'
+import type { PublishTarget } from '../../stores/publish-target.js'
 
 /** Whether the content store lacks the bytes of one of a version's files. Attachments do not count, since no publish brings them. */
 export async function hasLostFiles(

@@ -1,8 +1,9 @@
 /** What a remote repository asks of its origin, and what it learns about the age of its data. The primary and nodes each implement it. */
 
-import type { PromisedHashes } from '../../contract/records/files.js'
 import type { FileRecord } from '../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import type { OriginCheck, UpstreamFreshness } from '../../format/freshness.js'
+import type { OwningVersion } from '../../format/upstream.js'
 import type { Arrival } from '../../stores/arrival.js'
 
 /** A file that a remote repository requests from its origin. */
@@ -21,35 +22,6 @@ export interface OriginFileRequest {
   isReplaced?: true
   /** The client demands that the upstream is asked now. */
   mustRevalidate?: boolean
-}
-
-export interface OwningVersion {
-  version: string
-  /** Hashes that the bytes must have. */
-  promised: PromisedHashes | undefined
-  /** ISO 8601: the date that the upstream's index gives for the file. */
-  publishedAt?: string | undefined
-  /** ISO 8601: a date from the index that counts unless the file's Last-Modified is later. */
-  notBefore?: string | undefined
-}
-
-/** How old data from an upstream is. */
-export interface UpstreamFreshness {
-  /** The data was due for a refresh, but the upstream could not be asked. */
-  stale: boolean
-  /** Seconds since the upstream last confirmed the data; undefined: not since this process started. */
-  ageSeconds?: number
-  /** Says what a stale index lacks. It is sent in a header, so it contains no text from outside. */
-  warning?: string
-}
-
-export interface OriginCheck {
-  /** The package exists, or the requested reference of it. */
-  known: boolean
-  /** The upstream could not be asked. */
-  stale: boolean
-  /** Seconds since the upstream last confirmed this. */
-  ageSeconds?: number
 }
 
 /** Where a remote repository gets what it does not hold: the upstream if this is the primary, the primary if this is a node. */

@@ -1,5 +1,5 @@
 /** The outline of the packages that have records in one scope. It is read once; after that, only changed packages are read again. */
-import { isIndexSet } from '../../format/index-set.js'
+import { isIndexSet } from '../../contract/records/packages.js'
 import type { Outline } from '../../format/sections.js'
 import { SerialQueue } from '../../runtime/turn.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'

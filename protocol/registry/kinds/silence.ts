@@ -3,9 +3,10 @@
  * index, which may take minutes to arrive and be read. So the wait ends only when the upstream is silent: it has not even begun a reply.
  */
 
+import { AWAY } from '../../format/freshness.js'
 import type { Repository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
-import { AWAY, unlessLate } from './checks.js'
+import { unlessLate } from './checks.js'
 
 /** An upstream is silent when a request has waited this long for the head of its reply. */
 export const SILENT_MS = 5_000

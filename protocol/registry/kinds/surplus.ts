@@ -1,9 +1,10 @@
 /** Removes what a format's retention rules do not keep, package by package, from a local repository. */
 
 import type { Step } from '../../contract/records/changes.js'
-import type { PublishTarget, Repository } from '../../format/repository.js'
+import type { Principal } from '../../contract/records/principal.js'
+import type { Repository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
+import type { PublishTarget } from '../../stores/publish-target.js'
 import { hasReviews } from '../rules/review.js'
 
 const PAGE = 500

@@ -1,9 +1,9 @@
 /** Unpacks lists of packages while they are read. What Node cannot unpack goes through a thread of its own. */
 import { PassThrough, pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
+import type { Bytes } from '../../runtime/bytes.js'
 import { copiedChunks } from '../../runtime/chunks.js'
 import { type Packing, Unpacking } from '../../runtime/unpacking.js'
-import type { Bytes } from '../../stores/blobs/store.js'
 
 /** From the least effort to the most. */
 const FORMS = ['gz', '', 'zst', 'xz'] as const

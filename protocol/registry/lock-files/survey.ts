@@ -1,15 +1,16 @@
 /** Counts how much of a lock file this machine holds, or fetches it, and reports the progress. */
 
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type LockQuestion, type LockReport, MAX_NAMED } from '../../contract/wire/lock-survey.js'
 import type { Format } from '../../format/format.js'
 import { parsePlatform } from '../../format/lock-file.js'
 import type { Repository } from '../../format/repository.js'
-import { lockSupportOf, run } from '../../rest/api/locks.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { withPauses } from '../../runtime/pauses.js'
 import type { Blobs } from '../../stores/blobs/store.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
+import { eachLocked, lockSupportOf } from './batch.js'
 import { fetchLockedFiles, findHeldFiles, type LockedVersionState } from './holding.js'
 import { isWhole, sentenceOf, verdictOf } from './verdict.js'
 
@@ -45,7 +46,7 @@ export async function* surveyLocks(
   const progress = (): LockReport => (withStates ? { ...report, states: states.splice(0) } : report)
   let reportedMs = performance.now()
   for await (const found of withPauses(
-    run(context, locked, isFetching ? fetchLockedFiles : findHeldFiles),
+    eachLocked(context, locked, isFetching ? fetchLockedFiles : findHeldFiles),
     REPORT_MS,
   )) {
     if (found) add(report, found)

@@ -1,9 +1,10 @@
 /** What was refused when a snapshot was taken stays refused in it. Ages count as they were at that moment. */
+
+import { NO_RULES } from '../../contract/records/repositories.js'
 import type { Grammar } from '../../format/grammar.js'
 import { firstOf, labelOf, type ReasonSource, type VersionJudge } from '../../format/reason.js'
 import type { SnapshotRecord } from '../../stores/snapshots/snapshot.js'
 import { joinReasons } from './derived.js'
-import { NO_RULES } from './review.js'
 import { RuleSet } from './rule-set.js'
 import { safeguardReasons } from './safeguards.js'
 import { withUndated } from './undated.js'

@@ -7,29 +7,19 @@
  * quarantined, and stays. Newer programs do not show it, and take it as the sign that versions may have reviews.
  */
 
-import type { Digest } from '../../contract/records/files.js'
 import type { ReviewReason, VersionKey, VersionReview } from '../../contract/records/packages.js'
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../contract/records/repositories.js'
+import { NO_RULES } from '../../contract/records/repositories.js'
 import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from '../../format/reason.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { withoutInherited } from '../../stores/metadata/inherited-rules.js'
-
-/** "held for review" in ASCII, then zeros. */
-export const REVIEW_DIGEST = '68656c6420666f7220726576696577'.padEnd(64, '0') as Digest
+import { REVIEW_DIGEST, withholds } from '../../stores/metadata/review-mark.js'
 
 const REVIEW_RULE: BlockRule = { digest: REVIEW_DIGEST, reason: 'it is held for review, or was rejected' }
 
 /** Reviews store these two sentences and are searched for them, so the stored wording stays. `wordingOf` has the one that people read. */
 export const AWAITS_APPROVAL: ReviewReason = { reason: 'every new version waits until it is released' }
 export const NEEDS_QUARANTINED: ReviewReason = { reason: 'it needs a version that is held' }
-
-export const NO_RULES: RepositoryRules = {
-  cooldownDays: 0,
-  cooldownExceptions: [],
-  blocked: [],
-  reservedNames: [],
-  mergedNames: [],
-}
 
 /** Whether versions in the repository can have reviews. */
 export function hasReviews({ rules }: Pick<RepositoryRecord, 'rules'>): boolean {
@@ -49,11 +39,6 @@ export function ownBlocks(rules: RepositoryRules | undefined): BlockRule[] {
 /** The repository's own blocks, and those that it inherits. */
 export function enforcedBlocks(rules: RepositoryRules | undefined): BlockRule[] {
   return rules?.blocked.filter(({ digest }) => digest !== REVIEW_DIGEST) ?? []
-}
-
-/** Whether a review keeps its version from being used. */
-export function withholds(review: VersionReview | undefined): review is VersionReview {
-  return review !== undefined && review.state !== 'released'
 }
 
 /** `key`: the local or remote repository. */

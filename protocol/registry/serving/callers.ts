@@ -1,9 +1,10 @@
 /** Identifies who sends a request, by whatever way of sending credentials its format knows. */
 
+import type { Principal } from '../../contract/records/principal.js'
+import { BUILD_STEP_HEADER } from '../../contract/wire/build-step.js'
 import { commonCredentials, type Format } from '../../format/format.js'
 import { type HttpRequest, isRead } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { parseCredentials } from '../access/credentials.js'
 import type { Gate } from '../access/gate.js'
 import { hasUrlSignature, type SignedUrls } from '../access/signed-urls.js'
@@ -73,4 +74,10 @@ export class Callers {
   #isPassword(request: HttpRequest, format: Format | undefined): boolean {
     return parseCredentials(this.credentials(request, format) ?? '').kind === 'password'
   }
+}
+
+/** The principal of a request that may publish. */
+export function inBuildStep(principal: Principal, { headers }: Pick<HttpRequest, 'headers'>): Principal {
+  const buildStep = headers.get(BUILD_STEP_HEADER)
+  return buildStep === undefined ? principal : { ...principal, buildStep }
 }

@@ -1,6 +1,8 @@
 /** Chooses how the downloads of a request are counted. They name who downloads only while an administrator has switched that on. */
+
+import type { Principal } from '../../contract/records/principal.js'
 import type { HttpRequest } from '../../http/request.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { CountDownload } from './file-reply.js'
 
 export type CountFor = (principal: Principal, request: HttpRequest) => CountDownload | undefined

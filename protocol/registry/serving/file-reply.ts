@@ -8,8 +8,8 @@ import { contentTypeOf, downloadHeaders } from '../../http/mime.js'
 import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import type { Downloader } from '../../process/observe/tally.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import type { Arrival } from '../../stores/arrival.js'
-import type { Bytes } from '../../stores/blobs/store.js'
 import { PENDING, PENDING_HEADER } from '../../stores/metadata/lease.js'
 
 /**

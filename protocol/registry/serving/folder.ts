@@ -6,7 +6,7 @@
 import type { FileRecord } from '../../contract/records/packages.js'
 import type { Repository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
-import { prefixesToSearch } from '../access/path.js'
+import { prefixesToSearch } from '../../runtime/prefixes.js'
 
 export interface FolderRequest {
   /** '' for the repository itself, otherwise with a trailing slash. */

@@ -3,6 +3,7 @@
  * packages that this node publishes under a lease, and what only upstreams know. At the primary everything is answered here.
  */
 
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { credentialsOf } from '../../format/format.js'
 import type { FormatRoute } from '../../format/route.js'
@@ -10,7 +11,6 @@ import type { Reply } from '../../http/reply.js'
 import { type HttpRequest, withRequestView } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { ReplayableStream } from '../../runtime/replayable.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { Gate } from '../access/gate.js'
 import { requireAccess } from '../access/refusal.js'
 import { asPending } from './pending-reply.js'

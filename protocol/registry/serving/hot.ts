@@ -4,12 +4,13 @@
  * reply that `Registry.handle` would give.
  */
 import { LRUCache } from 'lru-cache'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { credentialsOf, type Format } from '../../format/format.js'
 import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import { Turnover } from '../../runtime/turnover.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import type { LookAhead } from '../ahead/look-ahead.js'

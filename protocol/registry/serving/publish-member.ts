@@ -4,9 +4,10 @@
  */
 
 import type { Action } from '../../contract/records/people.js'
+import type { Principal } from '../../contract/records/principal.js'
 import { type HttpRequest, isRead } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { Gate } from '../access/gate.js'
 import { publishMemberOf } from '../kinds/nested.js'
 import { isReviewRefusal } from '../rules/review.js'

@@ -7,20 +7,19 @@
 
 import type { Digest, ScopedPath } from '../../contract/records/files.js'
 import type { FileRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import { inBuildStep } from '../../contract/wire/build-step.js'
 import type { Accounts } from '../../format/accounts.js'
+import type { RepositoryAudit } from '../../format/audit.js'
 import { type Format, formatMissingError } from '../../format/format.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../../format/repository.js'
 import { IndexCache } from '../../http/index-cache.js'
 import type { IndexFile } from '../../http/index-file.js'
 import type { Reply } from '../../http/reply.js'
 import { type HttpRequest, isRead } from '../../http/request.js'
-import { isArtifactoryWrite, unsupportedWriteError, writeAsArtifactory } from '../../rest/foreign/artifactory/deploy.js'
-import { withPackageRoute } from '../../rest/foreign/artifactory/deploy-package.js'
 import { type CacheShares, cacheShares } from '../../runtime/cache-memory.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { refuseSnapshot } from '../../stores/snapshots/snapshot.js'
 import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
@@ -34,7 +33,7 @@ import {
   requireIndexAccess,
 } from '../access/refusal.js'
 import { hasUrlSignature, SignedUrls, type UrlSigningKeys } from '../access/signed-urls.js'
-import { RepositoryAudit } from '../advisories/audit.js'
+import { AdvisoryAudit } from '../advisories/audit.js'
 import type { LookAhead } from '../ahead/look-ahead.js'
 import { notGuessed } from '../kinds/not-guessed.js'
 import { compositeParts } from '../kinds/screened/screen.js'
@@ -42,7 +41,7 @@ import type { RefusalTally } from '../rules/refusal-tally.js'
 import { isReviewRefusal } from '../rules/review.js'
 import { Addresses } from './addresses.js'
 import { routedByBody } from './body-route.js'
-import { Callers } from './callers.js'
+import { Callers, inBuildStep } from './callers.js'
 import { type FindForClient, RepositoryCall } from './calling.js'
 import { type CountFor, counting } from './counting.js'
 import { type CountDownload, fileReply } from './file-reply.js'
@@ -67,6 +66,7 @@ import { asIncomplete, consultUpstreams, type UpstreamGateway } from './upstream
 import type { RepositoryAddress } from './url-forms.js'
 import type { ViewOptions } from './views.js'
 import { RepositoryViews } from './views.js'
+import type { WriteDialect } from './write-dialect.js'
 
 export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reasons' | 'advisories'> {
   metadata: Metadata
@@ -109,6 +109,8 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   nowMs?: () => number
   /** Learns of the requests that are answered here. Default: nothing is guessed. */
   ahead?: Pick<LookAhead, 'watch' | 'isWatching' | 'repeated'> | undefined
+  /** Default: writes at the addresses of other registries are left to the format. */
+  dialect?: WriteDialect
   /** This registry answers guesses, and no clients. */
   answersGuesses?: true
 }
@@ -300,7 +302,7 @@ export class Registry {
     try {
       if (!isRead(request)) refuseCrossSite(request)
       const found = this.#resolver.resolve(request, address)
-      const target = found && isArtifactoryWrite(request, address) ? withPackageRoute(found, request, this) : found
+      const target = found && (this.#dialectOf(request, address)?.routed(found, request, this) ?? found)
       const isLogin = () => this.#roots.login(request, address, named) !== undefined
       const signer = target?.route?.takesSignedUrl ? await this.#callers.bySignedUrl(request, target) : undefined
       const caller = signer ?? (await this.#callers.identify(request, named, isLogin))
@@ -356,7 +358,8 @@ export class Registry {
     if (route?.lists && access.allowedPrefixes(principal, record, ['read']).length > 0) refuseStale(access, record)
     else if (route?.whole) requireIndexAccess(access, principal, route.action, record)
     else if (!route?.checksAccess) requireAccess(access, principal, route?.action ?? 'read', record, subject)
-    if (target.allow && isArtifactoryWrite(request, address)) throw unsupportedWriteError(request, target)
+    const dialect = this.#dialectOf(request, address)
+    if (target.allow && dialect) throw dialect.unsupported(request, target)
     if (target.allow) return refuseMethod(request, target.allow, format)
     // Artifactory's clients offer a checksum in place of the body first, and send the body after a 404.
     if (route?.writes && !route.takesChecksum && request.headers.get('x-checksum-deploy')?.toLowerCase() === 'true')
@@ -371,8 +374,7 @@ export class Registry {
     const { configured } = metadata
     let reply: Reply | undefined
     try {
-      if (route?.writes && isArtifactoryWrite(request, address))
-        reply = await writeAsArtifactory(call, route, target, address)
+      if (route?.writes && dialect) reply = await dialect.handle(call, route, target, address)
       else reply = await (route ? route.handle(call) : call.send(path.slice(1)))
     } catch (error) {
       if (!isCurrent) refuseUnbuilt(error, record, (this.#options.nowMs ?? Date.now)())
@@ -406,6 +408,11 @@ export class Registry {
     if (record.type === 'virtual' ? denied.length === 0 : !touches(denied, drawnFrom))
       this.#hot.remember(request, { repeatable, drawnFrom, configured, record, format, path, subject, progress })
     return reply
+  }
+
+  #dialectOf(request: HttpRequest, address: RepositoryAddress): WriteDialect | undefined {
+    const { dialect } = this.#options
+    return dialect?.claims(request, address) ? dialect : undefined
   }
 
   /** `path`: that of an index. undefined: its readers do not wait for builds. */
@@ -475,7 +482,7 @@ export class Registry {
     const members = this.members(record).map((member) => member.record)
     const mayRead = (member: RepositoryRecord, name: string) =>
       this.#views.readableNames(record, member, principal)?.(name) === true
-    return known && RepositoryAudit.of(record, { known, metadata, members, mayRead })
+    return known && AdvisoryAudit.of(record, { known, metadata, members, mayRead })
   }
 
   /** The error document's format tells what the repository is, so it is only for those who see it. */

@@ -8,27 +8,11 @@
  */
 
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import type { Consult, UpstreamAnswer, UpstreamQuestion, WithholdingReason } from '../../format/consult.js'
 import type { RepositoryMember } from '../../format/repository.js'
 import type { Reply } from '../../http/reply.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { sourceScope } from '../../stores/snapshots/snapshot.js'
-
-export interface UpstreamQuestion {
-  /** Relative to the upstream's URL (percent-encoded, without a leading slash), or an absolute URL that the upstream itself supplied. */
-  path: string
-  headers?: Record<string, string>
-  /** Sent by POST. Without a body, the question is a GET. */
-  body?: Uint8Array
-}
-
-/** An upstream's reply with any status below 500, except redirects and 429. */
-export interface UpstreamAnswer {
-  status: number
-  /** Names in lowercase. */
-  headers: ReadonlyMap<string, string>
-  /** The complete body, with its content encoding removed. */
-  body: Uint8Array
-}
 
 /** How the primary asks upstreams. */
 export interface UpstreamGateway {
@@ -37,27 +21,6 @@ export interface UpstreamGateway {
   /** Finds which of the names are recorded in which of the scopes, as packages or in an upstream's listings. */
   recorded(scopes: readonly string[], names: readonly string[]): Promise<{ scope: string; name: string }[]>
 }
-
-/** Sends one more question to the same upstream. */
-export type AskUpstream = (question: UpstreamQuestion) => Promise<UpstreamAnswer>
-
-/**
- * Why an upstream is not told a name. `own`: a local member has it. `elsewhere`: another upstream provides it. `private`: it is reserved or
- * denied, or another local repository has it.
- */
-export type WithholdingReason = 'own' | 'elsewhere' | 'private'
-
-/**
- * Asks one upstream. `names`: those of the given names that this upstream may be told. `mayRead` tells which packages of its
- * answer the client may see. `withheld` has the rest of the given names, as far as the client may know them: it never depends on a
- * repository that the client cannot read.
- */
-export type Consult<T> = (
-  ask: AskUpstream,
-  names: readonly string[],
-  mayRead: (name: string) => boolean,
-  withheld: ReadonlyMap<string, WithholdingReason>,
-) => Promise<T>
 
 export interface ConsultContext {
   /** undefined on a node. */

@@ -1,6 +1,7 @@
 /** Repositories as a principal sees them: through their rules, and a virtual one through what may be read of its members. */
 
 import type { Digest, ScopedPath } from '../../contract/records/files.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord, RepositoryRules } from '../../contract/records/repositories.js'
 import type { SafeguardsRecord } from '../../contract/records/safeguards.js'
 import { type Format, formatMissingError } from '../../format/format.js'
@@ -11,7 +12,7 @@ import type { Repository, RepositoryMember, SingleRepository } from '../../forma
 import { RegistryError } from '../../runtime/errors.js'
 import { Memo } from '../../runtime/memo.js'
 import { sha256 } from '../../runtime/sha256.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { isSnapshot } from '../../stores/snapshots/snapshot.js'
 import { deniedVersions, folderOfPackage } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod'
 import type { Action } from '../../contract/records/people.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Gate } from '../../registry/access/gate.js'
 import { ACTIONS } from '../../registry/access/roles.js'
@@ -19,7 +20,7 @@ import {
   sourcesOf,
 } from '../../registry/access/rule.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import { type sourceShape, whatList, type whatShape, whoList, type whoShape } from '../shapes/access.js'
 import { pageFrom, pageQuery } from '../shapes/page.js'
 import { actions } from '../shapes/records.js'

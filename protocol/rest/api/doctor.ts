@@ -1,8 +1,8 @@
 /** The REST endpoint with the doctor's list. A node answers it about itself. */
 import { z } from 'zod'
+import type { Principal } from '../../contract/records/principal.js'
 import { type HttpRequest, siteUrl } from '../../http/request.js'
 import type { DoctorFinding } from '../../process/doctor/examine.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { doctorShape } from '../shapes/doctor.js'
 import { endpoint } from './endpoint.js'
 import { API } from './reads.js'

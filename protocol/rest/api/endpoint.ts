@@ -7,10 +7,10 @@
  */
 import type { z } from 'zod'
 import type { ProjectRecord } from '../../contract/records/people.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { AccessRequirement } from './access-requirement.js'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
@@ -131,4 +131,17 @@ export function endpoint<
     // This cast is safe because serve.ts passes only values that the path, the schemas and the access requirement have validated.
     handle: definition.handle as unknown as ApiEndpoint['handle'],
   }
+}
+
+/** The endpoint at its current and its former route. The audit trail records both under the former name, which people filter by. */
+export function withFormerRoute<M extends Method, P extends string, Q, B, R, const Former extends string>(
+  current: TypedEndpoint<M, P, Q, B, R>,
+  name: string,
+  path: Former,
+): [TypedEndpoint<M, P, Q, B, R>, TypedEndpoint<M, Former, Q, B, R>] {
+  const summary = `The former route of ${current.method} ${current.path}`
+  return [
+    { ...current, auditAction: name },
+    { ...current, name, path, summary, isDeprecated: true },
+  ]
 }

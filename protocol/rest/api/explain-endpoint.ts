@@ -1,7 +1,7 @@
 /** Explains why somebody can get a package, or cannot, and when the settings that decide it last changed. */
 
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { explanationShape } from '../shapes/explanation.js'
 import { endpoint } from './endpoint.js'
 import { type Explanation, explain, explainQuery } from './explain.js'

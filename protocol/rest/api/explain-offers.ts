@@ -5,10 +5,9 @@
 
 import type { OfferedVersion } from '../../contract/records/listing.js'
 import type { Grammar } from '../../format/grammar.js'
-import { labelOf } from '../../format/reason.js'
+import { errorOf, labelOf } from '../../format/reason.js'
 import type { SingleRepository } from '../../format/repository.js'
 import { judgeOf, type RefusedParts } from '../../registry/catalogue/refused.js'
-import { errorOf } from '../../registry/kinds/screened/screened.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 

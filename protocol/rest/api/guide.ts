@@ -1,6 +1,7 @@
 /** The endpoint behind the pages that connect clients to a repository and upload files to it. */
 
 import { z } from 'zod'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type GuideTarget, TOKEN } from '../../format/client-guide.js'
 import type { Format } from '../../format/format.js'
@@ -8,7 +9,6 @@ import { stepsOf } from '../../format/guide-text.js'
 import { hasTagsForVersions } from '../../format/tagged.js'
 import { type HttpRequest, siteUrl } from '../../http/request.js'
 import { publishMemberOf } from '../../registry/kinds/nested.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { clientUrl } from '../shapes/addresses.js'
 import { formatList, type formatShape, guideShape, repositoryUrl } from '../shapes/records.js'
 import { endpoint } from './endpoint.js'

@@ -5,9 +5,9 @@
 
 import type { PackageFile } from '../../contract/records/files.js'
 import type { VersionRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { ignoreRefusal } from '../../registry/catalogue/view.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { ReadOptions } from './read-options.js'
 
 type SourceParts = Pick<ReadOptions, 'metadata' | 'gate' | 'members' | 'open'>

@@ -5,8 +5,10 @@
 import { z } from 'zod'
 import { includedShape } from '../../contract/log/proof.js'
 import type { Digest } from '../../contract/records/files.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type LockedVersion, matchesHashes, type NeededFile } from '../../format/lock-file.js'
+import { eachLocked } from '../../registry/lock-files/batch.js'
 import {
   differingFile,
   hashesMatch,
@@ -15,11 +17,10 @@ import {
   type LockedResult,
   type LockFileContext,
 } from '../../registry/lock-files/holding.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { ProofBundle } from '../../stores/proofs/bundle.js'
 import type { Prover } from '../../stores/proofs/prover.js'
 import { endpoint } from './endpoint.js'
-import { holdingOf, type LocksOptions, lockBody, run } from './locks.js'
+import { holdingOf, type LocksOptions, lockBody } from './locks.js'
 
 /** Returns the scope that has a path, with this digest if one is given: the repository itself, or a member that the principal may read. */
 export type ScopeOf = (
@@ -84,7 +85,9 @@ export function lockProofEndpoint(options: LocksOptions & { prover: Prover }, sc
       const held = { ...holding, repository: holding.repository.held() }
       const scope = (path: string, digest: Digest) => scopeOf(repository, principal, path, digest)
       const items: LockedResult<LockedFileProof>[] = []
-      for await (const found of run(held, body.items, (one, locked) => inquire(one, locked, { scope, bundle }))) {
+      for await (const found of eachLocked(held, body.items, (one, locked) =>
+        inquire(one, locked, { scope, bundle }),
+      )) {
         items.push(found)
         if (bundle.size > MAX_PROOFS) break
       }

@@ -3,23 +3,22 @@
  * the lock file and sends its entries in batches. On the primary this concerns the primary, on a node that node.
  */
 import { z } from 'zod'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
-import { type LockedVersion, type LockSupport, parsePlatform } from '../../format/lock-file.js'
+import { parsePlatform } from '../../format/lock-file.js'
 import type { Repository } from '../../format/repository.js'
 import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
+import { eachLocked, lockSupportOf } from '../../registry/lock-files/batch.js'
 import {
   fetchLockedFiles,
   findHeldFiles,
   type LockedVersionState,
   type LockFileContext,
 } from '../../registry/lock-files/holding.js'
-import { RegistryError } from '../../runtime/errors.js'
 import { withPauses } from '../../runtime/pauses.js'
-import { pace } from '../../runtime/reading/pace.js'
 import type { Blobs } from '../../stores/blobs/store.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { endpoint } from './endpoint.js'
 
 export interface LocksOptions {
@@ -31,8 +30,6 @@ export interface LocksOptions {
 /** Maximum number of versions in one request. A body holds 1 MiB. */
 const MAX_LOCKED = 1000
 const MAX_FILES = 2000
-/** Number of versions of one request that are processed in parallel. */
-const AT_ONCE = 8
 const SILENCE_MS = 20_000
 
 const text = z.string().min(1).max(1024)
@@ -85,7 +82,7 @@ export function lockEndpoints(options: LocksOptions) {
         const holding = holdingOf(options, ask)
         const held = { ...holding, repository: holding.repository.held() }
         const items: LockedVersionState[] = []
-        for await (const found of run(held, ask.body.items, findHeldFiles)) items.push(found)
+        for await (const found of eachLocked(held, ask.body.items, findHeldFiles)) items.push(found)
         return { items }
       },
     }),
@@ -98,7 +95,7 @@ export function lockEndpoints(options: LocksOptions) {
       asks: true,
       body: lockBody,
       reply: 'raw',
-      handle: async (ask) => jsonLinesReply(run(holdingOf(options, ask), ask.body.items, fetchLockedFiles)),
+      handle: async (ask) => jsonLinesReply(eachLocked(holdingOf(options, ask), ask.body.items, fetchLockedFiles)),
     }),
   ]
 }
@@ -118,45 +115,6 @@ export function holdingOf(
   const lock = lockSupportOf(formats, repository)
   const platform = body.platform === undefined ? undefined : parsePlatform(body.platform)
   return { repository: open(repository, principal), lock, platform, blobs, signal: request.signal }
-}
-
-/** Throws `invalid` if the repository's format has no lock files. */
-export function lockSupportOf(formats: readonly Format[], { format }: RepositoryRecord): LockSupport {
-  const lock = formats.find(({ name }) => name === format)?.lock
-  if (lock) return lock
-  throw new RegistryError('invalid', `There are no lock files of the format ${format}`, { code: 'no_lock_files' })
-}
-
-/** Yields results in the order in which they complete. Starts nothing new after the client has disconnected. */
-export async function* run<F>(
-  holding: LockFileContext,
-  locked: readonly LockedVersion[],
-  of: (holding: LockFileContext, locked: LockedVersion) => Promise<F>,
-): AsyncGenerator<F, void, undefined> {
-  const running = new Set<Promise<void>>()
-  const done: (() => F)[] = []
-  for (const one of locked) {
-    if (pace.isDue) await pace.rest()
-    holding.signal.throwIfAborted()
-    const task = of(holding, one)
-      .then(
-        (found) => () => found,
-        (error: unknown) => () => {
-          throw error
-        },
-      )
-      .then((settled) => {
-        running.delete(task)
-        done.push(settled)
-      })
-    running.add(task)
-    if (running.size >= AT_ONCE) await Promise.race(running)
-    for (const settled of done.splice(0)) yield settled()
-  }
-  while (running.size > 0 || done.length > 0) {
-    for (const settled of done.splice(0)) yield settled()
-    if (running.size > 0) await Promise.race(running)
-  }
 }
 
 /** Sends an empty line now and then, so that nobody mistakes the long silence during a large file for a broken connection. */

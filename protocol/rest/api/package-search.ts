@@ -1,6 +1,7 @@
 /** REST endpoints that search packages in all repositories that the principal may see, and list the dependents of a package. */
 
 import { z } from 'zod'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { formatMissingError } from '../../format/format.js'
 import { ownFormatName } from '../../format/own-name.js'
@@ -12,7 +13,6 @@ import { unknownEntry } from '../../registry/catalogue/entry.js'
 import { parseQuery } from '../../registry/catalogue/query.js'
 import { searchDependents, searchPackages } from '../../registry/catalogue/search.js'
 import { CatalogueView } from '../../registry/catalogue/view.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { after, limit } from '../shapes/page.js'
 import { dependentList, foundPackageList, type searchCountsShape } from '../shapes/search.js'
 import { endpoint } from './endpoint.js'

@@ -1,10 +1,10 @@
 /** Finds the repositories that have the packages which another package needs. */
 import { z } from 'zod'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { MANY_REPOSITORIES } from '../../registry/catalogue/candidates.js'
 import { CatalogueView } from '../../registry/catalogue/view.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { packagePlaceList } from '../shapes/search.js'
 import { endpoint } from './endpoint.js'
 import type { ReadOptions } from './read-options.js'

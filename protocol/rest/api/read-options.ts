@@ -1,6 +1,8 @@
 /** What the primary and a node give to the endpoints that they answer in the same way (reads.ts). */
 
+import type { Advisory } from '../../contract/records/advisory.js'
 import type { FileRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { ArchiveReader } from '../../format/archives.js'
 import type { Format } from '../../format/format.js'
@@ -8,15 +10,14 @@ import type { Repository } from '../../format/repository.js'
 import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import type { Gate } from '../../registry/access/gate.js'
-import type { Advisory } from '../../registry/advisories/advisory.js'
 import type { KnownAdvisories } from '../../registry/advisories/known.js'
 import type { CatalogueParts } from '../../registry/catalogue/candidates.js'
-import type { ListedFindings } from '../../registry/catalogue/findings.js'
 import type { PackageUses } from '../../registry/catalogue/uses.js'
 import type { Blobs } from '../../stores/blobs/store.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { Prover } from '../../stores/proofs/prover.js'
 import type { ExplainContext } from './explain.js'
+import type { ListedFindings } from './listed-findings.js'
 import type { FindFiles, FindHolders } from './search.js'
 
 /** Finds the packages of these advisories that a version which the principal may see contains or needs. Returns their `packageKey`s. */

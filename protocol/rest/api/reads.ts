@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import type { Principal } from '../../contract/records/principal.js'
 import { readProperties } from '../../contract/records/properties.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
@@ -13,7 +14,6 @@ import { siteUrl } from '../../http/request.js'
 import type { Gate } from '../../registry/access/gate.js'
 import { refuseStale } from '../../registry/access/refusal.js'
 import { requireDownload, requireFile, visibleFiles } from '../../registry/access/visible-files.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { after, limit, pageFrom, pageOf, pageQuery } from '../shapes/page.js'
 import {
   artifactDetailShape,

@@ -5,6 +5,7 @@
 import { z } from 'zod'
 import type { Digest, ScopedPath } from '../../contract/records/files.js'
 import type { FileRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import type { Repository } from '../../format/repository.js'
@@ -12,10 +13,11 @@ import type { Gate } from '../../registry/access/gate.js'
 import { refuseStale } from '../../registry/access/refusal.js'
 import { readVisible } from '../../registry/access/visible-files.js'
 import { byBytes } from '../../runtime/byte-order.js'
+import { cursorAt, placeOf } from '../../runtime/cursor.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { matches } from '../../runtime/glob.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
-import { after, cursorAt, firstPage, limit, placeOf } from '../shapes/page.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
+import { after, firstPage, limit } from '../shapes/page.js'
 
 export const MAX_HOLDERS = 10_000
 

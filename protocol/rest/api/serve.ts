@@ -4,6 +4,7 @@
  */
 
 import type { ProjectRecord } from '../../contract/records/people.js'
+import type { Principal } from '../../contract/records/principal.js'
 import { POSITION_HEADER } from '../../contract/wire/identity.js'
 import { readJson, validate } from '../../http/body.js'
 import { parsePath } from '../../http/path.js'
@@ -23,7 +24,7 @@ import {
 import { publishMemberOf } from '../../registry/kinds/nested.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { extended } from '../../runtime/extended.js'
-import type { Metadata, Principal } from '../../stores/metadata/metadata.js'
+import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { AccessRequirement } from './access-requirement.js'
 import type { ApiEndpoint, UntypedCall } from './endpoint.js'
 import { endpointMatcher } from './match.js'

@@ -1,11 +1,11 @@
 /** What a list of versions tells only on request, because it takes a look into the log for each of them. */
 
 import type { FileRecord, VersionRecord } from '../../contract/records/packages.js'
+import type { Principal } from '../../contract/records/principal.js'
 import type { GuideTarget } from '../../format/client-guide.js'
 import { holderOf } from '../../registry/catalogue/holder.js'
 import type { ShownVersion } from '../../registry/catalogue/reader.js'
 import { type CatalogueView, ignoreRefusal } from '../../registry/catalogue/view.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { BriefAssessment } from '../shapes/assessment.js'
 import type { ReadOptions } from './read-options.js'
 

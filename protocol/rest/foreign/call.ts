@@ -1,9 +1,9 @@
 /** What the handlers of other products' interfaces get, and how they refuse what Cairn does not offer. */
 
+import type { Principal } from '../../contract/records/principal.js'
 import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import type { ReadOptions } from '../api/read-options.js'
 import type { FileScan, ScanParts } from './scan.js'
 

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { BLOCKING_SEVERITIES } from '../../contract/records/advisories.js'
 import type { StageRecord } from '../../contract/records/releases.js'
-import { GAP_KINDS } from '../../registry/advisories/outcome.js'
+import { GAP_KINDS } from '../../format/outcome.js'
 import { pageOf } from '../shapes/page.js'
 import { time } from '../shapes/time.js'
 import { type ResourceFields, replyFields } from './field.js'

@@ -1,7 +1,7 @@
 /** Replies of REST about advisories, their sources, the policy and its exceptions. */
 import { z } from 'zod'
 import { BLOCKING_SEVERITIES, COVERED_TOPICS } from '../../contract/records/advisories.js'
-import { SEVERITIES } from '../../registry/advisories/advisory.js'
+import { SEVERITIES } from '../../contract/records/advisory.js'
 import { outcomeFields } from './outcome.js'
 import { pageOf } from './page.js'
 import { time } from './records.js'

@@ -6,7 +6,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { RegistryError } from '../../runtime/errors.js'
 import { extended } from '../../runtime/extended.js'
-import type { Method, TypedEndpoint } from '../api/endpoint.js'
 
 type FormerFields<T, N> = { [K in keyof N & keyof T as N[K] & string]?: T[K] }
 type FormerSchemas<S extends z.ZodRawShape, N> = { [K in keyof N & keyof S as N[K] & string]: z.ZodOptional<S[K]> }
@@ -20,19 +19,6 @@ export const FORMER_RULE_NAMES = {
 export const FORMER_PUBLISH_NAMES = { quarantine_reason: 'held' } as const
 export const FORMER_BUILD_NAMES = { inputs: 'took' } as const
 export const FORMER_UNBLOCK_NAMES = { unblocked_images: 'released_images' } as const
-
-/** The endpoint at its current and its former route. The audit trail records both under the former name, which people filter by. */
-export function withFormerRoute<M extends Method, P extends string, Q, B, R, const Former extends string>(
-  current: TypedEndpoint<M, P, Q, B, R>,
-  name: string,
-  path: Former,
-): [TypedEndpoint<M, P, Q, B, R>, TypedEndpoint<M, Former, Q, B, R>] {
-  const summary = `The former route of ${current.method} ${current.path}`
-  return [
-    { ...current, auditAction: name },
-    { ...current, name, path, summary, isDeprecated: true },
-  ]
-}
 
 /** Adds a deprecated, optional field for each renamed field of an object's schema. */
 export function withFormerSchemas<S extends Record<string, z.ZodType>, N extends Record<string, string>>(

@@ -1,6 +1,6 @@
-/** How every reply says found, clean or unknown (advisories/outcome.ts). */
+/** How every reply says found, clean or unknown (format/outcome.ts). */
 import { z } from 'zod'
-import { GAP_KINDS } from '../../registry/advisories/outcome.js'
+import { GAP_KINDS } from '../../format/outcome.js'
 
 export const gapList = z.array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
 

@@ -4,7 +4,6 @@
  * machine can go on from it.
  */
 import { z } from 'zod'
-import { RegistryError } from '../../runtime/errors.js'
 
 const DEFAULT_LIMIT = 100
 const MAX_LIMIT = 1000
@@ -72,18 +71,4 @@ export async function numberedPage<T extends { id: string | number }, Q extends 
   read: (query: Q) => Promise<T[]>,
 ): Promise<{ items: T[]; next: string | null }> {
   return firstPage(await read({ ...query, limit: query.limit + 1 }), query.limit, ({ id }) => String(id))
-}
-
-/** The cursor of a list that is sorted by several values: those of the last entry that was shown. */
-export function cursorAt(place: readonly (string | number | null)[]): string {
-  return Buffer.from(JSON.stringify(place)).toString('base64url')
-}
-
-/** Throws `invalid` for a text that is no such cursor. Some lists used to give out the JSON itself. */
-export function placeOf<T>(cursor: string, shape: z.ZodType<T>): T {
-  try {
-    return shape.parse(JSON.parse(cursor.startsWith('[') ? cursor : Buffer.from(cursor, 'base64url').toString('utf8')))
-  } catch (cause) {
-    throw new RegistryError('invalid', '"after" is not the "next" of an earlier page', { cause })
-  }
 }

@@ -9,8 +9,9 @@ import {
   sign,
 } from 'node:crypto'
 import { promisify } from 'node:util'
-import type { SigningKeyType } from '../../format/index-set.js'
 import { multiPrecision } from './packets.js'
+
+export type SigningKeyType = 'ed25519' | 'rsa'
 
 export interface KeyMaterial {
   /** Number of the algorithm. */

@@ -4,7 +4,7 @@
  * bytes.
  */
 import { createHash } from 'node:crypto'
-import type { SigningKeyType } from '../../format/index-set.js'
+import type { SigningKeyType } from './key-material.js'
 import { createKeyMaterial, type KeyMaterial, openKeyMaterial } from './key-material.js'
 import { armour, PacketTag, packet, subpacket, uint16, uint32 } from './packets.js'
 

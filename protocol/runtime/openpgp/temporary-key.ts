@@ -2,7 +2,7 @@
  * The key of a process that has none of the repositories' keys, such as a node that publishes under a lease. It is never stored. That is
  * enough only for clients that get the public key together with each signature.
  */
-import type { SigningKeyType } from '../../format/index-set.js'
+import type { SigningKeyType } from './key-material.js'
 import { SigningKey } from './signing-key.js'
 
 /** Verifiers refuse a signature that is older than its key, whatever the clocks did in between. */

@@ -4,8 +4,6 @@
  * exhaust the memory of the registry.
  */
 import { readFile } from 'node:fs/promises'
-import type { HttpRequest } from '../../http/request.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
 import { bounded } from '../bounded.js'
 import { singleChunk } from '../chunks.js'
 import { RegistryError } from '../errors.js'
@@ -95,14 +93,6 @@ function withDepthLimit<Options, Result>(
       }
     },
   }
-}
-
-/** The client of a request. Anonymous clients are told apart by their addresses. */
-export function clientOf(
-  { remote, signal }: Pick<HttpRequest, 'remote' | 'signal'>,
-  principal?: Principal,
-): ReadingClient {
-  return { client: principal?.user ? `user ${principal.name}` : remote, signal }
 }
 
 async function* limited(

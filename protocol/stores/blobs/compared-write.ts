@@ -2,7 +2,8 @@
 
 import type { HashName, StoredBlob } from '../../contract/records/files.js'
 import { bounded } from '../../runtime/bounded.js'
-import type { Blobs, Bytes, WriteOptions } from './store.js'
+import type { Bytes } from '../../runtime/bytes.js'
+import type { Blobs, WriteOptions } from './store.js'
 
 /** Bodies that are known to be a whole blob. */
 const WHOLE = new WeakMap<AsyncIterable<Uint8Array>, StoredBlob>()

@@ -1,18 +1,10 @@
 /** Notes what one request writes to a blob store, for the node that has forwarded it (wire/receipt.ts). */
-import type { Blobs, Upload } from './store.js'
 
-export type ReceiptEntry =
-  /** A file was stored at once. It may be a part of the body, or have been made from it. */
-  | { kind: 'file'; digest: string; beginning: string }
-  /** The body was appended to an upload in several requests. */
-  | { kind: 'part'; upload: string; start: number; end: number }
-  /** The upload has become a file. Without a digest, it was given up. */
-  | { kind: 'end'; upload: string; digest?: string | undefined }
+import { MOST_RECEIPT_ENTRIES, type ReceiptEntry } from '../../contract/wire/receipt.js'
+import type { Blobs, Upload } from './store.js'
 
 /** A multiple of three, so that the base64 of a file begins with that of its beginning. */
 export const BEGINNING_BYTES = 48
-/** Keeps the header below 8 KiB. */
-export const MOST_RECEIPT_ENTRIES = 40
 
 export class WriteReceipt {
   readonly entries: ReceiptEntry[] = []

@@ -1,8 +1,8 @@
 /** Counts references to blobs: those that are pinned or being read are not evicted. */
 
 import type { Digest } from '../../contract/records/files.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { KeyCounts } from '../../runtime/key-counts.js'
-import type { Bytes } from '../blobs/store.js'
 
 export class InUse extends KeyCounts<Digest> {
   /** Wraps bytes so that they count as in use while they are read. */

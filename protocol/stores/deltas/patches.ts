@@ -4,9 +4,9 @@
  */
 import { on } from 'node:events'
 import { Worker } from 'node:worker_threads'
+import type { Bytes } from '../../runtime/bytes.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { Slots } from '../../runtime/slots.js'
-import type { Bytes } from '../blobs/store.js'
 import type { RebuiltPart } from './codec/frames.js'
 import { damagedPatch, MOST_BYTES } from './codec/symbols.js'
 

@@ -5,10 +5,10 @@
 
 import { hashAt, isRoot, LEAF_BYTES, leafHash, MerkleTree } from '../../contract/log/merkle.js'
 import type { StoredBlob } from '../../contract/records/files.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { closeFile, closeNow, openFile, readFully, statOf } from '../blobs/descriptor.js'
 import { leavesOf } from '../blobs/hashing.js'
-import type { Bytes } from '../blobs/store.js'
 import type { Healing } from './healing.js'
 import type { OpenFile, OpenFiles } from './open-files.js'
 import type { Shelf } from './shelf.js'

@@ -6,10 +6,11 @@
 
 import { LEAF_BYTES, leafCount, pieceLevel } from '../../contract/log/merkle.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../contract/records/files.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { closeFile, openFile, readFully, type Sync, syncToDisk } from '../blobs/descriptor.js'
 import { PACKED_BYTES } from '../blobs/layout.js'
 import type { BlobPiece } from '../blobs/piece.js'
-import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../blobs/store.js'
+import type { ContentStore, ListedBlob, Upload, WriteOptions } from '../blobs/store.js'
 import type { PackDamage } from '../packs/damage.js'
 import { BufferedBytes, openBytes, type Reading, readyBytes } from './disk-bytes.js'
 import { type BlobDamage, Healing, type Repair } from './healing.js'

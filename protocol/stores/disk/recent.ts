@@ -4,7 +4,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { Digest, StoredBlob } from '../../contract/records/files.js'
-import type { Bytes } from '../blobs/store.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { hexAt } from '../packs/record-index.js'
 import type { Trust } from './trust.js'
 

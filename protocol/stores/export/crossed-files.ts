@@ -3,7 +3,7 @@
  * blocks and the choice of repositories change from one export to the next. So each manifest with deltas repeats the list for the next one.
  */
 import { createHash } from 'node:crypto'
-import { LEAST_PATCHED_BYTES } from '../../registry/similar-files.js'
+import { LEAST_PATCHED_BYTES } from '../../contract/wire/patch.js'
 import { FINGERPRINT_LENGTH, MOST_CROSSED } from './manifest.js'
 import type { ReadLine } from './read-manifest.js'
 

@@ -1,8 +1,8 @@
 /** Applies several changes one after another to one set of rows. A refused group of changes has no effect. */
 
 import type { Change } from '../../contract/records/changes.js'
+import { isIndexSet } from '../../contract/records/packages.js'
 import type { RowKey, Rows, RowWrite, Table, Tables } from '../../contract/records/rows.js'
-import { isIndexSet } from '../../format/index-set.js'
 import { type OverwriteRules, type ReadRow, reduce } from './reduce.js'
 
 export class ChangeBatch {

@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../contract/records/repositories.js'
+import { NO_RULES } from '../../contract/records/repositories.js'
 import type { RuleRecord } from '../../contract/records/rules.js'
-import { NO_RULES } from '../../registry/rules/review.js'
 import { byCreation, copiesIn, fingerprintOf, reaches, withInherited, withoutInherited } from './inherited-rules.js'
 
 export class RuleInheritance {

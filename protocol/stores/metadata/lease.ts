@@ -4,9 +4,9 @@
  */
 
 import type { LeaseRecord } from '../../contract/records/fleet.js'
-import { isIndexSet } from '../../format/index-set.js'
-import { intersectPrefixes } from '../../registry/access/path.js'
+import { isIndexSet } from '../../contract/records/packages.js'
 import { RegistryError } from '../../runtime/errors.js'
+import { intersectPrefixes } from '../../runtime/prefixes.js'
 import type { Metadata } from './metadata.js'
 
 type Records = Pick<Metadata, 'access' | 'accessAll'>

@@ -1,12 +1,12 @@
 /**
- * The interfaces through which the primary and the nodes read records and decide about access. Postgres, LevelDB and memory implement
- * Metadata; the contract suites in test/contracts define what its signatures mean. Bytes are read through blobs/store.ts.
+ * The interface through which the primary and the nodes read records. Postgres, LevelDB and memory implement
+ * it; the contract suites in test/contracts define what its signatures mean. Bytes are read through blobs/store.ts.
  */
 
 import type { FleetRecordKind, FleetRecords, Position } from '../../contract/records/changes.js'
 import type { StoredBlob } from '../../contract/records/files.js'
 import type { FileRecord, Package, RemovedFile, VersionRecord } from '../../contract/records/packages.js'
-import type { Action, GrantRecord, Subject, TokenRecord, UserRecord } from '../../contract/records/people.js'
+import type { GrantRecord, Subject } from '../../contract/records/people.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { SnapshotRows } from '../snapshots/snapshot-rows.js'
 import type { ChangeClock } from './change-clock.js'
@@ -79,34 +79,4 @@ export interface Metadata {
   lackingCopies(): RepositoryRecord[]
   /** A removed file. Only the same bytes may be stored under its path again, by a publish or by a `restore` of its version. */
   removed(scope: string, path: string): Promise<RemovedFile | undefined>
-}
-
-/** The sender of a request. Anonymous clients have a principal too. */
-export interface Principal {
-  /** A user name, 'anonymous', or `node:<id>`. */
-  readonly name: string
-  readonly user: UserRecord | undefined
-  readonly token: TokenRecord | undefined
-  /** Id of the step of `cairn run` that the request came through (wire/build-step.ts). It gives no rights. */
-  readonly buildStep?: string
-}
-
-export interface Decision {
-  allowed: boolean
-  /** One sentence that names the deciding rule. */
-  reason: string
-  /** The rules allow it, but the data on this node is older than the repository permits. */
-  stale?: true
-}
-
-export interface Access {
-  readonly anonymous: Principal
-  /**
-   * The principal behind an Authorization header (formats turn their own credential headers into one first). Throws `unauthenticated` when
-   * the credentials are not valid, `unavailable` when only the primary could check them. `remote`: the client's address, for throttling
-   * wrong passwords per address.
-   */
-  authenticate(authorization: string, remote?: string): Principal | Promise<Principal>
-  /** The only place where access is decided: every route, listing, mount and peer request asks it. Synchronous. */
-  decide(principal: Principal, action: Action, repository: RepositoryRecord, path?: string): Decision
 }

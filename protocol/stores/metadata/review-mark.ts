@@ -4,9 +4,16 @@
  * metadata get the review as a field, and never see the mark.
  */
 
-import type { PackageFile, UpstreamFile } from '../../contract/records/files.js'
+import type { Digest, PackageFile, UpstreamFile } from '../../contract/records/files.js'
 import type { Manifest, VersionRecord, VersionReview } from '../../contract/records/packages.js'
-import { REVIEW_DIGEST, withholds } from '../../registry/rules/review.js'
+
+/** "held for review" in ASCII, then zeros. */
+export const REVIEW_DIGEST = '68656c6420666f7220726576696577'.padEnd(64, '0') as Digest
+
+/** Whether a review keeps its version from being used. */
+export function withholds(review: VersionReview | undefined): review is VersionReview {
+  return review !== undefined && review.state !== 'released'
+}
 
 /** No file has such a path, and no request can name it. */
 export const REVIEW_PATH = '../review'

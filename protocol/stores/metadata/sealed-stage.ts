@@ -4,10 +4,10 @@
  */
 
 import type { Step } from '../../contract/records/changes.js'
+import { isIndexSet } from '../../contract/records/packages.js'
 import type { StageRecord } from '../../contract/records/releases.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { rowKey } from '../../contract/records/rows.js'
-import { isIndexSet } from '../../format/index-set.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { ChangeBatch } from './batch.js'
 import type { Proposal } from './ledger.js'

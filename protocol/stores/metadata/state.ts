@@ -12,10 +12,10 @@ import {
   type Position,
 } from '../../contract/records/changes.js'
 import type { FileRecord, Package, RemovedFile, VersionRecord } from '../../contract/records/packages.js'
+import { isIndexSet } from '../../contract/records/packages.js'
 import type { GrantRecord, Subject } from '../../contract/records/people.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type Rows, rowKey, type Tables } from '../../contract/records/rows.js'
-import { isIndexSet } from '../../format/index-set.js'
 import { Memo } from '../../runtime/memo.js'
 import { pace } from '../../runtime/reading/pace.js'
 import { SnapshotRows } from '../snapshots/snapshot-rows.js'

@@ -7,7 +7,7 @@
 import type { Digest, StoredBlob } from '../../contract/records/files.js'
 import type { FileRecord, VersionKey } from '../../contract/records/packages.js'
 import { isInScan, type RowKey, type RowScan, rowKey, type Table, type Tables } from '../../contract/records/rows.js'
-import type { Bytes } from '../blobs/store.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import type { PageReader } from './pages.js'
 import type { SnapshotRecord } from './snapshot.js'
 

@@ -7,8 +7,9 @@ import { brotliCompress, brotliDecompressSync, constants } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
 import type { PagedBlob } from '../../contract/records/repositories.js'
 import { byBytes } from '../../runtime/byte-order.js'
+import type { Bytes } from '../../runtime/bytes.js'
 import { collect } from '../../runtime/chunks.js'
-import type { Blobs, Bytes } from '../blobs/store.js'
+import type { Blobs } from '../blobs/store.js'
 
 export type PagedEntry = [key: string, json: string]
 

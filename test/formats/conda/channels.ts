@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import type { RepositoryRecord, RepositoryRules } from '../../../protocol/contract/records/repositories.js'
-import { NO_RULES } from '../../../protocol/registry/rules/review.js'
+import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import { type BuiltConda, type CondaTables, filesOf, listedIn, repodataOf } from '../../support/conda-package.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../../support/upstream.js'

@@ -21,6 +21,7 @@ import { FLEET, type Step } from '../../../protocol/contract/records/changes.js'
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { VersionReview } from '../../../protocol/contract/records/packages.js'
 import type { GrantRecord } from '../../../protocol/contract/records/people.js'
+import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import {
   newRecoveryKey,
   parseRecoveryKey,
@@ -28,7 +29,7 @@ import {
   type RecoveryKey,
 } from '../../../protocol/contract/recovery/key.js'
 import { Gate } from '../../../protocol/registry/access/gate.js'
-import { hasReviews, NO_RULES } from '../../../protocol/registry/rules/review.js'
+import { hasReviews } from '../../../protocol/registry/rules/review.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
 import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import { markOf } from '../../../protocol/stores/metadata/review-mark.js'

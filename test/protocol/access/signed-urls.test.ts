@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { beforeEach, describe, it } from 'node:test'
-import { rawPublicKey } from '../../../protocol/contract/log/checkpoint.js'
 import type { NodeRecord } from '../../../protocol/contract/records/fleet.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { issueCertificate } from '../../../protocol/contract/trust/certificate.js'
+import { rawPublicKey } from '../../../protocol/contract/trust/raw-key.js'
 import { SignedUrls, type SignedUse, type UrlSigningKeys } from '../../../protocol/registry/access/signed-urls.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { MemoryFleet, user } from '../../support/memory-fleet.js'
 
 describe('signed URLs', () => {

@@ -1,11 +1,11 @@
 /** Which requests belong to one build. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { empty } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import { LookAhead } from '../../../protocol/registry/ahead/look-ahead.js'
-import type { Principal } from '../../../protocol/stores/metadata/metadata.js'
 import { ManualClock } from '../../support/manual-clock.js'
 
 function watcher() {

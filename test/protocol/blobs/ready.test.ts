@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { DiskBlobs, type DiskBlobsOptions } from '../../../protocol/stores/disk/disk.js'
 import { assertSame, chunked, readAll } from '../../contracts/blobs.js'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { NO_RULES } from '../../../protocol/registry/rules/review.js'
+import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import { grant, MemoryFleet } from '../../support/memory-fleet.js'
 import { type GetJson, restOver } from '../../support/memory-rest.js'

@@ -1,5 +1,5 @@
 /** Bytes with a recognisable pattern, in chunks whose buffer is reused, like those read from files. */
-import type { Bytes } from '../../../protocol/stores/blobs/store.js'
+import type { Bytes } from '../../../protocol/runtime/bytes.js'
 
 export interface Pattern extends Bytes {
   /** Number of chunks requested. */

@@ -1,7 +1,7 @@
 /** Blocks by licence for published versions whose entries lack the licence that their files name. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
-import { NO_RULES } from '../../../protocol/registry/rules/review.js'
+import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import { crateOf, manifestOf, publishBody } from '../../support/crate.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 

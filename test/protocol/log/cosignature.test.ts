@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { describe, it } from 'node:test'
-import { rawPublicKey, signCheckpoint, verifyCheckpoint } from '../../../protocol/contract/log/checkpoint.js'
+import { signCheckpoint, verifyCheckpoint } from '../../../protocol/contract/log/checkpoint.js'
 import {
   cosignatureLine,
   isWitnessed,
@@ -9,6 +9,7 @@ import {
   requireWitnesses,
   witnessKey,
 } from '../../../protocol/contract/log/cosignature.js'
+import { rawPublicKey } from '../../../protocol/contract/trust/raw-key.js'
 
 describe('cosignatures of witnesses', () => {
   const log = generateKeyPairSync('ed25519').privateKey

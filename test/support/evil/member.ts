@@ -10,10 +10,11 @@ import { identity, type NodeIdentity } from '../../../node/membership/identity.j
 import { geometryOf } from '../../../node/mesh/fetching/pieces.js'
 import { type ConnectedPeer, Mesh } from '../../../node/mesh/mesh.js'
 import { Replica } from '../../../node/replica/replica.js'
-import { publicKeyObject, signCheckpoint } from '../../../protocol/contract/log/checkpoint.js'
+import { signCheckpoint } from '../../../protocol/contract/log/checkpoint.js'
 import type { LogItem } from '../../../protocol/contract/log/entry.js'
 import { inclusionProof, LEAF_BYTES } from '../../../protocol/contract/log/merkle.js'
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import { publicKeyObject } from '../../../protocol/contract/trust/raw-key.js'
 import { decodeFrames, encodeFrame } from '../../../protocol/contract/wire/feed.js'
 import { decodeRangeAsk } from '../../../protocol/contract/wire/range.js'
 import {

@@ -3,8 +3,8 @@
  * in the content store without names until their versions are published. A base comes from the same repository, here or in the export.
  */
 
+import type { Bytes } from '../../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../../protocol/runtime/errors.js'
-import type { Bytes } from '../../../../protocol/stores/blobs/store.js'
 import type { PatchInput } from '../../../../protocol/stores/deltas/patches.js'
 import {
   BY_DIGEST,

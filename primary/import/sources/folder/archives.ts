@@ -6,8 +6,8 @@ import { SAVED_LIST } from '../../../../formats/conan/saved-list.js'
 import { pathOf } from '../../../../formats/go/address.js'
 import { DIRECTORY_LIMITS } from '../../../../formats/go/sum.js'
 import { IMAGE_LIMITS, plainPath } from '../../../../formats/oci/image-archive.js'
+import type { Bytes } from '../../../../protocol/runtime/bytes.js'
 import { collect } from '../../../../protocol/runtime/chunks.js'
-import type { Bytes } from '../../../../protocol/stores/blobs/store.js'
 
 export interface RecognizedArchive {
   format: string

@@ -3,9 +3,9 @@ import { isUtf8 } from 'node:buffer'
 import { constants, type Stats } from 'node:fs'
 import { lstat, open, readdir, realpath, stat } from 'node:fs/promises'
 import { join, posix, sep } from 'node:path'
+import type { Bytes } from '../../../../protocol/runtime/bytes.js'
 import { collect } from '../../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../../protocol/runtime/errors.js'
-import type { Bytes } from '../../../../protocol/stores/blobs/store.js'
 import { UNREADABLE } from '../../source.js'
 
 export interface TreeFile {

@@ -2,7 +2,7 @@
  * Reduces a content selector of Nexus to the prefixes of the paths that it selects. The language has no negation, so a comparison that is
  * not understood may count as false: the result is then narrower, and says so.
  */
-import { intersectPrefixes } from '../../../../protocol/registry/access/path.js'
+import { intersectPrefixes } from '../../../../protocol/runtime/prefixes.js'
 
 export interface Selection {
   /** With a leading slash, or empty for all paths. */

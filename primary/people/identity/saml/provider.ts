@@ -6,10 +6,10 @@
 
 import { generateServiceProviderMetadata, SAML } from '@node-saml/node-saml'
 import { readForm } from '../../../../protocol/http/body.js'
+import { clientOf } from '../../../../protocol/http/reading-client.js'
 import { empty, type Reply } from '../../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../../protocol/http/request.js'
 import { RegistryError } from '../../../../protocol/runtime/errors.js'
-import { clientOf } from '../../../../protocol/runtime/reading/reader.js'
 import { certificateExpiry, type Expiry } from '../expiry.js'
 import { forwardingPage } from '../forwarding-page.js'
 import { type LoginAttempt, LoginAttempts } from '../login-attempts.js'

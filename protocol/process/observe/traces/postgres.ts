@@ -1,14 +1,8 @@
 /** Spans for queries. A span has the name of the prepared statement, or else its verb and first table: never its text or a parameter. */
+
+import type { DatabasePort, Queryable } from '../tracing.js'
 import { overriding } from './overriding.js'
 import type { Spans } from './spans.js'
-
-interface Queryable {
-  query(...asked: never[]): unknown
-}
-
-export interface DatabasePort extends Queryable {
-  connect(): Promise<Queryable>
-}
 
 export function tracedPool<T extends DatabasePort>(pool: T, spans: Spans): T {
   const connect = async () => {

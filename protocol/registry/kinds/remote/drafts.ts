@@ -54,7 +54,6 @@ interface KeptDraft<Draft> {
   madeMs: number
 }
 
-export const LARGEST_DRAFT = 8 * 1024 * 1024
 /** A file's size is known only once it is on its way, so this is what one wrong guess may waste. */
 export const LARGEST_FILE_DRAFT = 2 * 1024 * 1024
 export const DRAFT_MS = 60_000

@@ -2,8 +2,8 @@
 import { LRUCache } from 'lru-cache'
 import type { StoredBlob } from '../../../contract/records/files.js'
 import { Listing, type ReadableListing } from '../../../contract/records/listing.js'
+import type { Bytes } from '../../../runtime/bytes.js'
 import { collect } from '../../../runtime/chunks.js'
-import type { Bytes } from '../../../stores/blobs/store.js'
 import { indexOfListing, type ListingIndex, StoredListing } from './stored-listing.js'
 
 type Known = Listing | ListingIndex

@@ -3,7 +3,7 @@
 import type { StoredBlob } from '../../../contract/records/files.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
 import type { UpstreamProtocol } from '../../../format/upstream.js'
-import type { Bytes } from '../../../stores/blobs/store.js'
+import type { Bytes } from '../../../runtime/bytes.js'
 import type { UpstreamChecks } from '../checks.js'
 import type { FileLicences } from '../file-facts.js'
 import type { RepositoryOrigin } from '../origin.js'

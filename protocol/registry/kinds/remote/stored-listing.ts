@@ -12,8 +12,8 @@ import {
   readOffer,
 } from '../../../contract/records/listing.js'
 import type { Package, VersionRecord } from '../../../contract/records/packages.js'
+import type { Bytes } from '../../../runtime/bytes.js'
 import { collect } from '../../../runtime/chunks.js'
-import type { Bytes } from '../../../stores/blobs/store.js'
 
 type ListingHead = Omit<PackageListing, 'versions'>
 

@@ -10,9 +10,9 @@ import { promisify } from 'node:util'
 import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib'
 import type { StoredBlob } from '../../../contract/records/files.js'
 import { ALL_PACKAGES } from '../../../contract/records/listing.js'
+import type { Bytes } from '../../../runtime/bytes.js'
 import { collect } from '../../../runtime/chunks.js'
 import { hash32 } from '../../../runtime/hash32.js'
-import type { Bytes } from '../../../stores/blobs/store.js'
 import type { Metadata } from '../../../stores/metadata/metadata.js'
 
 export const SHELVES = 256

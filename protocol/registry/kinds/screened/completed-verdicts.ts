@@ -4,10 +4,11 @@
  * limited in number and time.
  */
 import type { VersionKey } from '../../../contract/records/packages.js'
+import type { AWAY } from '../../../format/freshness.js'
 import type { ReasonSource } from '../../../format/reason.js'
 import type { SingleRepository } from '../../../format/repository.js'
 import { isRefused, type WholeVerdict } from '../../rules/whole-versions.js'
-import { type AWAY, ignoreOutage } from '../checks.js'
+import { ignoreOutage } from '../checks.js'
 import type { JudgedPackage, PackageVerdicts } from './package-verdicts.js'
 
 const LOOKUPS_AT_ONCE = 8

@@ -9,7 +9,7 @@
 import type { FileRecord, Package, VersionKey, VersionRecord } from '../../../contract/records/packages.js'
 import type { Composition } from '../../../format/composition.js'
 import type { Grammar } from '../../../format/grammar.js'
-import { type JudgedVersion, labelOf, type ReasonSource, type VersionRefusal } from '../../../format/reason.js'
+import { errorOf, type JudgedVersion, labelOf, type ReasonSource, type VersionRefusal } from '../../../format/reason.js'
 import type { SingleRepository, WithheldTag } from '../../../format/repository.js'
 import type { Arrival } from '../../../stores/arrival.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
@@ -18,7 +18,7 @@ import { isRefused, type WholeVerdict } from '../../rules/whole-versions.js'
 import { UNKNOWN } from '../recorded.js'
 import { CompletedVerdicts } from './completed-verdicts.js'
 import { type JudgedPackage, PackageVerdicts, type PackageVerdictsParts } from './package-verdicts.js'
-import { errorOf, fill, ScreenedRepository } from './screened.js'
+import { fill, ScreenedRepository } from './screened.js'
 
 export interface ComposedParts extends Pick<PackageVerdictsParts, 'metadata' | 'nowMs'> {
   reasons: ReasonSource

@@ -7,27 +7,28 @@
 
 import type { PackageFile, RecordedFile } from '../../../contract/records/files.js'
 import type { FileRecord, Package, VersionKey, VersionRecord } from '../../../contract/records/packages.js'
+import { isIndexSet } from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
+import type { DatedFile, FileDates } from '../../../format/file-dates.js'
+import type { AWAY, OriginCheck, UpstreamFreshness } from '../../../format/freshness.js'
 import type { Grammar } from '../../../format/grammar.js'
-import { isIndexSet } from '../../../format/index-set.js'
 import {
+  errorOf,
   type JudgedVersion,
   type ReasonSource,
   UNDECIDED,
   type VersionJudge,
   type VersionRefusal,
 } from '../../../format/reason.js'
-import type { PublishTarget, SingleRepository } from '../../../format/repository.js'
+import type { SingleRepository } from '../../../format/repository.js'
 import type { Outline } from '../../../format/sections.js'
-import { type RefusedVersion, RegistryError } from '../../../runtime/errors.js'
+import type { Bytes } from '../../../runtime/bytes.js'
 import { Memo } from '../../../runtime/memo.js'
 import type { Arrival } from '../../../stores/arrival.js'
-import type { Bytes } from '../../../stores/blobs/store.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
+import type { PublishTarget } from '../../../stores/publish-target.js'
 import { RememberedReasons } from '../../rules/remembering.js'
-import { type AWAY, isOutage } from '../checks.js'
-import type { DatedFile, FileDates } from '../dates.js'
-import type { OriginCheck, UpstreamFreshness } from '../origin.js'
+import { isOutage } from '../checks.js'
 import { UNKNOWN } from '../recorded.js'
 import { listsFile } from '../unlisted.js'
 import { AllowedFiles } from './allowed-files.js'
@@ -545,16 +546,6 @@ export class ScreenedRepository implements SingleRepository {
 
 function isSame(one: PackageFile, file: FileRecord): boolean {
   return 'digest' in one && one.digest === file.digest && one.path === file.path
-}
-
-export function errorOf(
-  { rule, reason, isFrozen }: VersionRefusal,
-  { package: name, version }: RefusedVersion,
-): RegistryError {
-  return new RegistryError('forbidden', reason, {
-    code: rule,
-    about: { package: name, version, ...(isFrozen && { isFrozen }) },
-  })
 }
 
 /** Reads until a page of visible entries is full or there are no more. */

@@ -5,10 +5,11 @@
  */
 
 import type { VersionRecord } from '../../../contract/records/packages.js'
+import { AWAY } from '../../../format/freshness.js'
 import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../../../format/index-set.js'
 import type { Repository } from '../../../format/repository.js'
 import { sourceScope } from '../../../stores/snapshots/snapshot.js'
-import { AWAY, ignoreMissing, ignoreOutage, isOutage, unlessLate } from '../checks.js'
+import { ignoreMissing, ignoreOutage, isOutage, unlessLate } from '../checks.js'
 import { SILENT_MS } from '../silence.js'
 import type { ListedFiles } from './listed-files.js'
 

@@ -1,5 +1,5 @@
 /** Decides whether an item meets the criteria of a query, and where such items can be. */
-import { prefixesToSearch, withoutNestedPrefixes } from '../../../registry/access/path.js'
+import { prefixesToSearch, withoutNestedPrefixes } from '../../../runtime/prefixes.js'
 import { literalPrefix, matchesWildcards, type StepCounter } from '../wildcards.js'
 import type { AqlComparison, AqlCriterion } from './aql.js'
 

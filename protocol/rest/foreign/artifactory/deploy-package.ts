@@ -12,14 +12,10 @@ import type { HttpRequest } from '../../../http/request.js'
 import type { RepositoryCall } from '../../../registry/serving/calling.js'
 import { QUARANTINE_HEADER } from '../../../registry/serving/quarantine-notice.js'
 import type { RequestTarget } from '../../../registry/serving/resolver.js'
-import type { Principal } from '../../../stores/metadata/metadata.js'
+import type { OwnRequests } from '../../../registry/serving/write-dialect.js'
 import { RECEIVED_DIGEST } from './uploaded-file.js'
 
 type DeployCall = RouteCall<unknown> & Partial<Pick<RepositoryCall, 'onCommit'>>
-
-interface OwnRequests {
-  handleFor(principal: Principal, request: HttpRequest, onCommit: DeployCall['onCommit']): Promise<Reply>
-}
 
 /** In bytes. The format applies its own limit afterwards. */
 const FILE_LIMIT = 16 * 1024 ** 3

@@ -1,11 +1,11 @@
 /** Files as Nexus's assets, and versions as its components. An image is one component for each of its tags. */
 
 import type { FileRecord } from '../../../contract/records/packages.js'
-import { isIndexSet } from '../../../format/index-set.js'
+import { isIndexSet } from '../../../contract/records/packages.js'
 import { hasTagsForVersions } from '../../../format/tagged.js'
 import { contentTypeOf } from '../../../http/mime.js'
 import { encodePath } from '../../../http/path.js'
-import { cursorAt } from '../../shapes/page.js'
+import { cursorAt } from '../../../runtime/cursor.js'
 import type { ScannedRepository } from '../scan.js'
 import { coordinatesOf, type NexusCoordinates, nexusFormat } from './naming.js'
 

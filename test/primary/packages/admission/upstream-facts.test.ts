@@ -1,7 +1,7 @@
 /** Validators and blocks get the licence of an upstream's package from its files, where the upstream's listing does not name it. */
 import assert from 'node:assert/strict'
 import { it, type TestContext } from 'node:test'
-import { NO_RULES } from '../../../../protocol/registry/rules/review.js'
+import { NO_RULES } from '../../../../protocol/contract/records/repositories.js'
 import { crateOf, manifestOf, publishBody } from '../../../support/crate.js'
 import { gemOf } from '../../../support/gem.js'
 import type { Send } from '../../../support/memory-fleet.js'

@@ -1,10 +1,10 @@
 /** How lists of versions and search results learn what advisories say about their entries. Only the primary knows inventories. */
 
+import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import type { BriefAssessment } from '../../rest/shapes/assessment.js'
-import type { Principal } from '../../stores/metadata/metadata.js'
-import type { ShownVersion } from './reader.js'
-import type { CatalogueView } from './view.js'
+import type { ShownVersion } from '../../registry/catalogue/reader.js'
+import type { CatalogueView } from '../../registry/catalogue/view.js'
+import type { BriefAssessment } from '../shapes/assessment.js'
 
 /** Callers pass only what the principal may see. Each answer has the order of its question. */
 export interface ListedFindings {
