@@ -1,8 +1,8 @@
 /** `cairn assess`: says whether advisories or blocks affect a version, what is inside it, or its pinned dependencies. */
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
-import { labelOf } from '../../protocol/format/reason.js'
 import { SEVERITIES } from '../../protocol/contract/records/advisory.js'
+import { labelOf } from '../../protocol/format/reason.js'
 import type { assessmentShape } from '../../protocol/rest/shapes/assessment.js'
 import { OUTCOME_EXIT } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'

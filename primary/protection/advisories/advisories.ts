@@ -1,11 +1,11 @@
 /** Looks up advisories and affected versions for REST and for other features. It checks no rights: callers must ask the gate. */
 
+import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { Metrics } from '../../../protocol/process/observe/metrics.js'
 import type { AdvisoryFinding } from '../../../protocol/registry/advisories/advisor.js'
-import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import {
   type AdvisedVersion,
   type AdvisoryVerdict,

@@ -3,8 +3,8 @@
  * and the lists.
  */
 import type pg from 'pg'
-import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import { packageKey, type Severity } from '../../../protocol/contract/records/advisory.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import { type AdvisedFormat, type AdvisorySubject, spellingsOf } from '../../../protocol/registry/advisories/affects.js'
 
 /** A version as it is recorded in a repository. */

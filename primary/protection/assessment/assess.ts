@@ -3,13 +3,13 @@
  * version's components. Whatever could not be examined or decided is a gap, so that such a version is never clean.
  */
 
+import { type Advisory, bySeverity, isAtLeast, type Severity } from '../../../protocol/contract/records/advisory.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
+import { distinctGaps, type Gap, outcomeOf } from '../../../protocol/format/outcome.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import { Advisor, type AdvisorParts } from '../../../protocol/registry/advisories/advisor.js'
-import { type Advisory, bySeverity, isAtLeast, type Severity } from '../../../protocol/contract/records/advisory.js'
-import { distinctGaps, type Gap, outcomeOf } from '../../../protocol/format/outcome.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
 import type {

@@ -1,8 +1,8 @@
 /** Turns the dependencies of a version into components. A dependency that clients fetch from outside a registry is a gap. */
 
 import type { Format } from '../../../protocol/format/format.js'
-import { subjectOf } from '../../../protocol/registry/advisories/affects.js'
 import type { Gap } from '../../../protocol/format/outcome.js'
+import { subjectOf } from '../../../protocol/registry/advisories/affects.js'
 import { isInstalled, pinnedVersion } from '../../../protocol/registry/rules/requirement.js'
 import type { StoredDetails } from '../who-uses/dependency-table.js'
 import { holdsFor, type RowAccess } from '../who-uses/visibility.js'

@@ -4,8 +4,8 @@
  * not stored.
  */
 
-import { labelOf } from '../../../protocol/format/reason.js'
 import type { Gap } from '../../../protocol/format/outcome.js'
+import { labelOf } from '../../../protocol/format/reason.js'
 import { admits } from '../../../protocol/registry/rules/requirement.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { AdvisedComponent, AssessedVersion, AssessOptions } from './assessment.js'

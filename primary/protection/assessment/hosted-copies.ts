@@ -3,8 +3,8 @@
  * assessment has to look into them. Cached public packages are left out, since they have advisories of their own.
  */
 import type pg from 'pg'
-import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { packageKey } from '../../../protocol/contract/records/advisory.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { shownAs } from '../../packages/admission/versions.js'

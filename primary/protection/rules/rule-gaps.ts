@@ -2,8 +2,8 @@
 
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import type { Gap } from '../../../protocol/format/outcome.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import { tellsDates } from '../../../protocol/registry/rules/undated.js'
 import { whyUnfit, whyUnfitName } from '../../../protocol/registry/rules/unfit.js'
 import type { RuleInForce } from '../../../protocol/rest/shapes/rules.js'

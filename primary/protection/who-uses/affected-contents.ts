@@ -3,9 +3,9 @@
  * leaves those packages out, and asks here when it has found nothing else.
  */
 
-import { labelOf } from '../../../protocol/format/reason.js'
 import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { Gap } from '../../../protocol/format/outcome.js'
+import { labelOf } from '../../../protocol/format/reason.js'
 import type { FindAffectedContents } from '../advisories/list-outcome.js'
 import { namesEndingLike } from '../inventory/naming.js'
 import { packagesAffectedBy } from './affected-packages.js'

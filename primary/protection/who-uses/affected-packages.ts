@@ -1,8 +1,8 @@
 /** Turns a question into affected packages. A question names an advisory, or a package with some or all of its versions. */
 
+import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { hasTagsForVersions, splitTag } from '../../../protocol/format/tagged.js'
-import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import { looksLikeAdvisoryId } from '../../../protocol/registry/advisories/advisory-id.js'
 import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protocol/registry/advisories/affects.js'
 import { parseBlockedRange } from '../../../protocol/registry/rules/range.js'

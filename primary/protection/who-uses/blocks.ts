@@ -5,9 +5,9 @@
  */
 
 import type { z } from 'zod'
+import type { VersionSpan } from '../../../protocol/contract/records/advisory.js'
 import type { BlockRule, RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { RuleRecord } from '../../../protocol/contract/records/rules.js'
-import type { VersionSpan } from '../../../protocol/contract/records/advisory.js'
 import { hasPlatformMark } from '../../../protocol/registry/rules/platform-mark.js'
 import { parseRange } from '../../../protocol/registry/rules/range.js'
 import { enforcedBlocks, ownBlocks } from '../../../protocol/registry/rules/review.js'

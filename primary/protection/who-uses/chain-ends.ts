@@ -3,11 +3,11 @@
  * that is not stored. Any package of that format may be needed beyond such an end. The search stops after a few, so its work is bounded.
  */
 import type pg from 'pg'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { labelOf } from '../../../protocol/format/reason.js'
-import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { Gap } from '../../../protocol/format/outcome.js'
+import { labelOf } from '../../../protocol/format/reason.js'
 import { admits, isInstalled } from '../../../protocol/registry/rules/requirement.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { UNLESS_SEEN } from './declared.js'

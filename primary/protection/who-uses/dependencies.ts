@@ -4,9 +4,9 @@
  */
 
 import type pg from 'pg'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'

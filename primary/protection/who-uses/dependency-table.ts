@@ -3,8 +3,8 @@
  * Postgres the tables keep their first names, `ingredient` and `ingredient_position`.
  */
 import type pg from 'pg'
-import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import { packageKey } from '../../../protocol/contract/records/advisory.js'
+import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import {
   type AdvisedFormat,
   type AdvisedVersion,

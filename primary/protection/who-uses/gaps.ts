@@ -1,10 +1,10 @@
 /** What an answer of who-uses may lack: contents that were not read, chains that end, and ecosystems for which a CVE could not be looked up. */
 import type pg from 'pg'
-import type { Format } from '../../../protocol/format/format.js'
-import { labelOf } from '../../../protocol/format/reason.js'
 import { idKey, packageKey } from '../../../protocol/contract/records/advisory.js'
-import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { Gap } from '../../../protocol/format/outcome.js'
+import { labelOf } from '../../../protocol/format/reason.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import { isAmong } from '../../database/postgres/among.js'
 import type { Inventory } from '../inventory/inventory.js'
 import type { UseQuestion } from './affected-packages.js'

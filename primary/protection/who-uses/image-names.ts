@@ -1,7 +1,7 @@
 /** Names images as people deploy them: by their own tags and by those of the indexes around them, and by their platform. */
 import type pg from 'pg'
-import type { Format } from '../../../protocol/format/format.js'
 import { packageKey } from '../../../protocol/contract/records/advisory.js'
+import type { Format } from '../../../protocol/format/format.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 import type { FoundUse } from './uses.js'

@@ -3,9 +3,9 @@
  * lock-file-rights.ts says whose they are.
  */
 import type pg from 'pg'
+import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { pastLimit } from '../../../protocol/runtime/reading/budget.js'

@@ -1,7 +1,7 @@
 /** Finds the versions that are asked about, the versions that need or contain one of them, and the lock files that name one. */
 import type pg from 'pg'
-import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { packageKey } from '../../../protocol/contract/records/advisory.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { admits, pinnedVersion } from '../../../protocol/registry/rules/requirement.js'
 import { lastPartOf } from '../inventory/naming.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'

@@ -6,12 +6,12 @@
  */
 
 import { type AffectedNote, DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
+import { type Advisory, isAtLeast } from '../../../protocol/contract/records/advisory.js'
 import type { UserRecord } from '../../../protocol/contract/records/people.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import type { DownloadCount } from '../../../protocol/process/observe/tally.js'
 import { accountKey, existedAt } from '../../../protocol/registry/access/ownership.js'
-import { type Advisory, isAtLeast } from '../../../protocol/contract/records/advisory.js'
 import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
 import { namesPackage } from '../../../protocol/registry/rules/minimum-age.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
