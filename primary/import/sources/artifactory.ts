@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { SourceAddress, SourceItem, SourceKind, SourceRepository } from '../source.js'
 import { type ArtifactoryFile, filesOf } from './artifactory/files.js'
-import { modelItems } from './artifactory/models.js'
+import { modelItems } from '../../../formats/huggingface/imported-uploads.js'
 import { artifactoryPeople } from './artifactory/people.js'
 import { withRedeploy } from './artifactory/redeploy.js'
 import { readRepositories } from './artifactory/repositories.js'

@@ -13,7 +13,7 @@ import type { SourceAddress, SourceItem } from '../../source.js'
 import { refusalOf } from '../../source-http.js'
 import { otherRegistry } from '../own-protocol.js'
 import { maybe } from './api.js'
-import { withChannelRecords } from './channels.js'
+import { withChannelRecords } from '../../../../formats/conda/imported-indexes.js'
 
 type VersionFacts = Partial<SourceItem>
 /** The keys are the names of the versions' files. */

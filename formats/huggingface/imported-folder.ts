@@ -2,9 +2,9 @@
  * A model in the cache of Hugging Face's clients: `models--OWNER--NAME/refs/BRANCH` names a commit, and `snapshots/COMMIT/` has links to
  * those of its files that were downloaded.
  */
-import { modelFile } from '../model-file.js'
-import { type FoundFile, itemOf } from './found-file.js'
-import type { Tree, TreeFolder } from './tree.js'
+import { modelFile } from './imported-item.js'
+import { type FoundFile, itemOf } from '../../primary/import/sources/folder/found-file.js'
+import type { Tree, TreeFolder } from '../../primary/import/sources/folder/tree.js'
 
 const REF_BYTES = 100
 

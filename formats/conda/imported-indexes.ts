@@ -1,10 +1,10 @@
 /** Completes the conda packages in the tree of a product with the records of its indexes. Only the list of packages is kept in memory. */
-import { withRecords } from '../../../../formats/conda/source-records.js'
-import { unreadFile } from '../../../../formats/text/inventory.js'
-import { RegistryError } from '../../../../protocol/runtime/errors.js'
-import { fileNameOf } from '../../placed-item.js'
-import type { SourceItem } from '../../source.js'
-import type { SourceHttp } from '../../source-http.js'
+import { withRecords } from './source-records.js'
+import { unreadFile } from '../text/inventory.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { fileNameOf } from '../../primary/import/placed-item.js'
+import type { SourceItem } from '../../primary/import/source.js'
+import type { SourceHttp } from '../../primary/import/source-http.js'
 
 /** The index lies beside the packages. Those in a folder without one are passed on unchanged. */
 export async function* withChannelRecords(

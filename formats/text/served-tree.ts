@@ -1,6 +1,6 @@
 /** Lets the inventory of a format read a part of a folder as if a web server served it. */
-import type { OtherRegistry } from '../../../../protocol/format/inventory.js'
-import type { Tree } from './tree.js'
+import type { OtherRegistry } from '../../protocol/format/inventory.js'
+import type { Tree } from '../../primary/import/sources/folder/tree.js'
 
 const DOCUMENT_BYTES = 64 * 1024 * 1024
 

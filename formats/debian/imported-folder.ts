@@ -1,8 +1,8 @@
 /** Lists an APT repository in a folder, as reprepro and aptly write it. Its indexes tell the suites and components of the packages. */
-import { inventory } from '../../../../formats/debian/inventory.js'
-import type { SourceItem } from '../../source.js'
-import { servedTree } from './served-tree.js'
-import type { Tree, TreeFolder } from './tree.js'
+import { inventory } from './inventory.js'
+import type { SourceItem } from '../../primary/import/source.js'
+import { servedTree } from '../text/served-tree.js'
+import type { Tree, TreeFolder } from '../../primary/import/sources/folder/tree.js'
 
 /** The names below dists/ that have a Release file. */
 export async function suitesIn(tree: Tree, { path, folders }: TreeFolder): Promise<string[]> {

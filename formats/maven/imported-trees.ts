@@ -2,13 +2,13 @@
  * Finds Maven's layout anywhere in a folder, such as in a ~/.m2. A path alone does not show where the group begins. The POM beside a file
  * does; a version without one belongs to the tree that other POMs have shown.
  */
-import { artifactAt, checksumOf, isSnapshot } from '../../../../formats/maven/layout.js'
-import { POM_LIMIT, readProject } from '../../../../formats/maven/pom.js'
-import { child, childText } from '../../../../formats/text/xml.js'
-import { RegistryError } from '../../../../protocol/runtime/errors.js'
-import type { SourceItem } from '../../source.js'
-import { itemOf } from './found-file.js'
-import type { Tree, TreeFile, TreeFolder } from './tree.js'
+import { artifactAt, checksumOf, isSnapshot } from './layout.js'
+import { POM_LIMIT, readProject } from './pom.js'
+import { child, childText } from '../text/xml.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { SourceItem } from '../../primary/import/source.js'
+import { itemOf } from '../../primary/import/sources/folder/found-file.js'
+import type { Tree, TreeFile, TreeFolder } from '../../primary/import/sources/folder/tree.js'
 
 export class MavenTrees {
   readonly #tree: Tree

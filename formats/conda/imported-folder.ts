@@ -1,11 +1,11 @@
 /** Lists the folder of one platform of a conda channel. Its index has corrected dependencies, and names the builds that were removed. */
-import { parseFileName } from '../../../../formats/conda/name.js'
-import { withRecords } from '../../../../formats/conda/source-records.js'
-import { unreadFile } from '../../../../formats/text/inventory.js'
-import { unpackStream } from '../../../../protocol/registry/kinds/unpack-list.js'
-import type { SourceItem } from '../../source.js'
-import { itemOf } from './found-file.js'
-import type { Tree, TreeFile, TreeFolder } from './tree.js'
+import { parseFileName } from './name.js'
+import { withRecords } from './source-records.js'
+import { unreadFile } from '../text/inventory.js'
+import { unpackStream } from '../../protocol/registry/kinds/unpack-list.js'
+import type { SourceItem } from '../../primary/import/source.js'
+import { itemOf } from '../../primary/import/sources/folder/found-file.js'
+import type { Tree, TreeFile, TreeFolder } from '../../primary/import/sources/folder/tree.js'
 
 const INDEXES = ['repodata.json', 'repodata.json.zst', 'repodata.json.bz2']
 

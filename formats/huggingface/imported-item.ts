@@ -1,4 +1,4 @@
-import type { SourceItem } from '../source.js'
+import type { SourceItem } from '../../primary/import/source.js'
 
 /** A file in a branch of a Hugging Face model. Without the fields, deleting one of two equal files would look like moving it. */
 export function modelFile(model: string, branch: string, file: string): Pick<SourceItem, 'path' | 'fields'> {

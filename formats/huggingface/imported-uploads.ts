@@ -2,10 +2,10 @@
  * Hugging Face's models and data sets in Artifactory. Each upload is a folder `KIND/OWNER/NAME/REVISION/TIME/` with a description in it, and
  * clients get the newest one of a revision. That one becomes a branch here.
  */
-import type { SourceItem } from '../../source.js'
-import { modelFile } from '../model-file.js'
-import { urlPath } from '../product/api.js'
-import type { ArtifactoryFile } from './files.js'
+import type { SourceItem } from '../../primary/import/source.js'
+import { modelFile } from './imported-item.js'
+import { urlPath } from '../../primary/import/sources/product/api.js'
+import type { ArtifactoryFile } from '../../primary/import/sources/artifactory/files.js'
 
 const UPLOAD = /^(?:models\/|(?=datasets\/))((?:[^/]+\/){1,3}?)([^/]+)\/(\d{4}-\d\d-\d\dT[^/]+|\d{10,13})\/(.+)$/
 const GENERATED = /^\.jfrog\/|\/\.(?:jfrog|latest)_huggingface_\w{1,20}\.json$/

@@ -1,5 +1,5 @@
 /** Objects of Git LFS lie at `lfs/objects/AB/CD/ABCDREST` in a clone, and at `AB/CD/REST` below Gitea's `lfs` and GitLab's `lfs-objects`. */
-import { folderFrom, unsizedPath } from '../../../../formats/gitlfs/paths.js'
+import { folderFrom, unsizedPath } from './paths.js'
 
 const STORED = /(?:^|\/)lfs(?:[/-]objects)?\/([0-9a-f]{2})\/([0-9a-f]{2})\/(?:\1\2)?([0-9a-f]{60})$/
 

@@ -1,15 +1,15 @@
 /** Lists an OCI image layout that lies unpacked in a folder, as skopeo and oras write it, and as zot stores each image. */
 import { posix } from 'node:path'
-import { splitReference } from '../../../../formats/oci/bare-file.js'
-import { isDigest } from '../../../../formats/oci/digest.js'
-import { CONTAINERD_NAME, REF_NAME } from '../../../../formats/oci/image-archive.js'
-import { imageFiles } from '../../../../formats/oci/image-inventory.js'
-import { MANIFEST_LIMIT } from '../../../../formats/oci/manifest.js'
-import { isName, manifestPath } from '../../../../formats/oci/name.js'
-import { isObject, parseJson, stringIn } from '../../../../formats/text/json.js'
-import type { SourceItem } from '../../source.js'
-import { servedTree } from './served-tree.js'
-import type { Tree, TreeFolder } from './tree.js'
+import { splitReference } from './bare-file.js'
+import { isDigest } from './digest.js'
+import { CONTAINERD_NAME, REF_NAME } from './image-archive.js'
+import { imageFiles } from './image-inventory.js'
+import { MANIFEST_LIMIT } from './manifest.js'
+import { isName, manifestPath } from './name.js'
+import { isObject, parseJson, stringIn } from '../text/json.js'
+import type { SourceItem } from '../../primary/import/source.js'
+import { servedTree } from '../text/served-tree.js'
+import type { Tree, TreeFolder } from '../../primary/import/sources/folder/tree.js'
 
 export const LAYOUT_FILES = ['oci-layout', 'index.json']
 
