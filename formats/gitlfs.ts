@@ -7,7 +7,7 @@ import type { Format } from '../protocol/format/format.js'
 import { ask, read, write } from '../protocol/format/route.js'
 import { get } from './generic/get.js'
 import { remove } from './generic/remove.js'
-import { bareFiles, imports } from './gitlfs/bare-file.js'
+import { bareFiles } from './gitlfs/bare-file.js'
 import { answerBatch, isUpload } from './gitlfs/batch.js'
 import { clients } from './gitlfs/clients.js'
 import { fileLists } from './gitlfs/file-list.js'
@@ -50,6 +50,6 @@ export const gitlfs: Format = {
   upstream,
   lock: fileLists,
   bareFiles,
-  imports: async () => imports,
+  imports: async () => (await import('./gitlfs/imported.js')).imports,
   clients,
 }

@@ -1,24 +1,43 @@
 /** Lists the folder of one platform of a conda channel. Its index has corrected dependencies, and names the builds that were removed. */
-import { parseFileName } from './name.js'
-import { withRecords } from './source-records.js'
-import { unreadFile } from '../text/inventory.js'
+import {
+  type FolderSupport,
+  findingsIn,
+  type ImportedTree,
+  itemOf,
+  type TreeFile,
+  type TreeFolder,
+} from '../../protocol/format/imported-folder.js'
+import type { InventoryFile } from '../../protocol/format/inventory.js'
 import { unpackStream } from '../../protocol/registry/kinds/unpack-list.js'
-import type { SourceItem } from '../../primary/import/source.js'
-import { itemOf } from '../../primary/import/sources/folder/found-file.js'
-import type { Tree, TreeFile, TreeFolder } from '../../primary/import/sources/folder/tree.js'
+import { unreadFile } from '../text/inventory.js'
+import { parseEnding, parseFileName } from './name.js'
+import { withRecords } from './source-records.js'
 
 const INDEXES = ['repodata.json', 'repodata.json.zst', 'repodata.json.bz2']
 
-export function condaIndexIn({ files }: TreeFolder): TreeFile | undefined {
+export const folders: FolderSupport = {
+  clutter: /(?:^|\/)(?:(?:current_)?repodata(?:_from_packages)?\.json(?:\.bz2|\.zst)?|channeldata\.json)$/,
+  reader: (tree) => ({
+    async *layout(folder) {
+      const index = indexIn(folder)
+      if (!index) return
+      yield* findingsIn(folder, subdirItems(tree, index, folder))
+      folder.files = folder.files.filter((file) => !isPackage(file))
+    },
+    file: (file) => parseEnding(`${tree.top}/${file.path}`) && { item: itemOf(file) },
+  }),
+}
+
+function indexIn({ files }: TreeFolder): TreeFile | undefined {
   return INDEXES.flatMap((wanted) => files.filter(({ name, size }) => name === wanted && size > 0))[0]
 }
 
-export function isCondaPackage({ name }: TreeFile): boolean {
+function isPackage({ name }: TreeFile): boolean {
   return parseFileName(name) !== undefined
 }
 
-export async function* condaItems(tree: Tree, index: TreeFile, folder: TreeFolder): AsyncIterable<SourceItem> {
-  const files = new Map(folder.files.filter(isCondaPackage).map((file) => [file.name, itemOf(file)]))
+async function* subdirItems(tree: ImportedTree, index: TreeFile, folder: TreeFolder): AsyncIterable<InventoryFile> {
+  const files = new Map(folder.files.filter(isPackage).map((file) => [file.name, itemOf(file)]))
   try {
     yield* withRecords(unpackStream(index.name, tree.read(index.path)), files)
   } catch (error) {

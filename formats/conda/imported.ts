@@ -1,15 +1,20 @@
-/** Imports from other registries, and from any channel by its indexes. A package stays in the subdir in which the source has it. */
+/**
+ * Imports from other registries, and from any channel by its indexes. A package stays in the subdir in which the source has it. A source
+ * names it as `SUBDIR/FILE`.
+ */
 
 import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { folders } from './imported-folder.js'
+import { platforms, withChannelRecords } from './imported-indexes.js'
 import { indexReader, keyOf, readBuild } from './index-reader.js'
 import { parseEnding, SUBDIRS } from './name.js'
 import { entryOf, withSourceRecord } from './source-records.js'
 
-const GENERATED = /\.(?:json(?:\.bz2|\.zst|\.gz)?|msgpack\.zst|jlap|html)$/
+const GENERATED = /\.(?:json(?:\.\w{2,3})?|msgpack\.zst|jlap|html)$/
 
 export const imports: ImportSupport = {
   place: ({ path }) => (GENERATED.test(path) ? undefined : {}),
@@ -20,6 +25,16 @@ export const imports: ImportSupport = {
   followEntry: (meta, { path }, entry) => withSourceRecord(meta, path, entry),
   inventoryFolder: ({ path }) => (parseEnding(path) ? path.split('/').slice(0, -2).concat('').join('/') : undefined),
   remove: ({ path }) => sendText('DELETE', `/${encodePath(path)}`),
+  products: {
+    generated: GENERATED,
+    packages: /\.(?:conda|tar\.bz2)$/,
+    change: 'The channels in its folders become one channel, which answers at all their addresses',
+    withIndexes: withChannelRecords,
+    artifactory: { derivedProperties: ['conda'] },
+    // The name of a package begins with its channel.
+    gitea: { item: ({ name, file }) => ({ path: name.slice(0, name.lastIndexOf('/') + 1) + file }), platforms },
+  },
+  folders,
 }
 
 export const inventory: Inventory = {

@@ -1,4 +1,9 @@
-/** Imports binary packages into their suites, and source packages as dput uploads them. Indexes are made and signed here. */
+/**
+ * Imports binary packages into their suites, and source packages as dput uploads them. Indexes are made and signed here. A source has one
+ * item for each suite and component that lists a file, with the fields `suite` and `component`. A source package is its `.dsc` and the
+ * files beside it.
+ */
+
 import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
 import {
   type ImportedFile,
@@ -12,6 +17,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { unsigned } from '../text/clear-signed.js'
 import { COMPONENT, SUITE } from './bare-file.js'
 import { parseSums } from './changes.js'
+import { folders } from './imported-folder.js'
 import { packageIn } from './name.js'
 import { Paragraph } from './paragraph.js'
 import { placeOf } from './place.js'
@@ -40,6 +46,34 @@ export const imports: ImportSupport = {
     const architecture = /_([^_]+)\.d?deb$/.exec(path)?.[1] ?? 'source'
     return sendText('DELETE', `/${encodePath(`pool/${placeIn(item)}/${name}/${version}/${architecture}`)}`)
   },
+  products: {
+    generated: /^dists\/(?!.*\.deb$)|^(?:(?:In)?Release|Packages)[.\w]*$/,
+    artifactory: {
+      roots: ({ tree }) => [tree],
+      derivedProperties: ['deb'],
+      items(_, properties) {
+        const [suites = [], components = ['main']] = [
+          properties.get('deb.distribution'),
+          properties.get('deb.component'),
+        ]
+        if (suites.length === 0) return [{}]
+        return suites.flatMap((suite) => components.map((component) => ({ fields: { suite, component } })))
+      },
+    },
+    nexus: {
+      item: (_, { distribution: suite }) => (suite === undefined ? {} : { fields: { suite, component: 'main' } }),
+    },
+    gitea: {
+      changes: ['Packages have other paths here, so clients must run apt update after the switch'],
+      places: {
+        option: 'suites',
+        usual: 'stable testing unstable sid bullseye bookworm trixie forky focal jammy noble resolute'.split(' '),
+        folder: (name) => `dists/${encodeURIComponent(name)}/`,
+        index: 'Release',
+      },
+    },
+  },
+  folders,
 }
 
 /** A source says that it has no suites with an empty name. */

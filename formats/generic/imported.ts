@@ -6,4 +6,15 @@ import { encodePath } from '../../protocol/http/path.js'
 export const imports: ImportSupport = {
   place: ({ path }) => ({ group: path }),
   requests: (file) => onlyRequest(sendWhole('PUT', `/${encodePath(file.item.path)}`, file)),
+  products: {
+    grantPaths: 'tree',
+    artifactory: { roots: ({ tree }) => [tree] },
+    gitea: {
+      changes: [
+        'Everybody who publishes at Gitea may delete a file and upload another, so the plan allows redeploying',
+      ],
+      allowsRedeploy: true,
+      item: ({ name, version, file }) => ({ path: `${name}/${version}/${file}` }),
+    },
+  },
 }

@@ -3,13 +3,21 @@ import { type ImportSupport, sendText } from '../../protocol/format/imported-fil
 import { encodePath } from '../../protocol/http/path.js'
 import { PROVENANCE_SUFFIX } from './name.js'
 
+const INDEX = /(?:^|\/)index(?:-cache)?\.yaml$/
+
 export const imports: ImportSupport = {
-  place: ({ path }) =>
-    /(?:^|\/)index(?:-cache)?\.yaml$/.test(path) ? undefined : { stage: path.endsWith(PROVENANCE_SUFFIX) ? 1 : 0 },
+  place: ({ path }) => (INDEX.test(path) ? undefined : { stage: path.endsWith(PROVENANCE_SUFFIX) ? 1 : 0 }),
   // A chart has a further manifest once it has got its provenance file. This route removes all of them.
   remove({ package: name, path }, _, isLast) {
     if (path.endsWith(PROVENANCE_SUFFIX) && !isLast) return undefined
     const version = path.slice(`${name}/${name}-`.length, path.lastIndexOf('.tgz'))
     return sendText('DELETE', `/api/charts/${encodePath(`${name}/${version}`)}`)
   },
+  products: {
+    generated: /(?:^|\/)index\.yaml$/,
+    packages: /\.tgz(?:\.prov)?$/,
+    artifactory: { derivedProperties: ['chart'] },
+    gitea: {},
+  },
+  folders: { clutter: INDEX, signs: [{ in: ['tar'], name: /^[^/]+\/Chart\.yaml$/ }] },
 }

@@ -2,20 +2,41 @@
  * A model in the cache of Hugging Face's clients: `models--OWNER--NAME/refs/BRANCH` names a commit, and `snapshots/COMMIT/` has links to
  * those of its files that were downloaded.
  */
+import {
+  type FolderSupport,
+  type ImportedTree,
+  itemOf,
+  type TreeFinding,
+  type TreeFolder,
+} from '../../protocol/format/imported-folder.js'
 import { modelFile } from './imported-item.js'
-import { type FoundFile, itemOf } from '../../primary/import/sources/folder/found-file.js'
-import type { Tree, TreeFolder } from '../../primary/import/sources/folder/tree.js'
 
 const REF_BYTES = 100
 
+export const folders: FolderSupport = {
+  isCache: true,
+  reader: (tree) => ({
+    async *layout(folder) {
+      const model = cachedModel(folder, tree.top)
+      if (model === undefined) return
+      yield* cachedFiles(tree, folder, model)
+      folder.folders = []
+    },
+  }),
+}
+
 /** `top`: the name of the root. undefined: the folder is no such cache. */
-export function cachedModel({ path, folders }: TreeFolder, top: string): string | undefined {
+function cachedModel({ path, folders }: TreeFolder, top: string): string | undefined {
   const [, kind, name] = /^(models|datasets|spaces)--(.+)$/.exec(path.split('/').at(-2) ?? top) ?? []
   if (name === undefined || !folders.includes('snapshots')) return undefined
   return (kind === 'models' ? '' : `${kind}/`) + name.replace('--', '/')
 }
 
-export async function* cachedFiles(tree: Tree, { path, folders }: TreeFolder, model: string): AsyncIterable<FoundFile> {
+async function* cachedFiles(
+  tree: ImportedTree,
+  { path, folders }: TreeFolder,
+  model: string,
+): AsyncIterable<TreeFinding> {
   const refs = `${path}refs/`
   const commits = new Map<string, string>()
   for await (const { files } of folders.includes('refs') ? tree.walk(refs) : [])
@@ -32,10 +53,7 @@ export async function* cachedFiles(tree: Tree, { path, folders }: TreeFolder, mo
       for await (const { files, unusable } of tree.walk(snapshot)) {
         yield* unusable
         for (const file of files)
-          yield {
-            format: 'huggingface',
-            item: { ...itemOf(file), ...modelFile(model, branch, file.path.slice(snapshot.length)) },
-          }
+          yield { item: { ...itemOf(file), ...modelFile(model, branch, file.path.slice(snapshot.length)) } }
       }
   }
 }

@@ -2,19 +2,20 @@
  * Hugging Face's models and data sets in Artifactory. Each upload is a folder `KIND/OWNER/NAME/REVISION/TIME/` with a description in it, and
  * clients get the newest one of a revision. That one becomes a branch here.
  */
-import type { SourceItem } from '../../primary/import/source.js'
+
+import type { StoredProductFile } from '../../protocol/format/imported-products.js'
+import type { InventoryFile } from '../../protocol/format/inventory.js'
+import { urlPath } from '../text/inventory.js'
 import { modelFile } from './imported-item.js'
-import { urlPath } from '../../primary/import/sources/product/api.js'
-import type { ArtifactoryFile } from '../../primary/import/sources/artifactory/files.js'
 
 const UPLOAD = /^(?:models\/|(?=datasets\/))((?:[^/]+\/){1,3}?)([^/]+)\/(\d{4}-\d\d-\d\dT[^/]+|\d{10,13})\/(.+)$/
 const GENERATED = /^\.jfrog\/|\/\.(?:jfrog|latest)_huggingface_\w{1,20}\.json$/
 
 /** `list`: the repository's files whose names match a glob. `endpoint`: the address that clients have in HF_ENDPOINT. */
 export async function* modelItems(
-  list: (names: string) => AsyncIterable<ArtifactoryFile>,
+  list: (names: string) => AsyncIterable<StoredProductFile>,
   endpoint: string,
-): AsyncIterable<SourceItem> {
+): AsyncIterable<InventoryFile> {
   const newest = new Map<string, string>()
   for await (const { path } of list('.jfrog_huggingface_*')) {
     const [, model = '', revision = '', time = ''] = UPLOAD.exec(path) ?? []

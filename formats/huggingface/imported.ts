@@ -7,6 +7,8 @@ import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { blobId, fileAt } from './entry.js'
+import { folders } from './imported-folder.js'
+import { modelItems } from './imported-uploads.js'
 import { apiPath, blobPath, checkFilePath, checkNewRef, PARAMS } from './name.js'
 import { commitOf } from './revision.js'
 
@@ -49,6 +51,13 @@ export const imports: ImportSupport = {
       return name + path.slice(name.length)
     },
   },
+  products: {
+    generated: /^api\//,
+    packages: /\/resolve\//,
+    change: 'Only the newest files of each revision come along, in commits with other ids',
+    artifactory: { list: modelItems },
+  },
+  folders,
 }
 
 function addressOf(path: string): { folder: string; name: string; branch: string } {

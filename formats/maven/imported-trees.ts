@@ -2,28 +2,27 @@
  * Finds Maven's layout anywhere in a folder, such as in a ~/.m2. A path alone does not show where the group begins. The POM beside a file
  * does; a version without one belongs to the tree that other POMs have shown.
  */
+import { type ImportedTree, itemOf, type TreeFile, type TreeFolder } from '../../protocol/format/imported-folder.js'
+import type { InventoryFile } from '../../protocol/format/inventory.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { child, childText } from '../text/xml.js'
 import { artifactAt, checksumOf, isSnapshot } from './layout.js'
 import { POM_LIMIT, readProject } from './pom.js'
-import { child, childText } from '../text/xml.js'
-import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { SourceItem } from '../../primary/import/source.js'
-import { itemOf } from '../../primary/import/sources/folder/found-file.js'
-import type { Tree, TreeFile, TreeFolder } from '../../primary/import/sources/folder/tree.js'
 
 export class MavenTrees {
-  readonly #tree: Tree
+  readonly #tree: ImportedTree
   /** The longest first. They are searched only when a version has no POM. */
   #roots: Promise<string[]> | undefined
 
-  constructor(tree: Tree) {
+  constructor(tree: ImportedTree) {
     this.#tree = tree
   }
 
   /** The artifacts in the folder of a version, by their paths in the whole folder. undefined: it is a copy of another file. */
-  async artifactsIn(folder: TreeFolder): Promise<Map<string, SourceItem | undefined>> {
+  async artifactsIn(folder: TreeFolder): Promise<Map<string, InventoryFile | undefined>> {
     const files = namedLikeArtifacts(folder)
     const root = files.length === 0 ? undefined : await this.#rootOf(folder, files)
-    const items = new Map<string, SourceItem | undefined>()
+    const items = new Map<string, InventoryFile | undefined>()
     if (root === undefined) return items
     for (const file of files) {
       const path = file.path.slice(root.length)
@@ -72,7 +71,7 @@ export class MavenTrees {
     return [...roots].sort((a, b) => b.length - a.length)
   }
 
-  async #digestsOf({ path }: TreeFile, { files }: TreeFolder): Promise<SourceItem['digests']> {
+  async #digestsOf({ path }: TreeFile, { files }: TreeFolder): Promise<InventoryFile['digests']> {
     const beside = files.find((file) => file.path === `${path}.sha1` && file.size < 1024)
     const text = beside && (await this.#tree.whole(beside.path, 1024).catch(() => undefined))
     const [sha1] = /\b[0-9a-f]{40}\b/.exec(text?.toString('latin1').toLowerCase() ?? '') ?? []

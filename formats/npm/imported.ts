@@ -1,10 +1,13 @@
 /** Imports tarballs with their entries, tags, deprecations and provenance. Packuments are made here. */
+
 import semver from 'semver'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import { type ImportedFile, type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
+import { urlPath } from '../text/inventory.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { identify, inspect, publishTarball } from './bare-file.js'
+import { index } from './imported-index.js'
 import { checkTag, highest, tarballPath } from './name.js'
 
 export const imports: ImportSupport = {
@@ -17,6 +20,26 @@ export const imports: ImportSupport = {
       `/${encodeURIComponent(name)}`,
       JSON.stringify({ name, versions: { [version]: { deprecated: message } } }),
     ),
+  products: {
+    generated: /^\.npm\/|^-\/|^(?:@[^/]+\/)?[^/]+(?<!\.tgz)$/,
+    packages: /\.tgz$/,
+    index,
+    grantPaths: { name: /^(?:@[^/*]*\/)?[^/*]*/ },
+    artifactory: { derivedProperties: ['npm'] },
+    gitea: {
+      item: ({ name, version, file }) => ({
+        path: `${name}/-/${file}`,
+        location: urlPath(`${name}/-/${version}/${file}`),
+      }),
+    },
+  },
+  folders: {
+    signs: [
+      { in: ['tar'], name: /^package\/package\.json$/ },
+      // Some packages have a different top folder. A .tar.gz with that layout is a source archive instead.
+      { in: ['tar'], name: /^[^/]+\/package\.json$/, ending: '.tgz', doubt: 1 },
+    ],
+  },
 }
 
 async function* publishVersion(file: ImportedFile): AsyncGenerator<ClientRequest, void, undefined> {

@@ -1,21 +1,41 @@
 /** Lists an OCI image layout that lies unpacked in a folder, as skopeo and oras write it, and as zot stores each image. */
+
 import { posix } from 'node:path'
+import {
+  type FolderSupport,
+  findingsIn,
+  type ImportedTree,
+  type TreeFolder,
+} from '../../protocol/format/imported-folder.js'
+import type { InventoryFile } from '../../protocol/format/inventory.js'
+import { isObject, parseJson, stringIn } from '../text/json.js'
+import { servedTree } from '../text/served-tree.js'
 import { splitReference } from './bare-file.js'
 import { isDigest } from './digest.js'
 import { CONTAINERD_NAME, REF_NAME } from './image-archive.js'
 import { imageFiles } from './image-inventory.js'
 import { MANIFEST_LIMIT } from './manifest.js'
 import { isName, manifestPath } from './name.js'
-import { isObject, parseJson, stringIn } from '../text/json.js'
-import type { SourceItem } from '../../primary/import/source.js'
-import { servedTree } from '../text/served-tree.js'
-import type { Tree, TreeFolder } from '../../primary/import/sources/folder/tree.js'
 
-export const LAYOUT_FILES = ['oci-layout', 'index.json']
+const LAYOUT_FILES = ['oci-layout', 'index.json']
 
-/** An image that the index does not name is called like its folder. `top`: the name of the root. Throws `invalid`. */
-export async function* layoutItems(tree: Tree, { path }: TreeFolder, top: string): AsyncIterable<SourceItem> {
-  const own = (path.slice(0, -1) || top).toLowerCase()
+export const folders: FolderSupport = {
+  signs: [
+    { in: ['tar'], name: /^(?:oci-layout|blobs\/sha256\/[0-9a-f]{64}|[0-9a-f]{64}(?:\/layer\.tar|\.json|\.tar))$/ },
+  ],
+  reader: (tree) => ({
+    async *layout(folder) {
+      if (!LAYOUT_FILES.every((wanted) => folder.files.some(({ name }) => name === wanted))) return
+      yield* findingsIn(folder, layoutItems(tree, folder))
+      folder.files = folder.files.filter(({ name }) => !LAYOUT_FILES.includes(name))
+      folder.folders = folder.folders.filter((name) => name !== 'blobs')
+    },
+  }),
+}
+
+/** An image that the index does not name is called like its folder. Throws `invalid`. */
+async function* layoutItems(tree: ImportedTree, { path }: TreeFolder): AsyncIterable<InventoryFile> {
+  const own = (path.slice(0, -1) || tree.top).toLowerCase()
   const images = imagesIn(
     await tree.whole(`${path}index.json`, MANIFEST_LIMIT),
     isName(own) ? own : posix.basename(own),

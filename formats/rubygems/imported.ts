@@ -11,4 +11,11 @@ export const imports: ImportSupport = {
     reason === undefined
       ? undefined
       : sendText('DELETE', '/api/v1/gems/yank', new URLSearchParams({ gem_name: name, version }).toString()),
+  products: {
+    generated: /^(?:quick|info|api|dependencies)\/|^(?:\w*specs\.4\.8(?:\.gz)?|versions|names)$/,
+    packages: /\.gem$/,
+    artifactory: { derivedProperties: ['gem'] },
+    gitea: { item: ({ file }) => ({ path: `gems/${file}` }) },
+  },
+  folders: { clutter: /\.gemspec\.rz$|(?:^|\/)(?:\w+_)?specs\.4\.8(?:\.gz)?$/ },
 }

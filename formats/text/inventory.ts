@@ -144,3 +144,8 @@ export async function searchAll(page: (found: number, pages: number) => Promise<
   }
   throw new RegistryError('upstream', "The pages of the source's search do not end")
 }
+
+/** A path as clients write it in a URL. Gitea's routes, for one, do not match an encoded `@`. */
+export function urlPath(path: string): string {
+  return path.split('/').map(encodeURIComponent).join('/').replaceAll('%40', '@')
+}

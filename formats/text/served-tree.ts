@@ -1,12 +1,12 @@
 /** Lets the inventory of a format read a part of a folder as if a web server served it. */
+import type { ImportedTree } from '../../protocol/format/imported-folder.js'
 import type { OtherRegistry } from '../../protocol/format/inventory.js'
-import type { Tree } from '../../primary/import/sources/folder/tree.js'
 
 const DOCUMENT_BYTES = 64 * 1024 * 1024
 
 /** `pathOf`: the path in the tree for the decoded path of a request; undefined: there is none. */
 export function servedTree(
-  tree: Tree,
+  tree: ImportedTree,
   pathOf: (requested: string) => string | undefined,
   options: OtherRegistry['options'] = {},
 ): OtherRegistry & { locate(address: string | URL): string | undefined } {

@@ -135,20 +135,8 @@ export interface SourceSettings {
 }
 
 /**
- * One file. It is stored as JSON. Most formats read name and version from the bytes, so only the last segment of the path matters. These
- * formats need more:
- *
- * - generic: the path
- * - maven: the path in the tree, snapshots with their timestamps
- * - go: `MODULE/@v/VERSION.zip`, escaped as in the proxy protocol
- * - conan: `NAME/VERSION/USER/CHANNEL/revisions/R[/packages/ID/revisions/P]/files/FILE`, with `_` for no user or channel
- * - oci: `IMAGE/blobs/sha256:HEX` for each layer and configuration, and `IMAGE/manifests/sha256:HEX` with `tags` for each manifest, those
- *   in indexes and referrers included. Charts in a Helm repository are `.tgz` files
- * - debian: one item for each suite and component that lists the file, with the fields `suite` and `component`. A source package is its
- *   `.dsc` and the files beside it
- * - alpine: `FOLDER/ARCHITECTURE/FILE`; conda: `SUBDIR/FILE`; gitlfs: `[FOLDER/]objects/AB/CD/OID`; huggingface: see sources/model-file.ts
- * - composer: the field `version`, or `VENDOR/NAME/VERSION/FILE`, unless the archive tells its version
- * - terraform: the path in Artifactory, in Nexus or in a provider mirror
+ * One file. It is stored as JSON. Most formats read name and version from the bytes, so only the last segment of the path matters. A format
+ * that needs more says so at the top of its formats/NAME/imported.ts.
  *
  * Any other path is published as a bare file (`Format.bareFiles`), such as the tar of an image. Indexes and checksum files that Cairn
  * makes itself, such as `maven-metadata.xml`, may be listed: the format passes over them. The core puts items in the order that they need.

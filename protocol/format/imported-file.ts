@@ -9,6 +9,8 @@ import type { Bytes } from '../runtime/bytes.js'
 import { singleChunk } from '../runtime/chunks.js'
 import { RegistryError } from '../runtime/errors.js'
 import type { BareFile, ClientRequest } from './bare-file.js'
+import type { FolderSupport } from './imported-folder.js'
+import type { ProductSupport } from './imported-products.js'
 import type { Repository } from './repository.js'
 
 /** What the source says about a file. primary/import/source.ts describes the fields. */
@@ -78,6 +80,10 @@ export interface ImportSupport {
   remove?(file: FileRecord, item: ImportedItem, isLast: boolean): ClientRequest | undefined
   /** Default: each file is published and removed by itself. */
   readonly revisions?: RevisionSupport
+  /** How Artifactory, Nexus and Gitea name and store the format. */
+  readonly products?: ProductSupport
+  /** How its files are recognised in a folder. Default: by the endings of its bare files. */
+  readonly folders?: FolderSupport
 
   // The rest lets `cairn import verify` find and read indexes, where `Format.upstream` and `Format.inventory` do not tell enough.
   /** The folder of a repository that `UpstreamProtocol.listing` takes as its address, with a slash at the end. Default: its top. */

@@ -7,6 +7,7 @@ import type { SourcePeople, SourceRight, SourceUser } from '../../primary/import
 import { applySecrets } from '../../primary/import/people/secrets.js'
 import type { SourceHttp } from '../../primary/import/source-http.js'
 import { harborPeople } from '../../primary/import/sources/harbor/people.js'
+import { ProductFormats } from '../../primary/import/sources/known-formats.js'
 import { admissionOf } from '../../primary/people/identity/admission.js'
 import { Federation } from '../../primary/people/identity/federation.js'
 import { FLEET } from '../../protocol/contract/records/changes.js'
@@ -170,7 +171,8 @@ describe('importing people and rights', () => {
     )
   })
 
-  it('an included pattern is translated only if it covers no more, and an excluded one covers no less', () => {
+  it('an included pattern is translated only if it covers no more, and an excluded one covers no less', async () => {
+    const formats = await ProductFormats.load()
     const rows: [string, string, unknown, unknown][] = [
       ['**/*', 'pypi', { path: '' }, { path: '' }],
       ['com/acme/**', 'maven', { path: 'com/acme/' }, { path: 'com/acme/' }],
@@ -183,8 +185,14 @@ describe('importing people and rights', () => {
       ['team/app/**', 'oci', { path: 'team/app', exact: true }, { path: 'team', exact: true }],
       ['lib/**', 'pypi', undefined, undefined],
     ]
-    for (const [pattern, format, included, excluded] of rows)
-      assert.deepEqual([includedAnt(pattern, format), excludedAnt(pattern, format)], [included, excluded], pattern)
+    for (const [pattern, format, included, excluded] of rows) {
+      const { grantPaths } = formats.of(format)
+      assert.deepEqual(
+        [includedAnt(pattern, grantPaths), excludedAnt(pattern, grantPaths)],
+        [included, excluded],
+        pattern,
+      )
+    }
   })
 })
 

@@ -1,20 +1,20 @@
 /** JFrog Artifactory 6 and 7, by its REST interface. The free editions refuse much of it, so their settings and files are read in other ways. */
+
 import { z } from 'zod'
+import { urlPath } from '../../../formats/text/inventory.js'
+import type { ArtifactoryLayout } from '../../../protocol/format/imported-products.js'
 import type { SourceAddress, SourceItem, SourceKind, SourceRepository } from '../source.js'
 import { type ArtifactoryFile, filesOf } from './artifactory/files.js'
-import { modelItems } from '../../../formats/huggingface/imported-uploads.js'
 import { artifactoryPeople } from './artifactory/people.js'
 import { withRedeploy } from './artifactory/redeploy.js'
 import { readRepositories } from './artifactory/repositories.js'
-import { markOf, probe, urlPath } from './product/api.js'
+import { ProductFormats } from './known-formats.js'
+import { markOf, probe } from './product/api.js'
 import { imageItems, imagesIn, readItem } from './product/images.js'
 import { withIndexFacts } from './product/indexes.js'
 import { packagesIn } from './product/trees.js'
 
-const CONAN = /^([^/]+)\/([^/]+)\/([^/]+)\/([^/]+)\/([^/]+)\/(?:export|package\/([^/]+)\/([^/]+))\/(.+)$/
-/** Properties in which Artifactory repeats what the package itself says. */
-const DERIVED =
-  /^(?:(?:npm|pypi|nuget|gem|chart|crate|go|deb|rpm|conan|docker|oci|alpine|composer|conda|terraform|artifactory)\.|sha256$)/
+type PropertyFilter = (properties: ArtifactoryFile['properties']) => Record<string, string>
 
 export const artifactory: SourceKind = {
   name: 'artifactory',
@@ -47,20 +47,26 @@ async function* itemsOf(
   { name, format }: SourceRepository,
   since?: string,
 ): AsyncIterable<SourceItem> {
-  const key = encodeURIComponent(name)
-  if (format === 'oci') {
-    // An image needs all its tags, also those that have not changed.
-    const images = await imagesIn(manifestsIn(filesOf(place.http, root, name, { names: '*manifest.json' })))
-    return yield* imageItems(place, `${root}api/docker/${key}/`, images)
-  }
-  if (format === 'huggingface')
-    return yield* modelItems((names) => filesOf(place.http, root, name, { names }), `${root}api/huggingfaceml/${key}/`)
-  const files = placed(filesOf(place.http, root, name, { since }), format, `${root}${key}/`)
-  const index = `${root}api/${format}/${key}/${format === 'cargo' ? 'index/' : ''}`
-  yield* withIndexFacts(place, format, index, packagesIn(format, files))
+  const known = await ProductFormats.load()
+  const support = known.of(format)
+  const address = root + known.artifactoryRoots(format, name)[0]
+  const search = (names: string) => filesOf(place.http, root, name, { names })
+  const ownOf = ownProperties(known)
+  // An image needs all its tags, also those that have not changed.
+  if (format === 'oci')
+    return yield* imageItems(place, address, await imagesIn(manifestsIn(search('*manifest.json'), ownOf)))
+  if (support.artifactory?.list) return yield* support.artifactory.list(search, address)
+  const files = filesOf(place.http, root, name, { since })
+  const items = placed(files, support.artifactory, `${root}${encodeURIComponent(name)}/`, ownOf)
+  yield* withIndexFacts(place, support, address, packagesIn(format, support, items))
 }
 
-async function* placed(files: AsyncIterable<ArtifactoryFile>, format: string, root: string): AsyncIterable<SourceItem> {
+async function* placed(
+  files: AsyncIterable<ArtifactoryFile>,
+  layout: ArtifactoryLayout | undefined,
+  root: string,
+  ownOf: PropertyFilter,
+): AsyncIterable<SourceItem> {
   for await (const { path, size, digests, created, properties } of files) {
     const item = {
       path,
@@ -70,28 +76,12 @@ async function* placed(files: AsyncIterable<ArtifactoryFile>, format: string, ro
       publishedAt: created,
       properties: ownOf(properties),
     }
-    const [yanked] = properties.get('pypi.yanked') ?? []
-    const [version] = format === 'composer' ? (properties.get('composer.version') ?? []) : []
-    const suites = format === 'debian' ? (properties.get('deb.distribution') ?? []) : []
-    if (format === 'conan') yield { ...item, path: conanPath(path) }
-    else if (version) yield { ...item, fields: { version } }
-    else if (yanked !== undefined && yanked !== 'false') yield { ...item, yanked: yanked === 'true' ? '' : yanked }
-    else if (suites.length === 0) yield item
-    for (const suite of suites)
-      for (const component of properties.get('deb.component') ?? ['main'])
-        yield { ...item, fields: { suite, component } }
+    for (const differences of layout?.items?.(path, properties) ?? [{}]) yield { ...item, ...differences }
   }
 }
 
-function conanPath(path: string): string {
-  const [, user, name, version, channel, recipe, binary, revision, file] = CONAN.exec(path) ?? []
-  if (file === undefined) return path
-  const inside = binary === undefined ? '' : `/packages/${binary}/revisions/${revision}`
-  return `${name}/${version}/${user}/${channel}/revisions/${recipe}${inside}/files/${file}`
-}
-
 /** Each tag or digest is a folder with a manifest in it. */
-async function* manifestsIn(files: AsyncIterable<ArtifactoryFile>) {
+async function* manifestsIn(files: AsyncIterable<ArtifactoryFile>, ownOf: PropertyFilter) {
   for await (const { path, modified, created, properties } of files) {
     const [, name, folder] = /^(?!\.jfrog\/)(.+)\/([^/]+)\/(?:list\.)?manifest\.json$/.exec(path) ?? []
     if (!name || !folder || folder === '_uploads') continue
@@ -100,7 +90,12 @@ async function* manifestsIn(files: AsyncIterable<ArtifactoryFile>) {
   }
 }
 
-function ownOf(properties: ArtifactoryFile['properties']): Record<string, string> {
-  const own = [...properties].filter(([key]) => !DERIVED.test(key))
-  return Object.fromEntries(own.map(([key, values]) => [key, values.toSorted().join(',')]))
+/** Leaves out the properties in which Artifactory repeats what the package itself says. */
+function ownProperties({ all }: ProductFormats): PropertyFilter {
+  const words = ['artifactory', ...all.flatMap(({ imports }) => imports.products?.artifactory?.derivedProperties ?? [])]
+  const isDerived = (key: string) => key === 'sha256' || words.some((word) => key.startsWith(`${word}.`))
+  return (properties) => {
+    const own = [...properties].filter(([key]) => !isDerived(key))
+    return Object.fromEntries(own.map(([key, values]) => [key, values.toSorted().join(',')]))
+  }
 }

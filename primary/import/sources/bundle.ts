@@ -3,8 +3,10 @@
  * published as their records say, so the formats do not read their files again. Files that come as patches are verified when a round
  * rebuilds them, before it publishes anything.
  */
+
 import { createHash } from 'node:crypto'
 import { basename, dirname } from 'node:path'
+import type { TreeFile } from '../../../protocol/format/imported-folder.js'
 import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
@@ -22,7 +24,7 @@ import {
 import type { RebuildStore, Source, SourceFolder, SourceItem, SourceKind, SourceRepository } from '../source.js'
 import { needsBase, rebuildFiles } from './bundle/rebuilt-files.js'
 import { SignedManifest } from './bundle/signed-manifest.js'
-import { Tree, type TreeFile } from './folder/tree.js'
+import { Tree } from './folder/tree.js'
 
 /** Exports whose files were verified. Each file is compared with its digest again when it is copied, so a plan and its round share one pass. */
 const verified = lru<true>(100, 3_600_000)

@@ -1,5 +1,7 @@
 /** How each kind of source looks to its clients: where its repositories are, and how it tells what a user may do. For `cairn import verify`. */
+
 import type { ImportPlan, PlannedRepository } from '../plan.js'
+import { ProductFormats } from './known-formats.js'
 
 type NamedRepository = Pick<PlannedRepository, 'from' | 'format' | 'type'>
 
@@ -38,31 +40,26 @@ const OCI: Omit<ClientView, 'roots'> = {
   ownPaths: /^\/v2\/(?:_?token|auth)?$/,
 }
 
-const VIEWS: Readonly<Record<string, (url: URL) => ClientView>> = {
+const VIEWS: Readonly<Record<string, (url: URL, formats: ProductFormats) => ClientView>> = {
   nexus: () => ({
     roots: ({ from }) => [`repository/${encodeURIComponent(from)}/`],
     login: { address: 'service/rest/v1/repositories' },
   }),
-  artifactory({ pathname }) {
+  artifactory({ pathname }, formats) {
     const top = pathname.endsWith('/artifactory/') ? pathname : `${pathname}artifactory/`
     return {
-      roots({ from, format }) {
-        const tree = `${encodeURIComponent(from)}/`
-        if (['generic', 'maven', 'debian', 'rpm', 'alpine'].includes(format)) return [top + tree]
-        const api = `${top}api/${{ oci: 'docker', rubygems: 'gems', gitlfs: 'lfs', huggingface: 'huggingfaceml' }[format] ?? format}/`
-        if (format === 'cargo') return [`${api}${tree}index/`, api + tree, top + tree]
-        return [...(format === 'nuget' ? [`${api}v3/${tree}`] : []), api + tree, top + tree]
-      },
+      roots: ({ from, format }) => formats.artifactoryRoots(format, from).map((root) => top + root),
       login: { address: `${top}api/system/version` },
       requested: (logged) => (logged.startsWith(top) || logged.startsWith('/v2/') ? logged : top + logged.slice(1)),
     }
   },
   harbor: () => ({ ...OCI, roots: ({ from }) => [`/v2/${from}/`] }),
-  gitea() {
+  gitea(_, formats) {
     const ownerOf = ({ from }: NamedRepository) => encodeURIComponent(from.slice(0, from.lastIndexOf('-')))
+    const typeOf = ({ format }: NamedRepository) => formats.of(format).gitea?.type ?? format
     return {
       roots: (one) => [
-        one.format === 'oci' ? `/v2/${ownerOf(one).toLowerCase()}/` : `api/packages/${ownerOf(one)}/${one.format}/`,
+        one.format === 'oci' ? `/v2/${ownerOf(one).toLowerCase()}/` : `api/packages/${ownerOf(one)}/${typeOf(one)}/`,
       ],
       login: { address: 'api/v1/user' },
       takesTokensAsPasswords: true,
@@ -87,8 +84,10 @@ const VIEWS: Readonly<Record<string, (url: URL) => ClientView>> = {
 }
 
 /** `url`: the address at which clients reach the source. */
-export function clientViewOf(plan: ImportPlan, url: URL): ClientView {
-  const own = Object.hasOwn(VIEWS, plan.source.kind) ? VIEWS[plan.source.kind]?.(url) : undefined
+export async function clientViewOf(plan: ImportPlan, url: URL): Promise<ClientView> {
+  const own = Object.hasOwn(VIEWS, plan.source.kind)
+    ? VIEWS[plan.source.kind]?.(url, await ProductFormats.load())
+    : undefined
   // Any other registry is one repository. Its address may have been given with a part of the protocol.
   const root = url.pathname.replace(/(?<=\/)(?:simple|index\.json|dists\/[^/]+)\/$/, '')
   const isSingle = plan.repositories.filter(({ skip }) => !skip).length === 1

@@ -6,11 +6,12 @@
 import { stat } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { formats as knownFormats } from '../../../formats/index.js'
+import { itemOf, type TreeFolder } from '../../../protocol/format/imported-folder.js'
 import { ownFormatName } from '../../../protocol/format/own-name.js'
 import type { Source, SourceFolder, SourceItem, SourceKind, SourceRepository } from '../source.js'
-import { type FoundFile, itemOf } from './folder/found-file.js'
-import { FolderSurvey } from './folder/survey.js'
-import { Tree, type TreeFolder } from './folder/tree.js'
+import { FolderSurvey, type FoundFile } from './folder/survey.js'
+import { Tree } from './folder/tree.js'
+import { loadImports } from './known-formats.js'
 
 const PLAIN = 'generic'
 /** Files of no format that the plan names. */
@@ -52,11 +53,12 @@ class FolderSource implements Source {
     if (lost > MAX_NAMED) losses.push(`And ${lost - MAX_NAMED} more`)
     const refusal = `Entries that belong to no repository: ${lost}. The option rest=${PLAIN} takes the readable ones as they are`
     const other = { name: `${this.#name}-other`, type: 'local', format: PLAIN, refusal, losses } as const
+    const caches = (await loadImports()).flatMap(({ format, imports }) => (imports.folders?.isCache ? format.name : []))
     const known = [...formats].sort().map((format) => ({
       name: `${this.#name}-${format}`,
       type: other.type,
       format,
-      ...(format === 'huggingface' && { isCache: true }),
+      ...(caches.includes(format) && { isCache: true }),
     }))
     return lost === 0 ? known : [...known, other]
   }

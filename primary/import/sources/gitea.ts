@@ -1,4 +1,5 @@
 /** The packages of Gitea and Forgejo. Each owner gets one repository for each format, which also answers to the owner's name. */
+
 import { z } from 'zod'
 import { eachOf } from '../../../formats/text/inventory.js'
 import type { SourceKind, SourceRepository } from '../source.js'
@@ -6,43 +7,9 @@ import { refusalOf, type SourceHttp } from '../source-http.js'
 import { giteaItems } from './gitea/files.js'
 import { API, type GiteaOwner, readOwners } from './gitea/owners.js'
 import { giteaPeople } from './gitea/people.js'
+import { giteaTypes } from './gitea/types.js'
 import { allOf, probe, sentences } from './product/api.js'
-import { FORMAT_CHANGES } from './product/changes.js'
 import { readItem } from './product/images.js'
-
-/** Images come first, since the first repository with the owner's name gets the addresses below /v2/. */
-const TYPES = [
-  'container',
-  'alpine',
-  'cargo',
-  'composer',
-  'conan',
-  'conda',
-  'debian',
-  'generic',
-  'go',
-  'helm',
-  'maven',
-  'npm',
-  'nuget',
-  'pypi',
-  'rpm',
-  'rubygems',
-]
-const NOTES: Record<string, string[]> = {
-  cargo: ['Clients that use the Git index (_cargo-index.git) must change to the sparse one'],
-  container: [
-    'Gitea stores tags in lowercase and ignores their case. Here, an image that was pushed as 1.0-RC1 must be pulled as 1.0-rc1',
-  ],
-  debian: ['Packages have other paths here, so clients must run apt update after the switch'],
-  generic: ['Everybody who publishes at Gitea may delete a file and upload another, so the plan allows redeploying'],
-  go: ['Jobs that publish to go/upload must send the zip to go/MODULE/@v/VERSION.zip'],
-  rpm: [
-    'Cairn has no rpm.repo, so new machines need a copy of that file',
-    'Groups of packages become one repository with one index, so clients must leave the group out of their URL',
-    "If Gitea has signed packages, save its repository.key for your clients: that address gives Cairn's key after the switch",
-  ],
-}
 
 export const gitea: SourceKind = {
   name: 'gitea',
@@ -83,20 +50,20 @@ async function repositoriesOf(
   }
   const repositories: SourceRepository[] = []
   let left = await count()
-  for (const type of TYPES) {
+  for (const { type, format, layout, support } of await giteaTypes()) {
     const versions = left > 0 ? await count(type) : 0
     if (versions === 0) continue
     left -= versions
     repositories.push({
       name: `${owner}-${type}`,
       type: 'local',
-      format: type === 'container' ? 'oci' : type,
+      format,
       settings: {
         public: isOpen && visibility === 'public',
-        redeploy: type === 'generic' || undefined,
+        redeploy: layout.allowsRedeploy,
         formerNames: /^[a-z0-9]/i.test(owner) ? [...new Set([owner, owner.toLowerCase()])] : [],
       },
-      losses: NOTES[type] ?? sentences(FORMAT_CHANGES[type]),
+      losses: layout.changes?.slice() ?? sentences(support.change),
     })
   }
   const refusal = `Versions in formats that Cairn does not have: ${left}`

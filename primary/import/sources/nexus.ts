@@ -1,6 +1,9 @@
 /** Sonatype Nexus Repository 3, by its REST interface. Nexus cannot list what has changed, so every round lists all assets. */
+
 import { z } from 'zod'
+import type { NexusLayout } from '../../../protocol/format/imported-products.js'
 import type { SourceAddress, SourceItem, SourceKind, SourceRepository } from '../source.js'
+import { ProductFormats } from './known-formats.js'
 import { assetsOf } from './nexus/assets.js'
 import { nexusPeople } from './nexus/people.js'
 import { type NexusRepository, REST, readRepositories, repositoryOf } from './nexus/repositories.js'
@@ -42,28 +45,21 @@ async function itemsOf(
   settings: NexusRepository | undefined,
 ) {
   const root = `repository/${encodeURIComponent(name)}/`
-  // Nexus does not document where Conan's revisions lie among its assets.
-  if (format === 'conan') return protocolItems(place, format, root)
-  const suite = settings?.apt?.distribution
+  const support = (await ProductFormats.load()).of(format)
+  if (support.nexus?.usesInventory) return protocolItems(place, format, root)
   const assets = assetsOf(place.http, name, root, settings)
   if (format === 'oci') return imageItems(place, root, await imagesIn(manifestsIn(assets)))
-  return withIndexFacts(place, format, root, packagesIn(format, named(assets, format, suite)))
+  const items = named(assets, support.nexus, settings?.apt?.distribution)
+  return withIndexFacts(place, support, root, packagesIn(format, support, items))
 }
 
 /** Gives file names to the assets that Nexus keeps under coordinates. */
 async function* named(
   assets: AsyncIterable<SourceItem>,
-  format: string,
-  suite: string | undefined,
+  layout: NexusLayout | undefined,
+  distribution: string | undefined,
 ): AsyncIterable<SourceItem> {
-  for await (const asset of assets) {
-    const { path } = asset
-    if (format === 'nuget') yield { ...asset, path: path.replace(/^([^/]+)\/(\d[^/]*)(?<!nupkg)$/, '$&/$1.$2.nupkg') }
-    else if (format === 'cargo')
-      yield { ...asset, path: path.replace(/(?<![^/])([^/]+)\/([^/]+)\/download$/, '$1/$1-$2.crate') }
-    else if (format === 'debian' && suite !== undefined) yield { ...asset, fields: { suite, component: 'main' } }
-    else yield asset
-  }
+  for await (const asset of assets) yield { ...asset, ...layout?.item?.(asset.path, { distribution }) }
 }
 
 async function* manifestsIn(assets: AsyncIterable<SourceItem>) {

@@ -1,9 +1,9 @@
 /** Verdaccio, by its address or by its folder. Only the folder has uplinks, users and rights, and tells exactly what was published there. */
 import { z } from 'zod'
+import { npmItems, packument } from '../../../formats/npm/imported-index.js'
 import { eachOf, optionList } from '../../../formats/text/inventory.js'
 import type { Source, SourceAddress, SourceItem, SourceKind } from '../source.js'
 import { ask, askIfOffered, probe } from './product/api.js'
-import { npmItems, packument } from './product/indexes.js'
 import { verdaccioFolder } from './verdaccio/folder.js'
 
 /** The web interface lists only what was published here, and only what anonymous visitors may see. */

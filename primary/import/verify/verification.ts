@@ -64,7 +64,7 @@ export async function verify(parts: ImportParts, imported: VerifiedImport, reque
     plan,
     findings,
     signal,
-    old: url && { url, view: clientViewOf(plan, url) },
+    old: url && { url, view: await clientViewOf(plan, url) },
     administrator: { principal, cairn: cairnSide(parts, { authorization }, signal) },
     callers: [],
     sample: options.sample ?? Number.POSITIVE_INFINITY,

@@ -4,7 +4,6 @@ import { eachOf } from '../../../../formats/text/inventory.js'
 import type { Action } from '../../../../protocol/contract/records/people.js'
 import { excludedAnt, includedAnt } from '../../people/paths.js'
 import type { RightHolder, SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
-import type { SourceRepository } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
 import { allOf, ask, askIfOffered, flag, maybe, membersBelow, text, texts } from '../product/api.js'
 import { projectRights } from './projects.js'
@@ -44,8 +43,6 @@ const ACTIONS: Record<string, Action> = {
   d: 'delete',
 }
 const ANY: Record<string, string[]> = { ANY: ['local', 'remote'], 'ANY LOCAL': ['local'], 'ANY REMOTE': ['remote'] }
-/** Formats whose indexes name all packages of a repository. */
-const SHARED_INDEXES = ['alpine', 'debian', 'helm', 'rpm', 'rubygems']
 const BUILT_IN = ['anonymous', 'access-admin', '_internal']
 
 export async function artifactoryPeople(
@@ -93,7 +90,7 @@ export async function artifactoryPeople(
 export async function targetRights(
   http: SourceHttp,
   root: string,
-  repositories: readonly SourceRepository[],
+  repositories: readonly ArtifactoryRepository[],
   losses: Set<string> = new Set(),
 ): Promise<SourceRight[]> {
   const isSecond = await askIfOffered(http, `${root}api/v2/security/permissions`, names)
@@ -126,7 +123,7 @@ function userOf(one: z.output<typeof user>, all: readonly z.output<typeof group>
 
 function rightsOf(
   one: z.output<typeof target>,
-  repositories: readonly SourceRepository[],
+  repositories: readonly ArtifactoryRepository[],
   losses: Set<string>,
 ): SourceRight[] {
   const origin = `the permission ${one.name}`
@@ -142,16 +139,16 @@ function rightsOf(
   if (held.some(([, actions]) => actions.includes('manage') || actions.includes('m')))
     losses.add(`The right to manage ${origin} is left out.`)
   const meant = one.repo?.repositories ?? one.repositories
-  return repositories.flatMap(({ name: repository, type, format }) => {
+  return repositories.flatMap(({ name: repository, type, format, grantPaths }) => {
     const isMeant = (key: string) =>
       key === repository || (type === 'remote' && key === `${repository}-cache`) || ANY[key]?.includes(type)
     if (type === 'virtual' || !meant.some(isMeant)) return []
     const lost = [
-      ...included.filter((each) => !includedAnt(each, format)),
-      ...excluded.filter((each) => !excludedAnt(each, format)),
+      ...included.filter((each) => !includedAnt(each, grantPaths)),
+      ...excluded.filter((each) => !excludedAnt(each, grantPaths)),
     ]
-    const paths = included.length === 0 ? undefined : included.flatMap((each) => includedAnt(each, format) ?? [])
-    const except = excluded.flatMap((each) => excludedAnt(each, format) ?? [])
+    const paths = included.length === 0 ? undefined : included.flatMap((each) => includedAnt(each, grantPaths) ?? [])
+    const except = excluded.flatMap((each) => excludedAnt(each, grantPaths) ?? [])
     const isLeftOut = except.length < excluded.length
     if (lost.length > 0)
       losses.add(
@@ -168,16 +165,16 @@ function rightsOf(
 /** Artifactory has no rights to virtual repositories: everybody gets there what the members allow. */
 function toVirtual(
   rights: readonly SourceRight[],
-  repositories: readonly SourceRepository[],
+  repositories: readonly ArtifactoryRepository[],
   losses: Set<string>,
 ): SourceRight[] {
   return repositories
     .filter(({ type }) => type === 'virtual')
-    .flatMap(({ name: repository, format }) => {
+    .flatMap(({ name: repository, hasCommonIndex }) => {
       const members = membersBelow(repository, repositories)
       const reading = rights.filter((right) => members.has(right.repository) && right.actions.includes('read'))
       for (const { paths, origin } of reading)
-        if (SHARED_INDEXES.includes(format) && paths?.every(({ path }) => path !== ''))
+        if (hasCommonIndex && paths?.every(({ path }) => path !== ''))
           losses.add(
             `The index of ${repository} takes the right to read all of each member, which ${origin} does not allow.`,
           )

@@ -25,7 +25,7 @@ export async function withRedeploy(
   for (const { repository, actions } of rights)
     if (actions.includes('write'))
       overwrites.set(repository, actions.includes('delete') && overwrites.get(repository) !== false)
-  return repositories.map(({ project, ...one }) => {
+  return repositories.map(({ project, grantPaths: _, hasCommonIndex: __, ...one }) => {
     // Tags of images move without the setting.
     if (one.type !== 'local' || one.format === 'oci') return one
     // A project has further publishers.

@@ -1,18 +1,21 @@
 /** The repositories of Artifactory with their settings. The free editions give these only in their configuration file, and only before 7.49. */
+
 import { z } from 'zod'
 import { eachOf } from '../../../../formats/text/inventory.js'
 import { parseXml, type XmlNode } from '../../../../formats/text/xml.js'
 import type { RepositoryType } from '../../../../protocol/contract/records/repositories.js'
+import type { GrantPaths, ProductSupport } from '../../../../protocol/format/imported-products.js'
 import type { SourceRepository, SourceSettings } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
-import { allOf, ask, askIfOffered, maybe, sentences, text, texts, upstreamFor } from '../product/api.js'
-import { FORMAT_CHANGES } from '../product/changes.js'
+import { ProductFormats, upstreamFor } from '../known-formats.js'
+import { allOf, ask, askIfOffered, maybe, sentences, text, texts } from '../product/api.js'
 
 const listed = z.object({ key: z.string(), type: z.string(), packageType: text, url: text, description: text })
 /** In the configuration file, all values are strings. */
 const yes = maybe(z.union([z.boolean(), z.stringbool()]))
 const count = maybe(z.coerce.number())
-const details = z.object({
+/** Formats name further fields (`ArtifactoryLayout.upstreamField`). */
+const details = z.looseObject({
   url: text,
   username: text,
   repositories: texts,
@@ -26,10 +29,6 @@ const details = z.object({
   maxUniqueSnapshots: count,
   retrievalCachePeriodSecs: count,
   yumRootDepth: count,
-  pyPIRegistryUrl: text,
-  v3FeedUrl: text,
-  composerRegistryUrl: text,
-  terraformRegistryUrl: text,
   projectKey: text,
   environments: texts.catch([]),
 })
@@ -38,6 +37,8 @@ type Details = z.output<typeof details>
 
 export interface ArtifactoryRepository extends SourceRepository {
   project: { key: string; environments: string[] } | undefined
+  grantPaths: GrantPaths | undefined
+  hasCommonIndex: boolean
 }
 
 const TYPES: Record<string, RepositoryType> = {
@@ -45,13 +46,6 @@ const TYPES: Record<string, RepositoryType> = {
   federated: 'local',
   remote: 'remote',
   virtual: 'virtual',
-}
-const FORMATS: Record<string, string> = {
-  docker: 'oci',
-  helmoci: 'oci',
-  gems: 'rubygems',
-  yum: 'rpm',
-  huggingfaceml: 'huggingface',
 }
 const JAVA = ['maven', 'gradle', 'ivy', 'sbt']
 /** What an administrator must add to the plan if a repository's settings cannot be read. */
@@ -62,14 +56,15 @@ const TO_FILL_IN: Record<RepositoryType, string> = {
 }
 
 export async function readRepositories(http: SourceHttp, root: string): Promise<ArtifactoryRepository[]> {
+  const formats = await ProductFormats.load()
   let configured: ReturnType<typeof readConfiguration> | undefined
   const described = eachOf(http, await ask(http, `${root}api/repositories`, z.array(listed)), async (one) => {
     const own = await askIfOffered(http, `${root}api/repositories/${encodeURIComponent(one.key)}`, details)
-    if (own) return [repositoryOf(one, own)]
+    if (own) return [repositoryOf(one, own, formats)]
     configured ??= readConfiguration(http, root)
     const configuration = await configured
     const known = configuration?.get(one.key)
-    const repository = repositoryOf(one, known)
+    const repository = repositoryOf(one, known, formats)
     const cause = configuration
       ? "Since version 7.49, the free editions of Artifactory do not give a repository's settings"
       : 'Artifactory shows its settings to administrators only'
@@ -93,11 +88,16 @@ export async function readRepositories(http: SourceHttp, root: string): Promise<
   return all
 }
 
-function repositoryOf(one: z.output<typeof listed>, known: Details | undefined): ArtifactoryRepository {
+function repositoryOf(
+  one: z.output<typeof listed>,
+  known: Details | undefined,
+  formats: ProductFormats,
+): ArtifactoryRepository {
   const { includesPattern = '**/*', excludesPattern, yumRootDepth, blackedOut, repoLayoutRef } = known ?? {}
   const kind = one.packageType?.toLowerCase() ?? 'generic'
   const isMaven = repoLayoutRef?.startsWith('maven-2') ?? (kind === 'maven' || kind === 'gradle')
-  const format = JAVA.includes(kind) ? (isMaven ? 'maven' : 'generic') : (FORMATS[kind] ?? kind)
+  const format = JAVA.includes(kind) ? (isMaven ? 'maven' : 'generic') : formats.ownName('artifactory', kind)
+  const support = formats.of(format)
   const type = TYPES[one.type.toLowerCase()]
   const patterns = sentences(
     !/^\*\*(\/\*)?$/.test(includesPattern) && `only ${includesPattern}`,
@@ -107,8 +107,10 @@ function repositoryOf(one: z.output<typeof listed>, known: Details | undefined):
     name: one.key,
     type: type ?? 'local',
     format,
-    settings: { description: one.description, upstream: one.url, ...(known && settingsOf(known, format)) },
+    settings: { description: one.description, upstream: one.url, ...(known && settingsOf(known, format, support)) },
     project: known?.projectKey ? { key: known.projectKey, environments: known.environments } : undefined,
+    grantPaths: support.grantPaths,
+    hasCommonIndex: formats.hasCommonIndex(format),
     refusal: sentences(
       !type && `Cairn has no repositories of the type ${one.type}`,
       blackedOut && 'It is blacked out in Artifactory',
@@ -120,30 +122,22 @@ function repositoryOf(one: z.output<typeof listed>, known: Details | undefined):
       patterns.length > 0 &&
         `Its patterns (${patterns.join('; ')}) stay behind; reserve or block those names before the switch`,
       yumRootDepth && 'Its folders become one repository with one index',
-      type === 'local' && FORMAT_CHANGES[format],
-      type === 'local' &&
-        format === 'composer' &&
-        'Archives outside VENDOR/NAME/VERSION/ get other addresses, so run composer update --lock after the switch',
+      type === 'local' && support.change,
+      type === 'local' && support.artifactory?.change,
     ),
   }
 }
 
-function settingsOf(known: Details, format: string): SourceSettings {
+function settingsOf(known: Details, format: string, support: ProductSupport): SourceSettings {
   const { handleReleases = true, handleSnapshots = true, maxUniqueSnapshots, username } = known
   const maven = {
     version_policy: handleReleases === handleSnapshots ? 'mixed' : handleReleases ? 'release' : 'snapshot',
     ...(maxUniqueSnapshots ? { snapshot_keep_builds: maxUniqueSnapshots } : {}),
   }
-  // The field `url` of these formats names where the files are, and not the index.
-  const indexes: Record<string, string | undefined> = {
-    composer: known.composerRegistryUrl,
-    nuget: known.v3FeedUrl,
-    pypi: known.pyPIRegistryUrl,
-    terraform: known.terraformRegistryUrl,
-  }
+  const index = known[support.artifactory?.upstreamField ?? 'url']
   return {
     format: format === 'maven' ? maven : undefined,
-    upstream: upstreamFor(format, indexes[format] || known.url),
+    upstream: upstreamFor(support, (typeof index === 'string' && index) || known.url),
     metadataTtlSeconds: known.retrievalCachePeriodSecs,
     credential: username ? { kind: 'basic', username } : undefined,
     members: known.repositories,

@@ -1,13 +1,10 @@
-/** Tells the format of an archive whose ending several ecosystems use, by the names of the files in it. */
-import { isGzip } from '../../../../formats/archive/gzip-members.js'
+/** Tells the format of an archive whose ending several ecosystems use, by the names of the files in it (`FolderSupport.signs`). */
+import { posix } from 'node:path'
+import type { TgzLimits } from '../../../../formats/archive/gunzip.js'
 import { readTarFiles } from '../../../../formats/archive/tar-files.js'
-import { readDirectory } from '../../../../formats/archive/zip.js'
-import { SAVED_LIST } from '../../../../formats/conan/saved-list.js'
-import { pathOf } from '../../../../formats/go/address.js'
-import { DIRECTORY_LIMITS } from '../../../../formats/go/sum.js'
-import { IMAGE_LIMITS, plainPath } from '../../../../formats/oci/image-archive.js'
+import { readDirectory, type ZipLimits } from '../../../../formats/archive/zip.js'
 import type { Bytes } from '../../../../protocol/runtime/bytes.js'
-import { collect } from '../../../../protocol/runtime/chunks.js'
+import type { FormatWithImports } from '../known-formats.js'
 
 export interface RecognizedArchive {
   format: string
@@ -15,45 +12,60 @@ export interface RecognizedArchive {
   path?: string
 }
 
-/** The first name in a tar archive that matches decides. */
-const IN_TAR: readonly [name: RegExp, format: string][] = [
-  [/^package\/package\.json$/, 'npm'],
-  [/^[^/]+\/PKG-INFO$/, 'pypi'],
-  [/^[^/]+\/Chart\.yaml$/, 'helm'],
-  [/^(?:oci-layout|blobs\/sha256\/[0-9a-f]{64}|[0-9a-f]{64}(?:\/layer\.tar|\.json|\.tar))$/, 'oci'],
-]
-const COMPOSER_JSON = /^(?:[^/]+\/)?composer\.json$/
-const TERRAFORM_CODE = /^(?:[^/]+\/)?[^/]+\.(?:tf|tofu)$/
-const ZIP_LIMITS = { ...DIRECTORY_LIMITS, irregular: true } as const
+/** Only names are read, so these limits are as wide as those of the formats with the largest archives. */
+const TAR_LIMITS: TgzLimits = {
+  inflate: { bytes: 1024 ** 4, ratio: 1000, ratioFrom: 1024 ** 3 },
+  tar: { entries: 100_000, name: 4096, links: 'inside' },
+}
+const ZIP_LIMITS: ZipLimits = {
+  directory: 32 * 1024 * 1024,
+  entries: 200_000,
+  name: 4096,
+  bytes: Number.POSITIVE_INFINITY,
+  ratio: Number.POSITIVE_INFINITY,
+  ratioFrom: Number.POSITIVE_INFINITY,
+  irregular: true,
+}
+
+/** undefined: the file is no archive. */
+export function archiveKind(name: string): 'tar' | 'zip' | undefined {
+  if (/\.(?:tar|tar\.gz|tgz)$/.test(name)) return 'tar'
+  return /\.(?:zip|[jwea]ar)$/.test(name) ? 'zip' : undefined
+}
 
 /** Throws `invalid` for a broken archive. */
-export async function recognizeTar(bytes: Bytes, name: string): Promise<RecognizedArchive | undefined> {
-  let [hasPackageJson, isModule] = [false, false]
-  for await (const file of readTarFiles(bytes, IMAGE_LIMITS)) {
-    const path = plainPath(file.path)
-    const format = path === SAVED_LIST ? 'conan' : IN_TAR.find(([pattern]) => pattern.test(path))?.[1]
-    if (format !== undefined) return { format }
-    isModule ||= TERRAFORM_CODE.test(path)
-    hasPackageJson ||= /^[^/]+\/package\.json$/.test(path)
+export async function recognizeArchive(
+  known: readonly FormatWithImports[],
+  kind: 'tar' | 'zip',
+  { name, bytes }: { name: string; bytes: Bytes },
+): Promise<RecognizedArchive | undefined> {
+  const signs = known
+    .flatMap(({ format, imports }) =>
+      (imports.folders?.signs ?? []).map((sign) => ({ doubt: 0, ...sign, format: format.name })),
+    )
+    .filter((sign) => sign.in.includes(kind) && name.endsWith(sign.ending ?? ''))
+  if (kind === 'tar') return bySigns(signs, namesInTar(bytes))
+  const names = (await readDirectory(bytes, ZIP_LIMITS)).map((entry) => entry.name)
+  for (const { format, imports } of known) {
+    const path = imports.folders?.pathOfZip?.(names)
+    if (path !== undefined) return { format: format.name, path }
   }
-  // Some npm packages have a different top folder. A .tar.gz with that layout is a source archive instead.
-  if (hasPackageJson && name.endsWith('.tgz')) return { format: 'npm' }
-  return isModule ? { format: 'terraform' } : undefined
+  return bySigns(signs, names)
 }
 
-/** Throws `invalid` for a broken archive. */
-export async function recognizeZip(bytes: Bytes): Promise<RecognizedArchive | undefined> {
-  const names = (await readDirectory(bytes, ZIP_LIMITS)).map(({ name }) => name)
-  const [top = '', module, version] = /^([^@]+)@(v\d[^/]*)\//.exec(names[0] ?? '') ?? []
-  if (module !== undefined && version !== undefined && names.every((name) => name.startsWith(top)))
-    return { format: 'go', path: pathOf(module, version, 'zip') }
-  if (names.some((name) => /^[^/]+\/PKG-INFO$/.test(name))) return { format: 'pypi' }
-  if (names.some((name) => /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.xml$/.test(name))) return { format: 'maven' }
-  if (names.some((name) => COMPOSER_JSON.test(name))) return { format: 'composer' }
-  return names.some((name) => TERRAFORM_CODE.test(name)) ? { format: 'terraform' } : undefined
+/** Stops reading at the first sign that is certain. */
+async function bySigns(
+  signs: readonly { name: RegExp; doubt: number; format: string }[],
+  names: Iterable<string> | AsyncIterable<string>,
+): Promise<RecognizedArchive | undefined> {
+  let best: (typeof signs)[number] | undefined
+  for await (const name of names) {
+    for (const sign of signs) if ((!best || sign.doubt < best.doubt) && sign.name.test(name)) best = sign
+    if (best?.doubt === 0) break
+  }
+  return best && { format: best.format }
 }
 
-/** Android's apps have the same ending, and are zip archives. */
-export async function recognizeApk(bytes: Bytes): Promise<RecognizedArchive | undefined> {
-  return bytes.size >= 4 && isGzip(await collect(bytes.read({ start: 0, end: 4 }))) ? { format: 'alpine' } : undefined
+async function* namesInTar(bytes: Bytes): AsyncIterable<string> {
+  for await (const { path } of readTarFiles(bytes, TAR_LIMITS)) yield posix.normalize(path)
 }

@@ -1,38 +1,14 @@
 /** Reads a folder on the primary's machine. No link is followed that leaves it, and nothing but plain files is ever opened. */
+
 import { isUtf8 } from 'node:buffer'
 import { constants, type Stats } from 'node:fs'
 import { lstat, open, readdir, realpath, stat } from 'node:fs/promises'
 import { join, posix, sep } from 'node:path'
+import type { TreeFile, TreeFolder } from '../../../../protocol/format/imported-folder.js'
 import type { Bytes } from '../../../../protocol/runtime/bytes.js'
 import { collect } from '../../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { UNREADABLE } from '../../source.js'
-
-export interface TreeFile {
-  /** Below the root, with slashes. */
-  path: string
-  name: string
-  size: number
-  /** ISO 8601. */
-  modified: string
-}
-
-/** What lies directly in one folder. */
-export interface TreeFolder {
-  /** Below the root. Empty, or with a slash at the end. */
-  path: string
-  files: TreeFile[]
-  /** The names of subfolders. The caller may remove names to keep `walk` out of them. */
-  folders: string[]
-  /** Names of links to folders inside the root. They are not walked, since their files are found anyway. */
-  linked: string[]
-  unusable: UnusableEntry[]
-}
-
-export interface UnusableEntry {
-  path: string
-  reason: string
-}
 
 const CHUNK_BYTES = 1024 * 1024
 const ABSENT = 'It is not there, or is a link to nothing'

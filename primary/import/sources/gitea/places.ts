@@ -1,21 +1,14 @@
 /**
- * Finds the suites of Gitea's Debian packages and the groups of its RPM packages. Its API tells neither, so the indexes of the usual ones
- * are read. The API has one file for each upload, which shows whether a package lies in more places than were found.
+ * Finds the places of Gitea's packages, such as Debian's suites or the groups of RPM. Its API does not tell them, so the indexes of the
+ * usual ones are read. The API has one file for each upload, which shows whether a package lies in more places than were found.
  */
+
 import { optionList } from '../../../../formats/text/inventory.js'
+import type { GiteaPlaces } from '../../../../protocol/format/imported-products.js'
 import type { SourceAddress, SourceItem } from '../../source.js'
 import { refusalOf } from '../../source-http.js'
 import { otherRegistry } from '../own-protocol.js'
-import { urlPath } from '../product/api.js'
 import { protocolItems } from '../product/indexes.js'
-
-interface PlaceKind {
-  /** The option that names further places. */
-  option: string
-  usual: readonly string[]
-  folder(name: string): string
-  index: string
-}
 
 interface UploadedFile {
   file: SourceItem
@@ -24,35 +17,22 @@ interface UploadedFile {
   found: Set<string | undefined>
 }
 
-const SUITES: PlaceKind = {
-  option: 'suites',
-  usual: 'stable testing unstable sid bullseye bookworm trixie forky focal jammy noble resolute'.split(' '),
-  folder: (name) => `dists/${encodeURIComponent(name)}/`,
-  index: 'Release',
-}
-const GROUPS: PlaceKind = {
-  option: 'groups',
-  usual: ['', 'el8', 'el9', 'el10'],
-  folder: (name) => name && `${urlPath(name)}/`,
-  index: 'repodata/repomd.xml',
-}
-
 /** An upload that no index lists is refused, with the option that would find it. */
 export async function* locatedByIndexes(
   place: SourceAddress,
-  type: string,
+  format: string,
+  kind: GiteaPlaces,
   root: string,
   files: AsyncIterable<SourceItem>,
 ): AsyncIterable<SourceItem> {
-  const kind = type === 'debian' ? SUITES : GROUPS
   const byDigest = new Map<string | undefined, UploadedFile>()
   for await (const file of files) {
     const uploads = (byDigest.get(file.digests?.sha256)?.uploads ?? 0) + 1
     byDigest.set(file.digests?.sha256, { file, uploads, found: new Set() })
   }
-  /** The digests of the RPM packages that come, by path. All groups share one repository here. */
+  /** The digests of the packages that come, by path, if all places become one here. */
   const taken = new Map<string, string | undefined>()
-  for await (const [name, item] of listedIn(place, type, root, kind)) {
+  for await (const [name, item] of listedIn(place, format, root, kind)) {
     const digest = item.digests?.sha256
     const known = byDigest.get(digest)
     // A package that was deleted in Gitea's web interface stays in its indexes.
@@ -60,13 +40,9 @@ export async function* locatedByIndexes(
     known.found.add(item.location)
     const located = { ...known.file, location: item.location, fields: item.fields }
     if (!taken.has(located.path)) {
-      if (kind === GROUPS) taken.set(located.path, digest)
+      if (kind.conflict !== undefined) taken.set(located.path, digest)
       yield located
-    } else if (taken.get(located.path) !== digest)
-      yield {
-        path: `${name}/${located.path}`,
-        refusal: 'Another group has this version with other bytes; import this group by its own URL',
-      }
+    } else if (taken.get(located.path) !== digest) yield { path: `${name}/${located.path}`, refusal: kind.conflict }
   }
   const advice = `the option ${kind.option}=A,B names further places to look`
   for (const { file, uploads, found } of byDigest.values()) {
@@ -83,14 +59,14 @@ export async function* locatedByIndexes(
 
 async function* listedIn(
   place: SourceAddress,
-  type: string,
+  format: string,
   root: string,
-  { option, usual, folder, index }: PlaceKind,
+  { option, usual, folder, index }: GiteaPlaces,
 ): AsyncIterable<[name: string, item: SourceItem]> {
   for (const name of new Set([...usual, ...optionList(otherRegistry(place, place.url), option)])) {
     const reply = await place.http.get(root + folder(name) + index)
     if (reply.status === 404) continue
     if (reply.status !== 200) throw refusalOf(reply)
-    for await (const item of protocolItems({ ...place, options: {} }, type, root + folder(name))) yield [name, item]
+    for await (const item of protocolItems({ ...place, options: {} }, format, root + folder(name))) yield [name, item]
   }
 }

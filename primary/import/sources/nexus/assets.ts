@@ -2,11 +2,13 @@
  * Lists the assets of a Nexus repository. Pages can be read only one after another, and have 10 entries in older versions, so the number of
  * pages decides how long a round takes.
  */
+
 import { z } from 'zod'
+import { urlPath } from '../../../../formats/text/inventory.js'
 import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import type { SourceItem } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
-import { ask, askIfOffered, maybe, text, urlPath } from '../product/api.js'
+import { ask, askIfOffered, maybe, text } from '../product/api.js'
 import { type NexusRepository, REST } from './repositories.js'
 
 const asset = z.object({

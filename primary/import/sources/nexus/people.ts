@@ -5,7 +5,7 @@ import { includedPrefix } from '../../people/paths.js'
 import type { RightHolder, RightPath, SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
 import type { SourceAddress } from '../../source.js'
 import { ask, askIfOffered, membersBelow, text, texts } from '../product/api.js'
-import { formatOf, type NexusRepository, REST, repositoryOf } from './repositories.js'
+import { type NexusRepository, REST, repositoryOf } from './repositories.js'
 import { select } from './selector.js'
 
 const user = z.object({
@@ -142,12 +142,12 @@ function selected(
   repository: NexusRepository,
   { selectors, losses }: RightsReader,
 ): RightPath[] {
-  const format = formatOf(repository)
+  const { ownFormat: format, support } = repository
   const { prefixes, isNarrowed } = select(selectors.get(name) ?? '', repository.format)
   const root = format === 'oci' ? '/v2/' : '/'
   const paths = prefixes.flatMap((prefix) => {
     if (root.startsWith(prefix)) return { path: '' }
-    return (prefix.startsWith(root) && includedPrefix(prefix.slice(root.length), format)) || []
+    return (prefix.startsWith(root) && includedPrefix(prefix.slice(root.length), support.grantPaths)) || []
   })
   if (isNarrowed || paths.length < prefixes.length) {
     const left = paths.map(({ path }) => path || 'all paths').join(', ') || 'nothing'

@@ -1,9 +1,11 @@
 /** The repositories of Nexus with their settings. An account that is no administrator gets little more than their names. */
+
 import { z } from 'zod'
+import type { ProductSupport } from '../../../../protocol/format/imported-products.js'
 import type { SourceRepository, SourceSettings } from '../../source.js'
 import type { SourceHttp } from '../../source-http.js'
-import { ask, askIfOffered, flag, maybe, sentences, text, texts, upstreamFor } from '../product/api.js'
-import { FORMAT_CHANGES } from '../product/changes.js'
+import { ProductFormats, upstreamFor } from '../known-formats.js'
+import { ask, askIfOffered, flag, maybe, sentences, text, texts } from '../product/api.js'
 
 export const REST = 'service/rest/v1/'
 
@@ -28,26 +30,22 @@ const repository = z.object({
   yum: maybe(z.object({ repodataDepth: maybe(z.number()) })),
 })
 
-export type NexusRepository = z.output<typeof repository>
-
-const FORMATS: Record<string, string> = {
-  maven2: 'maven',
-  raw: 'generic',
-  docker: 'oci',
-  apt: 'debian',
-  yum: 'rpm',
-  apk: 'alpine',
+export interface NexusRepository extends z.output<typeof repository> {
+  /** Cairn's name of its format. */
+  ownFormat: string
+  support: ProductSupport
 }
+
 const TYPES = { hosted: 'local', proxy: 'remote', group: 'virtual' } as const
 
 export async function readRepositories(http: SourceHttp): Promise<NexusRepository[]> {
   const listed = await ask(http, `${REST}repositories`, z.array(repository))
   const detailed = (await askIfOffered(http, `${REST}repositorySettings`, z.array(repository))) ?? []
-  return [...new Map([...listed, ...detailed].map((one) => [one.name, one])).values()]
-}
-
-export function formatOf({ format }: NexusRepository): string {
-  return FORMATS[format] ?? format
+  const formats = await ProductFormats.load()
+  return [...new Map([...listed, ...detailed].map((one) => [one.name, one])).values()].map((one) => {
+    const ownFormat = formats.ownName('nexus', one.format)
+    return { ...one, ownFormat, support: formats.of(ownFormat) }
+  })
 }
 
 export function repositoryOf(one: NexusRepository, url: URL): SourceRepository {
@@ -55,7 +53,7 @@ export function repositoryOf(one: NexusRepository, url: URL): SourceRepository {
   return {
     name,
     type: TYPES[type],
-    format: formatOf(one),
+    format: one.ownFormat,
     settings: settingsOf(one, url),
     refusal: one.online === false ? 'It is offline in Nexus' : undefined,
     losses: sentences(
@@ -67,7 +65,7 @@ export function repositoryOf(one: NexusRepository, url: URL): SourceRepository {
       storage?.writePolicy?.toUpperCase() === 'DENY' && 'It is read-only in Nexus, so no right to write comes along',
       httpClient?.authentication?.type === 'ntlm' && 'Cairn does not log in to upstreams with NTLM',
       yum?.repodataDepth && 'Its folders become one repository with one index',
-      type === 'hosted' && FORMAT_CHANGES[formatOf(one)],
+      type === 'hosted' && one.support.change,
     ),
   }
 }
@@ -88,7 +86,7 @@ function settingsOf(one: NexusRepository, { hostname }: URL): SourceSettings {
     redeploy: policy === 'ALLOW',
     immutableTags: one.format === 'docker' && policy === 'ALLOW_ONCE' ? fixedTags : undefined,
     format: versions ? { version_policy: versions } : undefined,
-    upstream: upstreamFor(one.format, remoteUrl),
+    upstream: upstreamFor(one.support, remoteUrl),
     metadataTtlSeconds: metadataMaxAge < 0 ? undefined : metadataMaxAge * 60,
     credential:
       type === 'username' ? { kind: 'basic', username } : type === 'bearerToken' ? { kind: 'bearer' } : undefined,

@@ -86,11 +86,6 @@ export async function* numberedPages<T>(
   }
 }
 
-/** A path as clients write it in a URL. Gitea's routes, for one, do not match an encoded `@`. */
-export function urlPath(path: string): string {
-  return path.split('/').map(encodeURIComponent).join('/').replaceAll('%40', '@')
-}
-
 export async function allOf<T>(values: AsyncIterable<T>): Promise<T[]> {
   const all: T[] = []
   for await (const value of values) all.push(value)
@@ -106,11 +101,6 @@ export async function markOf(http: SourceHttp, address: string): Promise<string>
 /** The sentences whose condition holds. */
 export function sentences(...candidates: unknown[]): string[] {
   return candidates.filter((one): one is string => typeof one === 'string' && one !== '')
-}
-
-/** Nexus and Artifactory are told the root of a Python index, and Cairn the address that pip is given. */
-export function upstreamFor(format: string, url: string | undefined): string | undefined {
-  return format === 'pypi' ? url?.replace(/(?:\/simple)?\/?$/, '/simple/') : url
 }
 
 /** The repositories that a virtual one leads to, those that are virtual themselves included. */

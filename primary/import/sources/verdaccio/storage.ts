@@ -2,13 +2,15 @@
  * Reads the packages that only a Verdaccio has from its storage folder. Verdaccio serves whatever lies there, and its list of published
  * packages is often incomplete after a move or a restore, so the folders decide. What it has cached from an uplink that it still asks is left out.
  */
+
 import { z } from 'zod'
+import { npmItems, packument } from '../../../../formats/npm/imported-index.js'
+import type { TreeFolder } from '../../../../protocol/format/imported-folder.js'
 import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { jsonIn } from '../../../../protocol/runtime/reading/json-in.js'
 import type { SourceItem } from '../../source.js'
-import type { Tree, TreeFolder } from '../folder/tree.js'
+import type { Tree } from '../folder/tree.js'
 import { maybe } from '../product/api.js'
-import { npmItems, packument } from '../product/indexes.js'
 import type { VerdaccioConfiguration } from './configuration.js'
 import { overlap, pathAround, pathOf } from './patterns.js'
 
