@@ -266,7 +266,11 @@ async function renderPage(
       publishes: (key) => standingIn(key).publishes,
       removes: (key) => standingIn(key).removes,
       configures: (key) => standingIn(key).configures,
-      formats: source.formats.map(({ name, title = name }) => ({ name, title })),
+      formats: source.formats.map(({ name, title = name, advisories }) => ({
+        name,
+        title,
+        ...(advisories && { advisories }),
+      })),
       hasPage: (key, recorded) => {
         const format = source.formats.find(({ name }) => name === source.metadata.repository(key)?.format)
         return !isIndexSet(recorded.package) && format?.isVersion?.(recorded) !== false

@@ -89,7 +89,8 @@ export const cargo: Format = {
   facts,
   nextRequests: async () => (await import('./cargo/next.js')).readNextRequests,
   installed,
-  advisories: { ecosystems: ['crates'] },
+  // OSV's name for this ecosystem goes on after a dot. The update finds its folder in OSV's list of ecosystems.
+  advisories: { ecosystems: ['crates'], archives: ['crates'], archiveTitle: 'Cargo' },
   lock,
   upstream,
 

@@ -77,7 +77,7 @@ export const composer: Format = {
   places: ({ version }) => [isBranch(version) ? withoutReference(version) : 'releases'],
   facts,
   installed,
-  advisories: { ecosystems: ['Packagist'] },
+  advisories: { ecosystems: ['Packagist'], archives: ['Packagist'] },
   upstream,
   lock,
   bareFiles,

@@ -54,6 +54,7 @@ export const conan: Format = {
   name: 'conan',
   title: 'C and C++',
   sign: { letters: 'C++', colour: '#2b5f9e' },
+  nexus: { of: ({ path }) => ({ name: path.slice(0, path.indexOf('/')) }) },
   hashes: ['md5', 'sha1'],
   routes: [
     read('/v1/ping', ping, FOR_READERS),

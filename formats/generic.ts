@@ -6,6 +6,7 @@ import { bareFiles } from './generic/bare-file.js'
 import { clients } from './generic/clients.js'
 import { get } from './generic/get.js'
 import { installed } from './generic/installed.js'
+import { nexus } from './generic/nexus.js'
 import { put } from './generic/put.js'
 import { remove } from './generic/remove.js'
 import { readUpload } from './generic/upload.js'
@@ -18,6 +19,7 @@ export const generic: Format = {
   sign: { letters: './', colour: '#5c6268' },
   isPlain: true,
   installed,
+  nexus,
   hashes: [],
   routes: [
     write('GET', '/-/uploads/:path*', readUpload, { subject: ({ path = '' }) => path }),

@@ -27,6 +27,7 @@ export const gitlfs: Format = {
   sign: { letters: 'LFS', colour: '#b23a1e' },
   isPlain: true,
   isPermanent: true,
+  nexus: { usesOwnName: true },
   hashes: [],
   routes: [
     ask('/:objects/batch', answerBatch, { params: { objects: OBJECTS }, writesIf: isUpload }),

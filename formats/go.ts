@@ -57,6 +57,7 @@ export const go: Format = {
   // The hosts of most modules ignore case, so a proxy serves a module under each spelling.
   advisories: {
     ecosystems: ['Go'],
+    archives: ['Go'],
     ignoresCase: true,
     comparable: (version) => version.replace(/\+incompatible$/, ''),
   },

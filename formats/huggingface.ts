@@ -38,6 +38,7 @@ export const huggingface: Format = {
   sign: { letters: 'HF', colour: '#805c00' },
   alias: 'huggingfaceml',
   yieldsName: true,
+  nexus: { usesOwnName: true },
   hashes: [],
   routes: [
     read('/api/whoami-v2', whoAmI, { lists: true }),

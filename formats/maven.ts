@@ -15,6 +15,7 @@ import { get } from './maven/get.js'
 import { installed } from './maven/installed.js'
 import { artifactsAround, folderOf, roleOf } from './maven/layout.js'
 import { lock } from './maven/lock.js'
+import { nexus } from './maven/nexus.js'
 import { SETTINGS } from './maven/policy.js'
 import { promotion } from './maven/promotion.js'
 import { put } from './maven/put.js'
@@ -30,6 +31,7 @@ export const maven: Format = {
   alias: 'maven2',
   title: 'Java',
   sign: { letters: 'jar', colour: '#b0401a' },
+  nexus,
   hashes: ['md5', 'sha1', 'sha512'],
   routes: [
     read('/:path*', get), //
@@ -71,7 +73,7 @@ export const maven: Format = {
   dependencies: async () => (await import('./maven/needs.js')).readDependencies,
   nextRequests: async () => (await import('./maven/next.js')).readNextRequests,
   installed,
-  advisories: { ecosystems: ['Maven'] },
+  advisories: { ecosystems: ['Maven'], archives: ['Maven'] },
   purl: { name: (coordinates) => coordinates.replace(':', '/') },
   isVersion: ({ version }) => !isPluginVersion(version),
   isComplete,

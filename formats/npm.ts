@@ -28,6 +28,7 @@ import { installed } from './npm/installed.js'
 import { lock } from './npm/lock.js'
 import { readLocked } from './npm/locked.js'
 import { NAME } from './npm/name.js'
+import { nexus } from './npm/nexus.js'
 import { ownPath } from './npm/other-paths.js'
 import { isForWriting, readPackument, readVersion } from './npm/packument.js'
 import { parseSpec, readAttestations } from './npm/provenance.js'
@@ -54,6 +55,7 @@ export const npm: Format = {
   name: 'npm',
   title: 'npm',
   sign: { letters: 'npm', colour: '#b82a28' },
+  nexus,
   hashes: ['sha1', 'sha512'],
   rootRoutes: [rootRoute('POST', '/-/npm/v1/oidc/token/exchange/package/:package*', exchangeToken)],
   logins: [
@@ -118,7 +120,7 @@ export const npm: Format = {
   dependencies: async () => (await import('./npm/needs.js')).readDependencies,
   nextRequests: async () => (await import('./npm/next.js')).readNextRequests,
   installed,
-  advisories: { ecosystems: ['npm'] },
+  advisories: { ecosystems: ['npm'], archives: ['npm'] },
   provenance,
   lock,
 

@@ -4,6 +4,7 @@
  */
 
 import type { Format } from '../protocol/format/format.js'
+import { hasSuffix } from '../protocol/format/nexus-naming.js'
 import { type FormatRoute, read, write } from '../protocol/format/route.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { TOKEN_PREFIX } from '../protocol/registry/access/token.js'
@@ -59,6 +60,7 @@ export const nuget: Format = {
   name: 'nuget',
   title: '.NET',
   sign: { letters: 'C#', colour: '#512bd4' },
+  nexus: { of: ({ version }) => ({ isPrerelease: hasSuffix(version) }) },
   hashes: ['sha512'],
   ownPath,
   routes: [
@@ -113,7 +115,7 @@ export const nuget: Format = {
   promotion,
   facts,
   installed,
-  advisories: { ecosystems: ['NuGet'] },
+  advisories: { ecosystems: ['NuGet'], archives: ['NuGet'] },
   removedWith,
   restoredWith,
   lock,

@@ -92,7 +92,7 @@ export const pypi: Format = {
   merging: mergedByFile('files'),
   purl: { name: normalName },
   installed,
-  advisories: { ecosystems: ['PyPI'] },
+  advisories: { ecosystems: ['PyPI'], archives: ['PyPI'] },
   provenance,
   lock,
   upstream,

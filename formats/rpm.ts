@@ -31,6 +31,8 @@ export const rpm: Format = {
   alias: 'yum',
   title: 'RPM',
   sign: { letters: 'rpm', colour: '#7a1f1f' },
+  // Cairn's versions end with the architecture.
+  nexus: { of: ({ version }) => ({ version: version.replace(/\.\w{1,32}$/, '') }) },
   hashes: [],
   routes: [
     read('/repodata/:file', getIndex, { whole: true }),

@@ -41,6 +41,7 @@ export const rubygems: Format = {
   name: 'rubygems',
   title: 'Ruby',
   sign: { letters: 'Rb', colour: '#9b1c2e' },
+  nexus: { usesOwnName: true },
   hashes: ['md5'],
   alias: 'gems',
   routes: [
@@ -87,7 +88,7 @@ export const rubygems: Format = {
   facts,
   suits: suitsByPath(/-\d[\w.]{0,64}-([a-z][\w-]{0,64})\.gem$/),
   installed,
-  advisories: { ecosystems: ['RubyGems'] },
+  advisories: { ecosystems: ['RubyGems'], archives: ['RubyGems'] },
   purl: {
     type: 'gem',
     details: ({ version: key }) => {

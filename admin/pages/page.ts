@@ -1,5 +1,6 @@
 /** An administration page as a value: its path, its content and the handlers of its forms. REST is its only access to data. */
 
+import type { Format } from '../../protocol/format/format.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { ReadingClient } from '../../protocol/runtime/reading/reader.js'
 import type { Visitor } from '../console-accounts.js'
@@ -103,8 +104,7 @@ export interface PageContext {
   navigation: readonly { text: string; path: string }[]
 }
 
-export interface FormatName {
-  name: string
+export interface FormatName extends Pick<Format, 'name' | 'advisories'> {
   /** The name that people use for the ecosystem, such as Python. */
   title: string
 }

@@ -40,6 +40,7 @@ const FIELDS = {
   sign: having({ letters: text, colour: matching(/^#[0-9a-f]{6}$/i, 'a colour such as #1f5aa6') }).optional(),
   routes: listOf(route),
   alias: segment.optional(),
+  nexus: having({ of: callable, paths: callable }).partial().optional(),
   ownPath: callable.optional(),
   root: segment.optional(),
   sharesRootOf: text.optional(),

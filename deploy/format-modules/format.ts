@@ -62,6 +62,7 @@ export {
 export type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
 export type { Format, FormatSetting } from '../../protocol/format/format.js'
 export type { Grammar } from '../../protocol/format/grammar.js'
+export type { ImportSupport } from '../../protocol/format/imported-file.js'
 export type {
   IndexFile,
   IndexSetParts,

@@ -2,48 +2,31 @@
  * The registries that the package clients of this machine are set to use. `cairn up` passes their packages on, so that public packages work
  * on the first day. The clients themselves say the address: Cairn has none.
  */
+
 import { execFile } from 'node:child_process'
 import { lookup } from 'node:dns/promises'
+import { formats } from '../../formats/index.js'
 import { guard } from '../../primary/network/guard.js'
+import type { ClientQuestion } from '../../protocol/format/upstream.js'
 
 export interface MachineUpstream {
   format: string
   url: string
 }
 
-interface Question {
+interface Question extends ClientQuestion {
   format: string
-  command: string
-  args: readonly string[]
-  /** Finds the address in the output. */
-  address: RegExp
 }
 
-const QUESTIONS: readonly Question[] = [
-  { format: 'npm', command: 'npm', args: ['config', 'get', 'registry'], address: /^(https?:\S+)/ },
-  // The help shows the configured address, or pip's own.
-  {
-    format: 'pypi',
-    command: 'python3',
-    args: ['-m', 'pip', 'download', '--help'],
-    address: /default:?\s+(https?:[^\s)]+)/,
-  },
-  { format: 'go', command: 'go', args: ['env', 'GOPROXY'], address: /(https?:[^\s,|]+)/ },
-  { format: 'rubygems', command: 'gem', args: ['sources'], address: /^(https?:\S+)/m },
-  {
-    format: 'nuget',
-    command: 'dotnet',
-    args: ['nuget', 'list', 'source', '--format', 'Short'],
-    address: /^E (https?:\S+)/m,
-  },
-]
 const PATIENCE_MS = 20_000
 
 /** Clients that are not installed, do not answer or need credentials for their registry are left out. */
 export async function machineUpstreams(
   environment: NodeJS.ProcessEnv,
   folder: string,
-  questions: readonly Question[] = QUESTIONS,
+  questions: readonly Question[] = formats.flatMap(({ name, upstream }) =>
+    upstream?.askClient ? [{ format: name, ...upstream.askClient }] : [],
+  ),
 ): Promise<MachineUpstream[]> {
   const found = await Promise.all(
     questions.map(async ({ format, command, args, address }) => {

@@ -9,6 +9,7 @@ const BRANCH = /(?:^|\/)v?(3\.\d{1,3})\//
 
 export const advisories: AdvisorySupport = {
   ecosystems: ['Alpine'],
+  archives: ['Alpine'],
   distribution: {
     knownAs: (version) => [{ package: originOf(version), version: version.version }],
     releasesOf: (_, meta = '') => {

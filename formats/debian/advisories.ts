@@ -6,6 +6,7 @@ const SOURCE = /^source:[ \t]*(\S+)(?:[ \t]*\(([^)\s]+)\))?/im
 
 export const advisories: AdvisorySupport = {
   ecosystems: ['Debian', 'Ubuntu'],
+  archives: ['Debian', 'Ubuntu'],
   distribution: {
     knownAs: ({ package: name, version, meta }) => {
       const sources = Object.values(readEntry(meta)).map(({ text }) => SOURCE.exec(text))

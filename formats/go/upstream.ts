@@ -26,6 +26,7 @@ const DATABASE =
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“go env GOPROXY” prints it, before the comma',
+  askClient: { command: 'go', args: ['env', 'GOPROXY'], address: /(https?:[^\s,|]+)/ },
   probe: { sample: 'golang.org/x/text' },
   // The time in an .info file is that of a commit, which its author chooses. Few proxies send Last-Modified.
   isUndated: true,

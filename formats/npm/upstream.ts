@@ -9,6 +9,7 @@ import { parseLargePackument, readUpstreamPackument } from './packument.reader.j
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“npm config get registry” prints the one that npm uses',
+  askClient: { command: 'npm', args: ['config', 'get', 'registry'], address: /^(https?:\S+)/ },
   probe: { sample: 'ms' },
   listing: {
     ask: (name) =>

@@ -25,6 +25,7 @@ const UNLISTED = /^1900-/
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“dotnet nuget list source” prints it',
+  askClient: { command: 'dotnet', args: ['nuget', 'list', 'source', '--format', 'Short'], address: /^E (https?:\S+)/m },
   probe: { entry: { paths: [SERVICE_INDEX], pattern: /"resources"/, isRequired: () => true } },
   entry: SERVICE_INDEX,
   listing: {

@@ -15,6 +15,8 @@ export const ACCEPT =
 export const upstream: UpstreamProtocol = {
   factsIn,
   whereToFind: '“pip install --help” names it as the default of --index-url',
+  // The help shows the configured address, or pip's own.
+  askClient: { command: 'python3', args: ['-m', 'pip', 'download', '--help'], address: /default:?\s+(https?:[^\s)]+)/ },
   probe: { sample: 'six' },
   listing: {
     /** The upstream URL is the value of pip's --index-url. If it has no path, /simple/ is added. */

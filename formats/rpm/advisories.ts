@@ -7,6 +7,7 @@ import { parseFileName } from './name.js'
 
 export const advisories: AdvisorySupport = {
   ecosystems: ['Red Hat', 'AlmaLinux', 'Rocky Linux', 'SUSE', 'openSUSE', 'Mageia', 'openEuler', 'Photon OS'],
+  archives: ['AlmaLinux', 'Rocky Linux', 'Red Hat', 'SUSE', 'openSUSE'],
   distribution: {
     knownAs: ({ package: name, version, meta }) => {
       const source = parseFileName(stringIn(firstFields(meta).sourceRpm))

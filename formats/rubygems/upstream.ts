@@ -18,6 +18,7 @@ export const upstream: UpstreamProtocol = {
     return factsOf({ licence: textOr(spec?.licenses.join(' OR ')) })
   },
   whereToFind: '“gem sources” prints it',
+  askClient: { command: 'gem', args: ['sources'], address: /^(https?:\S+)/m },
   probe: { entry: { paths: ['versions', 'specs.4.8.gz'], pattern: /^(?:created_at:|---|.\x8b)/s } },
   listing: {
     ask: (name) => (isName(name) ? { path: `info/${name}` } : undefined),

@@ -4,6 +4,10 @@ import type { Manifest, VersionKey } from '../contract/records/packages.js'
 export interface AdvisorySupport {
   /** Names of ecosystems in OSV, up to their first colon or dot. */
   readonly ecosystems: readonly string[]
+  /** Those of them whose archives at OSV are offered as sources, by `cairn protection start` and in the console. Default: none. */
+  readonly archives?: readonly string[]
+  /** What the console calls the archive, if people do not know its name in OSV. */
+  readonly archiveTitle?: string
   /** A version as it is compared with those in advisories, and the reverse. Default: as it is. */
   comparable?(version: string): string
   /** Names that differ only in case lead to the same code, although the format tells them apart. */

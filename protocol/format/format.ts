@@ -31,6 +31,7 @@ import type { Inventory } from './inventory.js'
 import type { ExportLayout } from './layout.js'
 import type { LockSupport } from './lock-file.js'
 import type { NextRequestReader } from './next-requests.js'
+import type { NexusNaming } from './nexus-naming.js'
 import type { WantedPlatform } from './platform.js'
 import type { PromotionSupport } from './promotion.js'
 import type { ProvenanceSupport } from './provenance.js'
@@ -65,6 +66,8 @@ export interface Format {
   readonly routes: readonly FormatRoute[]
   /** Its name in other registries, if that is another. It is understood wherever a format is named (own-name.ts). */
   readonly alias?: string
+  /** How the calls of Nexus name it and its packages. Default: by its alias, and by their names and versions. */
+  readonly nexus?: NexusNaming
   /**
    * The name was free in earlier releases, so its earlier uses come first: a module of that name replaces this format, and /{name}/… leads
    * to the repository at the root of every host unless it names a repository. Every new built-in format sets this.

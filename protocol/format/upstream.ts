@@ -90,6 +90,8 @@ export interface UpstreamProtocol {
   readonly isUndated?: boolean
   /** Where administrators find the address of the registry that their clients use so far. */
   readonly whereToFind?: string
+  /** How `cairn up` asks this machine's client for that address. Default: it creates no remote repository of the format. */
+  readonly askClient?: ClientQuestion
   /** What the check of an upstream reads. Default: nothing, and the check says that it cannot tell. */
   readonly probe?: UpstreamProbe
   /** The name of a document with which this ecosystem's users end an upstream's address. The address itself is the folder of it. */
@@ -134,6 +136,14 @@ export interface UpstreamProtocol {
   dateBeside?(path: string): DatingDocument | undefined
   /** Where the upstream publishes a file's hash as text, for replies without a hash in their headers. Default: nowhere. */
   sumBeside?(path: string): { path: string; hash: keyof PromisedHashes } | undefined
+}
+
+/** A command that prints the address of the registry which a client is set to use. */
+export interface ClientQuestion {
+  command: string
+  args: readonly string[]
+  /** Finds the address in the output. */
+  address: RegExp
 }
 
 /** Shows whether an address leads to a registry of the ecosystem. */

@@ -10,7 +10,7 @@ import type { Digest } from '../../protocol/contract/records/files.js'
 import { subjectOf, verdictOn } from '../../protocol/registry/advisories/affects.js'
 import { DeliveryTally, publishedAt } from '../../protocol/registry/advisories/archives.js'
 import { type CoverageQuestion, coverageOf } from '../../protocol/registry/advisories/coverage.js'
-import { ADVISORY_RECIPES } from '../../protocol/registry/advisories/recipes.js'
+import { advisoryRecipes } from '../../protocol/registry/advisories/recipes.js'
 import { advisoryShape, heldAdvisoryList } from '../../protocol/rest/shapes/advisories.js'
 import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import { cairn } from '../deploy/scripted.js'
@@ -94,7 +94,12 @@ describe('the coverage of a source', () => {
   })
 
   it("recognises the address of each recipe as that of its ecosystem's archive", () => {
-    for (const { url, format, ecosystem } of ADVISORY_RECIPES)
+    const recipes = advisoryRecipes(formats)
+    assert.deepEqual(
+      recipes.slice(0, 2).map(({ name }) => name),
+      ['osv-npm', 'osv-pypi'],
+    )
+    for (const { url, format, ecosystem } of recipes)
       assert.equal(publishedAt(url, formats), formatOf(format).advisories?.distribution ? ecosystem : format)
   })
 

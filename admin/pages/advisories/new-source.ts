@@ -1,5 +1,5 @@
 /** The form for a new source of advisories, with a tile for each archive that OSV publishes. */
-import { ADVISORY_RECIPES } from '../../../protocol/registry/advisories/recipes.js'
+import { advisoryRecipes } from '../../../protocol/registry/advisories/recipes.js'
 import { type Html, html } from '../../html.js'
 import type { PageContext } from '../page.js'
 import { ADVISORY_SETTINGS } from './words.js'
@@ -9,16 +9,11 @@ export const NAME_HINT = 'Small letters, digits and hyphens'
 const URL_HINT =
   'The all.zip of an ecosystem at OSV or a mirror, or one document. It is read every hour. Malware is blocked at once, in local repositories too: name your own packages in the policy first'
 
-const TILES = ADVISORY_RECIPES.map(({ name, ecosystem, format, url }) => ({
-  name,
-  url,
-  title: format === 'cargo' ? 'Cargo' : ecosystem,
-}))
-
 /** `taken`: the names of the sources that exist. */
-export function newSourceForm({ forms, query }: PageContext, taken: readonly string[]): Html {
-  const chosen = TILES.find(({ name }) => name === query.get('recipe'))
-  const tiles = TILES.map(({ name, title }) => {
+export function newSourceForm({ forms, query, formats }: PageContext, taken: readonly string[]): Html {
+  const recipes = advisoryRecipes(formats)
+  const chosen = recipes.find(({ name }) => name === query.get('recipe'))
+  const tiles = recipes.map(({ name, title }) => {
     const address = `${ADVISORY_SETTINGS}?${new URLSearchParams({ new: 'yes', recipe: name })}`
     return html`<li><a href="${address}"${name === chosen?.name && html` aria-current="true"`}><strong>${title}</strong><span>${taken.includes(name) ? 'Already a source' : 'Packages in repositories and inside images'}</span></a></li>`
   })

@@ -1,20 +1,18 @@
 /** One step for a sensible start: malware blocked, advisories shown, and a minimum age with exceptions for the organisation's own names. */
-import { ADVISORY_RECIPES } from '../../../protocol/registry/advisories/recipes.js'
+import { advisoryRecipes } from '../../../protocol/registry/advisories/recipes.js'
 import { guardList, protectionStartShape } from '../../../protocol/rest/shapes/protection.js'
 import { filledValue, listOf } from '../../form.js'
 import { html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
-import type { AdminPage } from '../page.js'
+import type { AdminPage, FormatName } from '../page.js'
 import { inWords } from '../repositories/sections.js'
 
 export const START_PATH = '/admin/protection/start'
 
-const DISTRIBUTIONS = ADVISORY_RECIPES.flatMap(({ isDistribution, ecosystem }) => (isDistribution ? ecosystem : []))
-
 export const startPages: readonly AdminPage[] = [
   {
     path: START_PATH,
-    show: async ({ rest, forms, administers }) => ({
+    show: async ({ rest, forms, formats, administers }) => ({
       title: 'Start protection',
       content: html`<p>${await whatIsOn(rest)} This step keeps the settings that you have already made.</p>
 <ul><li>Cairn follows the advisories of OSV for the formats of your repositories. It blocks malware and shows vulnerabilities.</li>
@@ -25,7 +23,7 @@ ${
   forms.form('start', { button: 'Start protection' }, (fields) => [
     fields.text('days', 'Minimum age in days', { type: 'number', value: '3', required: true }),
     fields.text('own', 'Your own names', { hint: 'Such as @acme/* or com.acme:*. They need not wait' }),
-    fields.checks('distributions', 'Distributions in your images', DISTRIBUTIONS),
+    fields.checks('distributions', 'Distributions in your images', distributionsOf(formats)),
     fields.check('only_report', 'Only report at first', {
       hint: 'The minimum age refuses nothing, and shows what it would have refused',
     }),
@@ -59,4 +57,8 @@ async function whatIsOn(rest: RestReader): Promise<string> {
   const { items } = await rest.get(api`/protection`, guardList)
   const on = items.filter(({ state }) => state === 'on').map(({ title }) => title)
   return on.length === 0 ? 'No guard is on.' : `These guards are on: ${inWords(on)}.`
+}
+
+function distributionsOf(formats: readonly FormatName[]): string[] {
+  return advisoryRecipes(formats).flatMap(({ isDistribution, ecosystem }) => (isDistribution ? ecosystem : []))
 }

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
 import { FLEET, type Step } from '../../../protocol/contract/records/changes.js'
 import type { Format } from '../../../protocol/format/format.js'
-import { ADVISORY_RECIPES, type AdvisoryRecipe, OSV_ARCHIVES } from '../../../protocol/registry/advisories/recipes.js'
+import { type AdvisoryRecipe, advisoryRecipes, OSV_ARCHIVES } from '../../../protocol/registry/advisories/recipes.js'
 import { checkedExceptions, NO_SAFEGUARDS } from '../../../protocol/registry/rules/safeguards.js'
 import { tellsDates } from '../../../protocol/registry/rules/undated.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
@@ -58,7 +58,7 @@ export function protectionStartEndpoint(parts: ProtectionStartParts) {
     reply: protectionStartShape,
     handle: async ({ body, principal: { name: by }, note }) => {
       checkedExceptions(body.own_names)
-      const recipes = [...recipesInUse(parts), ...body.distributions.map(distributionNamed)]
+      const recipes = [...recipesInUse(parts), ...body.distributions.map((typed) => distributionNamed(parts, typed))]
       const { minimum_age_days, only_reports } = body
       Object.assign(note, { minimum_age_days, only_reports, own_names: body.own_names.join(' ').slice(0, 1000) })
       const sources = await followAdvisories(parts, recipes, body, by)
@@ -68,14 +68,14 @@ export function protectionStartEndpoint(parts: ProtectionStartParts) {
 }
 
 /** The archives of distributions are large, and few organisations use more than two, so those are chosen by name. */
-function recipesInUse({ metadata }: ProtectionStartParts): AdvisoryRecipe[] {
+function recipesInUse({ metadata, formats }: ProtectionStartParts): AdvisoryRecipe[] {
   const used = new Set(metadata.repositories().map(({ format }) => format))
-  return ADVISORY_RECIPES.filter(({ format, isDistribution }) => !isDistribution && used.has(format))
+  return advisoryRecipes(formats).filter(({ format, isDistribution }) => !isDistribution && used.has(format))
 }
 
 /** Throws `invalid`. */
-function distributionNamed(typed: string): AdvisoryRecipe {
-  const all = ADVISORY_RECIPES.filter(({ isDistribution }) => isDistribution)
+function distributionNamed({ formats }: ProtectionStartParts, typed: string): AdvisoryRecipe {
+  const all = advisoryRecipes(formats).filter(({ isDistribution }) => isDistribution)
   const found = all.find(({ ecosystem }) => ecosystem.toLowerCase() === typed.toLowerCase())
   if (found) return found
   const names = all.map(({ ecosystem }) => ecosystem).join(', ')

@@ -2,12 +2,13 @@
 
 import type { FileRecord } from '../../../contract/records/packages.js'
 import { isIndexSet } from '../../../contract/records/packages.js'
+import type { NexusCoordinates } from '../../../format/nexus-naming.js'
 import { hasTagsForVersions } from '../../../format/tagged.js'
 import { contentTypeOf } from '../../../http/mime.js'
 import { encodePath } from '../../../http/path.js'
 import { cursorAt } from '../../../runtime/cursor.js'
 import type { ScannedRepository } from '../scan.js'
-import { coordinatesOf, type NexusCoordinates, nexusFormat } from './naming.js'
+import { coordinatesOf, nexusFormat } from './naming.js'
 
 export interface NexusAsset extends NexusCoordinates {
   repository: ScannedRepository
