@@ -1,11 +1,27 @@
 /**
  * HTTP client for the commands that talk to a registry. It has credentials for exactly one registry. A reply with an error status is thrown
  * as a `RegistryError` with the server's own message; no reply at all is an error of the kind `unavailable`.
+ *
+ * REST is called by route (routes.ts). A reply is typed but not validated, because a registry of another version may send more fields or fewer.
  */
 
+import type { PrimaryHealth } from '../primary/main.js'
 import { deadline } from '../protocol/runtime/deadline.js'
 import { type ErrorKind, RegistryError } from '../protocol/runtime/errors.js'
 import { jsonIn } from '../protocol/runtime/reading/json-in.js'
+import { record } from './json-record.js'
+import { methodOf, restPath } from './rest-path.js'
+import type {
+  ItemOf,
+  JsonRoute,
+  ListRoute,
+  QueryValue,
+  RawRoute,
+  ReplyOf,
+  RequestOf,
+  RestRoute,
+  StreamedBody,
+} from './routes.js'
 
 export interface ClientOptions {
   /** Scheme and authority, without a trailing slash. */
@@ -18,10 +34,30 @@ export interface ClientOptions {
 
 export interface RawRequest {
   headers?: Record<string, string>
-  body?: Uint8Array | string | AsyncIterable<Uint8Array>
+  body?: StreamedBody
   /** Statuses besides 2xx that are returned instead of thrown. */
   accept?: readonly number[]
   signal?: AbortSignal
+}
+
+/** What `/health` tells. A node has `part`, `version` and `fleet`, too, and a server that is no Cairn may have none of it. */
+export type HealthReport = Partial<PrimaryHealth>
+
+interface CallOptions extends Omit<RawRequest, 'body' | 'signal'> {
+  /** The time for the whole reply of `call`. null: no limit. Default: a minute. */
+  deadlineMs?: number | null
+}
+
+/** The request may be left out if the path has no parameters. */
+type RequestFor<R extends RestRoute> = R extends `${string}{${string}`
+  ? [request: RequestOf<R> & CallOptions]
+  : [request?: RequestOf<R> & CallOptions]
+
+/** A request after the compiler has checked it. Its other properties are the parameters of the path. */
+interface CheckedRequest extends CallOptions {
+  query?: Record<string, QueryValue>
+  body?: unknown
+  content?: StreamedBody
 }
 
 /** The code of the error for a request that the primary's version of Cairn does not have. */
@@ -31,7 +67,8 @@ const UNKNOWN_ROUTE = 'There is nothing at this address'
 
 const JSON_DEADLINE_MS = 60_000
 const MAX_ERROR_BYTES = 64 * 1024
-const MAX_JSON_BYTES = 64 * 1024 * 1024
+/** The changes that `cairn apply` reports can be four times as large as its files. */
+const MAX_JSON_BYTES = 128 * 1024 * 1024
 const MAX_MESSAGE_CHARACTERS = 500
 const MAX_ENTRIES = 1_000_000
 const KINDS: Readonly<Record<number, ErrorKind>> = {
@@ -65,15 +102,45 @@ export class Client {
     this.#send = options.send
   }
 
-  /** Calls the REST API and returns the parsed reply, or undefined if it has no body. `path` begins with '/'. */
-  async json(method: string, path: string, body?: unknown): Promise<unknown> {
-    const signal = deadline(JSON_DEADLINE_MS)
-    const headers: Record<string, string> = { accept: 'application/json' }
-    if (body !== undefined) headers['content-type'] = 'application/json'
+  /** Returns the reply as the server sent it, or undefined if it has no body. */
+  call<R extends JsonRoute>(route: R, ...request: RequestFor<R>): Promise<ReplyOf<R>>
+  call(route: JsonRoute, request: CheckedRequest = {}): Promise<unknown> {
+    return this.#call(route, request)
+  }
+
+  /** The entries of a list from all of its pages, but no more than `most`. */
+  all<R extends ListRoute>(route: R, ...request: [...RequestFor<R>, most?: number | undefined]): Promise<ItemOf<R>[]>
+  async all(route: ListRoute, request: CheckedRequest = {}, most = MAX_ENTRIES): Promise<unknown[]> {
+    const found: unknown[] = []
+    let after: string | undefined
+    do {
+      const { items, next } = record(await this.#call(route, { ...request, query: { ...request.query, after } }))
+      for (const item of Array.isArray(items) ? items : []) if (found.push(item) >= most) return found
+      after = typeof next === 'string' ? next : undefined
+    } while (after !== undefined)
+    return found
+  }
+
+  /** Calls a route whose reply is a download or a stream. There is no deadline, and the caller has to read the body. */
+  open<R extends RawRoute>(route: R, ...request: RequestFor<R>): Promise<Response>
+  open(route: RawRoute, request: CheckedRequest = {}): Promise<Response> {
+    return this.raw(methodOf(route), pathOf(route, request), rawRequestOf(request))
+  }
+
+  async health(): Promise<HealthReport> {
+    return record(await this.#document('GET', '/health', {}, JSON_DEADLINE_MS))
+  }
+
+  #call(route: JsonRoute, request: CheckedRequest): Promise<unknown> {
+    const { deadlineMs = JSON_DEADLINE_MS } = request
+    return this.#document(methodOf(route), pathOf(route, request), rawRequestOf(request), deadlineMs)
+  }
+
+  async #document(method: string, path: string, request: RawRequest, deadlineMs: number | null): Promise<unknown> {
     const reply = await this.raw(method, path, {
-      headers,
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      signal,
+      ...request,
+      headers: { accept: 'application/json', ...request.headers },
+      ...(deadlineMs !== null && { signal: deadline(deadlineMs) }),
     })
     const text = await readText(reply, MAX_JSON_BYTES)
     if (text === '') return undefined
@@ -86,28 +153,7 @@ export class Client {
     }
   }
 
-  /** Yields the entries of a list, from all of its pages. `path` may include a query string. */
-  async *list(path: string): AsyncIterable<Record<string, unknown>> {
-    let after: string | undefined
-    do {
-      const cursor = after === undefined ? '' : `${path.includes('?') ? '&' : '?'}after=${encodeURIComponent(after)}`
-      const page = record(await this.json('GET', `${path}${cursor}`))
-      for (const item of Array.isArray(page.items) ? page.items : []) yield record(item)
-      after = typeof page.next === 'string' ? page.next : undefined
-    } while (after !== undefined)
-  }
-
-  /** A list as an array, with at most `limit` entries. */
-  async all(path: string, limit = MAX_ENTRIES): Promise<Record<string, unknown>[]> {
-    const found: Record<string, unknown>[] = []
-    for await (const item of this.list(path)) {
-      found.push(item)
-      if (found.length >= limit) break
-    }
-    return found
-  }
-
-  /** Resolves as soon as the headers of the reply have arrived. The caller has to read the body. */
+  /** For files of repositories and other paths outside REST. It resolves when the headers have arrived, and the caller has to read the body. */
   async raw(method: string, path: string, request: RawRequest = {}): Promise<Response> {
     const signals = [request.signal, this.#signal].filter((signal) => signal !== undefined)
     const init: RequestInit & { duplex?: 'half' } = {
@@ -144,14 +190,18 @@ export class Client {
   }
 }
 
-/** A JSON object, or an empty object for any other value. */
-export function record(value: unknown): Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : {}
+function pathOf(route: RestRoute, request: CheckedRequest): string {
+  return restPath(route, request as RequestOf<RestRoute>)
 }
 
-/** The objects of a JSON array; none for any other value. */
-export function records(value: unknown): Record<string, unknown>[] {
-  return Array.isArray(value) ? value.map(record) : []
+function rawRequestOf({ body, content, headers = {}, accept = [] }: CheckedRequest): RawRequest {
+  if (body === undefined) return { headers, accept, ...(content !== undefined && { body: content }) }
+  return { headers: { 'content-type': 'application/json', ...headers }, accept, body: JSON.stringify(body) }
+}
+
+/** A list in a reply. It is empty if a registry of another version has not sent it, whatever its type says. */
+export function listOf<Item>(list: readonly Item[] | null | undefined): readonly Item[] {
+  return Array.isArray(list) ? list : []
 }
 
 /** Throws `upstream` for more than `limit` bytes. */
@@ -175,7 +225,7 @@ export async function* bodyBytes(reply: Response): AsyncIterable<Uint8Array> {
   }
 }
 
-function bodyOf(body: Uint8Array | string | AsyncIterable<Uint8Array>): NonNullable<RequestInit['body']> {
+function bodyOf(body: StreamedBody): NonNullable<RequestInit['body']> {
   if (typeof body === 'string' || body instanceof Uint8Array) return body as NonNullable<RequestInit['body']>
   return ReadableStream.from(body) as NonNullable<RequestInit['body']>
 }

@@ -9,7 +9,7 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { RegistryError } from '../protocol/runtime/errors.js'
-import { record } from './client.js'
+import { record } from './json-record.js'
 
 export interface Credential {
   username: string

@@ -22,6 +22,9 @@ export type ReplyBy<Schema> = Schema extends z.ZodType ? z.input<Schema> : undef
 
 export type ReplyOf<R extends RestRoute> = ReplyBy<Schemas[R]['reply']>
 
+/** The routes whose reply has `items`, and `next` if there are more pages. */
+export type ListRoute = { [R in JsonRoute]: ReplyOf<R> extends { items: unknown } ? R : never }[JsonRoute]
+
 /** An entry of a reply that is a list. */
 export type ItemIn<Reply> = Reply extends { items: readonly (infer Item)[] } ? Item : never
 

@@ -2,7 +2,7 @@
 
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
-import { Client, printable, records } from './client.js'
+import { Client, listOf, printable } from './client.js'
 import { type ResolvedSettings, readConfigFile, resolveSettings } from './config/resolve.js'
 import { withSecretFiles } from './config/secret-files.js'
 import type { ProgramPart } from './config/table.js'
@@ -74,20 +74,18 @@ export function table(head: readonly string[], rows: readonly (readonly unknown[
     .join('\n')
 }
 
-export type Fields = Record<string, unknown>
-
 /** Titles, each with the field that it shows, or a function that returns the cell. */
-export type Columns = Readonly<Record<string, string | ((item: Fields) => unknown)>>
+export type Columns<Item> = Readonly<Record<string, (keyof Item & string) | ((item: Item) => unknown)>>
 
-/** A table of the records in a JSON array. */
-export function tableOf(columns: Columns, items: unknown): string {
-  const row = (item: Fields) =>
+/** A table with a row for each item. */
+export function tableOf<Item>(columns: Columns<NoInfer<Item>>, items: readonly Item[] | undefined): string {
+  const row = (item: Item) =>
     Object.values(columns).map((cell) => inWords(typeof cell === 'string' ? item[cell] : cell(item)))
-  return table(Object.keys(columns), records(items).map(row))
+  return table(Object.keys(columns), listOf(items).map(row))
 }
 
 /** A table with the fields of one record. */
-export function fieldTable(item: Fields): string {
+export function fieldTable(item: object): string {
   const shown = (name: string, value: unknown): unknown =>
     name.endsWith('_bytes') && value !== null ? size(value) : inWords(value)
   return table(

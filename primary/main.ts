@@ -110,6 +110,8 @@ async function compose(
   }
 }
 
+export type PrimaryHealth = ReturnType<typeof healthOf>
+
 function healthOf({ storage, version, role, fleet, metadata, nodes, ledger, backups }: PrimaryParts) {
   return {
     part: 'primary',

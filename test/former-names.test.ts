@@ -1,10 +1,12 @@
 /** Commands, options, routes, fields and pages that were renamed still work under their former names. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { record, records } from '../deploy/client.js'
+import { record } from '../deploy/json-record.js'
 import { cairn } from './deploy/scripted.js'
 import { type TestFleet, testFleet } from './support/fleet.js'
 import { publishDocument } from './support/npm-package.js'
+
+const records = (list: unknown) => (Array.isArray(list) ? list.map(record) : [])
 
 describe('former names', () => {
   let fleet: TestFleet

@@ -1,17 +1,17 @@
 /** Names the outputs of a build for a release. */
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, printable, record } from '../client.js'
+import { type Client, printable } from '../client.js'
 
 /** Throws `missing` if the build has no outputs, and `conflict` if one of its files has other bytes now. */
 export async function outputsOfBuild(client: Client, id: string): Promise<string[]> {
-  const listed = await client.all(`/api/v1/builds/${encodeURIComponent(id)}/outputs?limit=1000`)
+  const listed = await client.all('GET /builds/{id}/outputs', { id, query: { limit: 1000 } })
   // A build may have published a path twice.
   const files = [...new Map(listed.map((file) => [`${file.repository}/${file.path}`, file])).values()]
   if (files.length === 0) throw new RegistryError('missing', `The build ${id} has no outputs that you may see`)
   for (const { repository, path, sha256 } of files) {
-    const encoded = String(path).split('/').map(encodeURIComponent).join('/')
-    const now = record(await client.json('GET', `/api/v1/repositories/${repository}/artifacts/${encoded}`))
-    if (record(now.checksums).sha256 !== sha256)
+    // Only inputs can lack a path.
+    const now = await client.call('GET /repositories/{key}/artifacts/{path*}', { key: repository, path: path ?? '' })
+    if (now.checksums.sha256 !== sha256)
       throw new RegistryError('conflict', printable(`${repository}/${path} was replaced after the build ${id}`))
   }
   // One file names its version.

@@ -1,7 +1,7 @@
 /** Sends the report of one step of a build, in as many requests as its inputs need. */
 import type { z } from 'zod'
 import type { buildReport, recordedBuildShape } from '../../protocol/rest/shapes/builds.js'
-import { type Client, record } from '../client.js'
+import type { Client } from '../client.js'
 
 type Report = z.input<typeof buildReport>
 export type StepReport = Report & { [K in 'step' | 'inputs']: NonNullable<Report[K]> }
@@ -15,9 +15,9 @@ export async function sendReport(client: Client, { inputs, outputs = [], ...rest
   for (let at = 0; at === 0 || at < inputs.length; at += INPUTS_PER_REQUEST) {
     // The outputs come first, so that nothing is recorded if one of them is refused.
     const part = { ...rest, inputs: inputs.slice(at, at + INPUTS_PER_REQUEST), outputs: at === 0 ? outputs : [] }
-    const reply = record(await client.json('POST', '/api/v1/builds', part))
-    sum.id = String(reply.id)
-    for (const count of ['inputs', 'outputs', 'left_out'] as const) sum[count] += Number(reply[count])
+    const reply = await client.call('POST /builds', { body: part })
+    sum.id = reply.id
+    for (const count of ['inputs', 'outputs', 'left_out'] as const) sum[count] += reply[count]
   }
   return sum
 }

@@ -3,8 +3,9 @@ import { hostname } from 'node:os'
 import { type Command, Option } from 'commander'
 import { tokenHash, tokenId } from '../../protocol/registry/access/token.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { Client, record } from '../client.js'
+import { Client } from '../client.js'
 import { credentialFor, storeCredential } from '../credentials.js'
+import type { ReplyOf } from '../routes.js'
 import {
   ask,
   type ClientFlags,
@@ -63,7 +64,7 @@ export async function logIn(url: string, flags: LoginFlags, terminal: Terminal):
     flags.days,
     async () => flags.code ?? ask('Code: ', terminal),
   )
-  await storeCredential(url, { username, token: String(token.value), id: String(token.id) }, terminal)
+  await storeCredential(url, { username, token: token.value, id: token.id }, terminal)
   print(
     terminal,
     flags,
@@ -86,7 +87,7 @@ export function logoutCommand(terminal: Terminal): Command {
 
 export function whoamiCommand(terminal: Terminal): Command {
   return clientCommand('whoami', 'show the user that you are logged in as').action(async (flags: ClientFlags) => {
-    const me = record(await (await connect(flags, terminal)).json('GET', '/api/v1/auth/me'))
+    const me = await (await connect(flags, terminal)).call('GET /auth/me')
     print(terminal, flags, me, () => String(me.username))
   })
 }
@@ -94,8 +95,8 @@ export function whoamiCommand(terminal: Terminal): Command {
 async function exchange(url: string, file: string, flags: LoginFlags, terminal: Terminal): Promise<void> {
   const token = await readTextFile(file, terminal)
   const client = new Client({ url, token: undefined })
-  const given = record(await client.json('POST', '/api/v1/auth/oidc/exchange', { token: token.trim() }))
-  const [username, value, seconds] = [String(given.username), String(given.access_token), Number(given.expires_in)]
+  const given = await client.call('POST /auth/oidc/exchange', { body: { token: token.trim() } })
+  const { username, access_token: value, expires_in: seconds } = given
   await storeCredential(url, { username, token: value, id: tokenId(tokenHash(value)) }, terminal)
   print(
     terminal,
@@ -111,23 +112,23 @@ async function tokenFor(
   credentials: { username: string; password: string },
   days: number,
   askCode: () => Promise<string>,
-): Promise<Record<string, unknown>> {
+): Promise<ReplyOf<'POST /auth/tokens'>> {
   const anonymous = new Client({ url, token: undefined })
-  const logIn = async (given: object) => record(await anonymous.json('POST', '/api/v1/auth/login', given))
-  const session = await logIn(credentials).catch(async (error) => {
+  const logIn = (code?: string) => anonymous.call('POST /auth/login', { body: { ...credentials, code } })
+  const session = await logIn().catch(async (error) => {
     if (!(error instanceof RegistryError && error.code === 'second_factor_needed')) throw error
-    return logIn({ ...credentials, code: await askCode() })
+    return logIn(await askCode())
   })
-  const client = new Client({ url, token: String(session.access_token) })
+  const client = new Client({ url, token: session.access_token })
   const draft = { name: `cairn on ${hostname()}`.slice(0, 100), scopes: ['*'], expires_in_days: days }
-  const token = record(await client.json('POST', '/api/v1/auth/tokens', draft))
-  await client.json('POST', '/api/v1/auth/logout', { refresh_token: session.refresh_token })
+  const token = await client.call('POST /auth/tokens', { body: draft })
+  await client.call('POST /auth/logout', { body: { refresh_token: session.refresh_token } })
   return token
 }
 
 async function revoke(client: Client, id: string): Promise<void> {
   try {
-    await client.json('DELETE', `/api/v1/auth/tokens/${encodeURIComponent(id)}`)
+    await client.call('DELETE /auth/tokens/{id}', { id })
   } catch (error) {
     // The token has expired or was revoked.
     if (!(error instanceof RegistryError && ['missing', 'unauthenticated'].includes(error.kind))) throw error

@@ -1,9 +1,10 @@
 /** `cairn advisory list`: the advisories that affect stored versions, and what an empty list proves. */
 import { type Command, Option } from 'commander'
 import { SEVERITIES } from '../../protocol/contract/records/advisory.js'
-import { printable, record, records } from '../client.js'
+import { listOf, printable } from '../client.js'
 import { EXIT } from '../exit-code.js'
-import { type ClientFlags, connect, print, type Terminal, tableOf } from '../terminal.js'
+import type { ItemOf } from '../routes.js'
+import { type ClientFlags, type Columns, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand } from './options.js'
 
 interface ListFlags extends ClientFlags {
@@ -26,13 +27,14 @@ export function advisoryListCommand(terminal: Terminal, ended: (code: number) =>
         ...(severity && { severity }),
         ...(unrated && { only: 'unrated' }),
       }
-      const path = `/api/v1/advisories?${new URLSearchParams({ limit: '1000', ...filter })}`
+      const query = { limit: 1000, ...filter }
       const client = await connect(flags, terminal)
-      const first = record(await client.json('GET', path))
-      const items = typeof first.next === 'string' ? await client.all(path, Infinity) : records(first.items)
+      const first = await client.call('GET /advisories', { query })
+      const items =
+        typeof first.next === 'string' ? await client.all('GET /advisories', { query }, Infinity) : listOf(first.items)
       print(terminal, flags, items, () => tableOf(COLUMNS, items))
       // The standard output has only the list, which scripts read.
-      const notes = records(first.gaps).map(({ reason }) => `Gap: ${reason}.`)
+      const notes = listOf(first.gaps).map(({ reason }) => `Gap: ${reason}.`)
       for (const note of first.examined ? [`Clean. ${first.examined}.`] : notes)
         terminal.err.write(`${printable(note)}\n`)
       // A primary of the previous version gives no outcome.
@@ -41,11 +43,11 @@ export function advisoryListCommand(terminal: Terminal, ended: (code: number) =>
     })
 }
 
-const COLUMNS = {
+const COLUMNS: Columns<ItemOf<'GET /advisories'>> = {
   ID: 'id',
   SEVERITY: 'severity',
   VERSIONS: 'versions',
   BLOCKED: 'blocked',
   UNDECIDED: 'undecided',
-  PACKAGES: ({ packages }: Record<string, unknown>) => (Array.isArray(packages) ? packages.join(', ') : ''),
+  PACKAGES: ({ packages }) => listOf(packages).join(', '),
 }

@@ -5,15 +5,14 @@ import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { BLOCKING_SEVERITIES, COVERED_TOPICS } from '../../protocol/contract/records/advisories.js'
 import { coverageInWords } from '../../protocol/registry/advisories/coverage-words.js'
-import { type Client, printable, record, records } from '../client.js'
+import { type Client, listOf, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
-import { type ClientFlags, connect, type Fields, print, type Terminal } from '../terminal.js'
+import type { ReplyOf } from '../routes.js'
+import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { advisoryListCommand } from './advisory-list.js'
 import { awaitJob } from './await-job.js'
 import { clientCommand, repeatable } from './options.js'
 import { commandGroup, rest } from './rest.js'
-
-const SOURCES = '/api/v1/advisory-sources'
 
 export function advisoryCommand(terminal: Terminal, ended: (code: number) => void): Command {
   return commandGroup('advisory', 'vulnerabilities and malware: their sources, and what they block', terminal, [
@@ -22,8 +21,9 @@ export function advisoryCommand(terminal: Terminal, ended: (code: number) => voi
       summary: 'show an advisory, by its id or an alias such as a CVE',
       says: described,
     }),
-    rest('versions <id>', 'GET /advisories/{id}/versions?limit=1000', {
+    rest('versions <id>', 'GET /advisories/{id}/versions', {
       summary: 'list the versions stored here that an advisory affects',
+      fields: { limit: 1000 },
       columns: {
         REPOSITORY: 'repository',
         PACKAGE: 'package',
@@ -40,8 +40,8 @@ export function advisoryCommand(terminal: Terminal, ended: (code: number) => voi
         ADVISORIES: 'advisories',
         MALWARE: 'malware',
         PARTIAL: 'partial',
-        UPDATED: ({ checked_at, changed_at }) => String(checked_at ?? changed_at ?? ''),
-        COVERS: ({ coverage }) => coverageInWords(records(coverage)),
+        UPDATED: ({ checked_at, changed_at }) => checked_at ?? changed_at ?? '',
+        COVERS: ({ coverage }) => coverageInWords(listOf(coverage)),
         PROBLEM: ({ problem, warning }) => [problem, warning].filter(Boolean).join('. '),
       },
     }),
@@ -50,12 +50,8 @@ export function advisoryCommand(terminal: Terminal, ended: (code: number) => voi
     coverCommand(terminal),
     clientCommand('update', 'update all sources that have a URL now').action(async (flags: ClientFlags) => {
       const client = await connect(flags, terminal)
-      await printUpdate(
-        client,
-        record(await client.json('POST', '/api/v1/jobs', { kind: 'advisories' })).id,
-        flags,
-        terminal,
-      )
+      const { id } = await client.call('POST /jobs', { body: { kind: 'advisories' } })
+      await printUpdate(client, id, flags, terminal)
     }),
     rest('remove <name>', 'DELETE /advisory-sources/{name}', { summary: 'remove a source with its advisories' }),
     policyCommand(terminal),
@@ -70,8 +66,9 @@ export function advisoryCommand(terminal: Terminal, ended: (code: number) => voi
       },
       says: ({ id, advisory, until }) => `Exception ${id}: ${advisory} does not block until ${until}`,
     }),
-    rest('exceptions', 'GET /advisory-exceptions?limit=1000', {
+    rest('exceptions', 'GET /advisory-exceptions', {
       summary: 'list the exceptions',
+      fields: { limit: 1000 },
       columns: {
         ID: 'id',
         ADVISORY: 'advisory',
@@ -92,14 +89,14 @@ function addCommand(terminal: Terminal): Command {
     .argument('<address>', "such as the URL of an ecosystem's all.zip at OSV or a mirror")
     .action(async (name: string, url: string, flags: ClientFlags) => {
       const client = await connect(flags, terminal)
-      const { job } = record(await client.json('PUT', `${SOURCES}/${encodeURIComponent(name)}`, { url }))
+      const { job } = await client.call('PUT /advisory-sources/{name}', { name, body: { url } })
       await printUpdate(client, job, flags, terminal)
     })
 }
 
-async function printUpdate(client: Client, id: unknown, flags: ClientFlags, terminal: Terminal): Promise<void> {
-  const job = await awaitJob(client, String(id), terminal)
-  const lines = records(job.log).map(({ line }) => printable(String(line)))
+async function printUpdate(client: Client, id: string, flags: ClientFlags, terminal: Terminal): Promise<void> {
+  const job = await awaitJob(client, id, terminal)
+  const lines = listOf(job.log).map(({ line }) => printable(line))
   print(terminal, flags, job.result, () => lines.join('\n') || 'No source has a URL')
 }
 
@@ -111,8 +108,11 @@ function importCommand(terminal: Terminal): Command {
       const path = resolve(terminal.folder, file)
       if (!(await stat(path).catch(() => undefined))?.isFile()) throw usageError(`${file} cannot be read`)
       const client = await connect(flags, terminal)
-      const address = `${SOURCES}/${encodeURIComponent(flags.source)}/files`
-      const report = record(await (await client.raw('POST', address, { body: createReadStream(path) })).json())
+      const report = await client.call('POST /advisory-sources/{name}/files', {
+        name: flags.source,
+        content: createReadStream(path),
+        deadlineMs: null,
+      })
       print(terminal, flags, report, () => importLines(report).map(printable).join('\n'))
     })
 }
@@ -128,15 +128,15 @@ function importLines({
   unrated,
   problems,
   coverage,
-}: Fields): string[] {
+}: ReplyOf<'POST /advisory-sources/{name}/files'>): string[] {
   return [
     `Advisories added: ${added}, changed: ${changed}. Versions here newly affected: ${affected}, blocked: ${blocked}`,
-    ...records(blocked_local).map((one) => `${one.package} is blocked in the local repository ${one.repository}`),
+    ...listOf(blocked_local).map((one) => `${one.package} is blocked in the local repository ${one.repository}`),
     ...(other_ecosystems ? [`Advisories about other ecosystems, left out: ${other_ecosystems}`] : []),
     ...(unreadable ? [`Documents that could not be read: ${unreadable}`] : []),
     ...(unrated ? [`Advisories that are not rated, and so never block: ${unrated}`] : []),
     ...[problems].flat().map(String),
-    ...(coverage ? [`The source covers ${coverageInWords(records(coverage))}`] : []),
+    ...(coverage ? [`The source covers ${coverageInWords(listOf(coverage))}`] : []),
   ]
 }
 
@@ -155,9 +155,9 @@ function coverCommand(terminal: Terminal): Command {
         return sides
       })
       const client = await connect(flags, terminal)
-      const address = `${SOURCES}/${encodeURIComponent(name)}/coverage`
-      const source = record(await client.json('PUT', address, { declared: Object.fromEntries(declared) }))
-      print(terminal, flags, source, () => printable(`${name} covers ${coverageInWords(records(source.coverage))}`))
+      const body = { declared: Object.fromEntries(declared) }
+      const source = await client.call('PUT /advisory-sources/{name}/coverage', { name, body })
+      print(terminal, flags, source, () => printable(`${name} covers ${coverageInWords(listOf(source.coverage))}`))
     })
 }
 
@@ -187,11 +187,10 @@ function policyCommand(terminal: Terminal): Command {
         releases: release && releasesIn(release),
       }
       const client = await connect(flags, terminal)
-      const path = '/api/v1/advisory-policy'
-      const policy = record(
-        await ((blockFrom ?? ownName ?? release) ? client.json('PATCH', path, changes) : client.json('GET', path)),
-      )
-      const releases = Object.entries(record(policy.releases)).map(([key, globs]) => `${key} holds ${joined(globs)}`)
+      const policy = await ((blockFrom ?? ownName ?? release)
+        ? client.call('PATCH /advisory-policy', { body: changes })
+        : client.call('GET /advisory-policy'))
+      const releases = Object.entries(policy.releases ?? {}).map(([key, globs]) => `${key} holds ${joined(globs)}`)
       const lines = [
         `Blocks from: ${policy.block_from}`,
         `Own names: ${joined(policy.own_names) || 'none'}`,
@@ -211,8 +210,17 @@ function releasesIn(given: readonly string[]): Record<string, string[]> {
   return Object.fromEntries(releases)
 }
 
-function described({ id, severity, summary, aliases, referred_to_by, url, withdrawn_at, affected }: Fields): string {
-  const packages = records(affected).map(({ format, release, package: name, ranges, versions, is_partial }) => {
+function described({
+  id,
+  severity,
+  summary,
+  aliases,
+  referred_to_by,
+  url,
+  withdrawn_at,
+  affected,
+}: ReplyOf<'GET /advisories/{id}'>): string {
+  const packages = listOf(affected).map(({ format, release, package: name, ranges, versions, is_partial }) => {
     const named = joined([ranges, versions, is_partial ? 'a part that cannot be evaluated' : []].flat())
     return `  ${name} (${release ?? format}): ${named}`
   })
@@ -224,9 +232,9 @@ function described({ id, severity, summary, aliases, referred_to_by, url, withdr
     url,
     ...packages,
   ]
-  return lines.flatMap((line) => (line ? printable(String(line)) : [])).join('\n')
+  return lines.flatMap((line) => (line ? printable(line) : [])).join('\n')
 }
 
-function joined(list: unknown): string {
-  return Array.isArray(list) ? list.join(', ') : ''
+function joined(list: readonly string[] | undefined): string {
+  return listOf(list).join(', ')
 }

@@ -6,18 +6,14 @@ import {
   type ConfigurationChange,
   type ConfigurationResult,
   configurationResult,
-  MOST_CONFIGURATION_BYTES,
 } from '../../protocol/rest/shapes/configuration.js'
-import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { readText } from '../client.js'
 import { EXIT, usageError } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal } from '../terminal.js'
 import { clientCommand } from './options.js'
 
 type ApplyFlags = ClientFlags & Partial<Record<'dryRun' | 'prune' | 'takeOver' | 'lift' | 'export' | 'schema', true>>
 
-const PATH = '/api/v1/configuration'
 /** `fetch` waits no longer for a reply in any case. */
 const APPLY_MS = 5 * 60_000
 const LONGEST_TEXT = 300
@@ -46,7 +42,9 @@ export function applyCommand(terminal: Terminal, ended: (code: number) => void):
 }
 
 async function write(path: string | undefined, flags: ApplyFlags, terminal: Terminal): Promise<void> {
-  const document = await (await connect(flags, terminal)).json('GET', flags.schema ? `${PATH}/schema` : PATH)
+  const document = await (await connect(flags, terminal)).call(
+    flags.schema ? 'GET /configuration/schema' : 'GET /configuration',
+  )
   const text =
     flags.schema || flags.json || path?.endsWith('.json')
       ? `${JSON.stringify(document, null, 2)}\n`
@@ -62,13 +60,13 @@ async function send(path: string, flags: ApplyFlags, terminal: Terminal): Promis
   const { readConfiguration } = await import('../../primary/integrations/configuration/files.js')
   const { request, locate } = await readConfiguration(path, terminal)
   const client = await connect(flags, terminal)
-  const reply = await client.raw('POST', `${PATH}/${flags.dryRun ? 'plan' : 'apply'}`, {
+  const reply = await client.call(flags.dryRun ? 'POST /configuration/plan' : 'POST /configuration/apply', {
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ ...request, prune: flags.prune, take_over: flags.takeOver, lift: flags.lift }),
+    content: JSON.stringify({ ...request, prune: flags.prune, take_over: flags.takeOver, lift: flags.lift }),
     accept: [422],
-    signal: deadline(APPLY_MS),
+    deadlineMs: APPLY_MS,
   })
-  const result = configurationResult.parse(JSON.parse(await readText(reply, 4 * MOST_CONFIGURATION_BYTES)))
+  const result = configurationResult.decode(reply)
   const { changes, notes } = result
   const problems = result.problems.map(locate)
   const end = problems.length > 0 ? [] : [...notes, summaryOf(result, flags)]

@@ -32,10 +32,8 @@ export function assessCommand(terminal: Terminal, ended: (code: number) => void)
       // Loaded only here, so that other commands start quickly.
       const { assessmentShape: shape } = await import('../../protocol/rest/shapes/assessment.js')
       const client = await connect(flags, terminal)
-      const asked = { package: name, ...(version && { version }), ...(flags.from && { least: flags.from }) }
-      const query = new URLSearchParams({ ...asked, wait: 'true' })
-      const path = `/api/v1/repositories/${encodeURIComponent(key)}/version/assessment?${query}`
-      const assessment = shape.parse(await client.json('GET', path))
+      const query = { package: name, version: version || undefined, least: flags.from, wait: true }
+      const assessment = shape.decode(await client.call('GET /repositories/{key}/version/assessment', { key, query }))
       print(terminal, flags, assessment, () => assessmentText(assessment))
       ended(OUTCOME_EXIT[assessment.outcome])
     })

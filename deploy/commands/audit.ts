@@ -7,11 +7,9 @@ import { pipeline } from 'node:stream/promises'
 import { Command } from 'commander'
 import type { ChainCheck, exportedShape } from '../../primary/people/accounts/audit-chain.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { bodyBytes, type Client, record } from '../client.js'
+import { bodyBytes, type Client } from '../client.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { clientCommand, wholeNumber } from './options.js'
-
-const EXPORT = '/api/v1/admin/audit/export'
 
 export function auditCommand(terminal: Terminal): Command {
   return new Command('audit')
@@ -46,7 +44,7 @@ export function auditCommand(terminal: Terminal): Command {
 /** Verifies the registry's trail, which must contain the hash that the registry reports as the end of the chain. */
 async function online(flags: ClientFlags & { head?: string }, terminal: Terminal) {
   const client = await connect(flags, terminal)
-  const head = String(record(await client.json('GET', '/api/v1/admin/audit/head')).hash)
+  const { hash: head } = await client.call('GET /admin/audit/head')
   const check = await checked(exported(client, 0), [head, ...(flags.head === undefined ? [] : [flags.head])])
   return { check, head }
 }
@@ -84,5 +82,5 @@ function rowOf(line: string, number: number, shape: typeof exportedShape) {
 }
 
 async function* exported(client: Client, after: number): AsyncIterable<Uint8Array> {
-  yield* bodyBytes(await client.raw('GET', `${EXPORT}?after=${after}`))
+  yield* bodyBytes(await client.open('GET /admin/audit/export', { query: { after } }))
 }

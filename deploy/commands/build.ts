@@ -6,11 +6,12 @@ import type { BuildFacts } from '../../protocol/contract/records/workload.js'
 import { cleanFacts } from '../../protocol/contract/wire/build-step.js'
 import { ciRunOf } from '../builds/ci-variables.js'
 import { recordedText, type StepReport, sendReport } from '../builds/send-report.js'
-import { type Client, record, records } from '../client.js'
+import { type Client, listOf } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import { readLockFile } from '../lock/lock-file.js'
-import { type ClientFlags, connect, type Fields, print, type Terminal, table, tableOf } from '../terminal.js'
+import type { ItemOf } from '../routes.js'
+import { type ClientFlags, connect, print, type Terminal, table, tableOf } from '../terminal.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
 
@@ -21,8 +22,10 @@ interface RecordFlags extends ClientFlags, Pick<BuildFacts, 'name' | 'number' | 
   exitCode?: number
 }
 
-const FACTS = ['system', 'name', 'number', 'url', 'source', 'commit', 'ref']
-const FILE_COLUMNS = { REPOSITORY: 'repository', FILE: 'path', SHA256: 'sha256' }
+type OutputVersion = ItemOf<'GET /builds'>['outputs'][number]
+
+const FACTS = ['system', 'name', 'number', 'url', 'source', 'commit', 'ref'] as const
+const FILE_COLUMNS = { REPOSITORY: 'repository', FILE: 'path', SHA256: 'sha256' } as const
 
 export function buildCommand(terminal: Terminal): Command {
   return commandGroup('build', 'show the inputs and outputs of builds', terminal, [
@@ -41,7 +44,7 @@ export function buildCommand(terminal: Terminal): Command {
         OWNER: 'owner',
         STARTED: 'started_at',
         EXIT: 'exit_code',
-        OUTPUTS: (build) => outputsText(records(build.outputs), Number(build.output_versions)),
+        OUTPUTS: (build) => outputsText(listOf(build.outputs), build.output_versions),
       },
     }),
     clientCommand('show', 'show a build with its steps, outputs and inputs')
@@ -74,32 +77,32 @@ export function buildCommand(terminal: Terminal): Command {
 }
 
 /** The first output versions of a build. `count`: the number of all. */
-export function outputsText(outputs: readonly Fields[], count: number): string {
+export function outputsText(outputs: readonly OutputVersion[], count: number): string {
   const named = outputs.slice(0, 3).map(versionText)
   return [...named, ...(count > named.length ? [`and ${count - named.length} more`] : [])].join(' ')
 }
 
-function versionText({ package: name, version }: Fields): string {
-  return version === '' ? String(name) : `${name}@${version}`
+function versionText({ package: name, version }: Pick<OutputVersion, 'package' | 'version'>): string {
+  return version === '' ? name : `${name}@${version}`
 }
 
 async function show(id: string, flags: ClientFlags, terminal: Terminal): Promise<void> {
   const client = await connect(flags, terminal)
-  const path = `/api/v1/builds/${encodeURIComponent(id)}`
-  const build = record(await client.json('GET', path))
-  const outputs = await client.all(`${path}/outputs?limit=1000`)
-  const inputs = await client.all(`${path}/inputs?limit=1000`)
-  const how = (fact: string) => ([build.verified].flat().includes(fact) ? `verified by ${build.issuer}` : 'reported')
+  const build = await client.call('GET /builds/{id}', { id })
+  const outputs = await client.all('GET /builds/{id}/outputs', { id, query: { limit: 1000 } })
+  const inputs = await client.all('GET /builds/{id}/inputs', { id, query: { limit: 1000 } })
+  const how = (fact: (typeof FACTS)[number]) =>
+    listOf(build.verified).includes(fact) ? `verified by ${build.issuer}` : 'reported'
   const facts = FACTS.filter((fact) => build[fact] !== null).map((fact) => [fact, build[fact], how(fact)])
-  const linked = (file: Fields) => (file.is_verified ? 'at the publish' : 'afterwards')
-  const steps = records(build.steps)
+  const linked = (file: (typeof outputs)[number]) => (file.is_verified ? 'at the publish' : 'afterwards')
+  const steps = listOf(build.steps)
   print(terminal, flags, { ...build, outputs, inputs }, () =>
     [
       table(['FACT', 'VALUE', 'KNOWN'], [['owner', build.owner, 'logged in'], ...facts]),
       steps.length > 0 && tableOf({ STEP: 'name', STARTED: 'started_at', ENDED: 'ended_at', EXIT: 'exit_code' }, steps),
       outputs.length > 0 && tableOf({ OUTPUTS: versionText, ...FILE_COLUMNS, LINKED: linked }, outputs),
       inputs.length > 0 && tableOf({ INPUTS: versionText, ...FILE_COLUMNS }, inputs),
-      Number(build.left_out) > 0 && `Entries that were left out: ${build.left_out}.`,
+      (build.left_out ?? 0) > 0 && `Entries that were left out: ${build.left_out}.`,
     ]
       .filter(Boolean)
       .join('\n\n'),
@@ -140,6 +143,6 @@ async function versionIn(typed: string, client: Client) {
 async function split(typed: string, usage: string, client: Client) {
   const [, repository, named] = /^([^:/]+)[:/](.+)$/.exec(typed) ?? []
   if (repository === undefined || named === undefined) throw usageError(usage)
-  const { format } = record(await client.json('GET', `/api/v1/repositories/${encodeURIComponent(repository)}`))
-  return { repository, format: String(format), named }
+  const { format } = await client.call('GET /repositories/{key}', { key: repository })
+  return { repository, format, named }
 }

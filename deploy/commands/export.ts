@@ -17,6 +17,7 @@ import {
 } from '../../protocol/stores/export/read-manifest.js'
 import { bodyBytes, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
+import type { RequestBodyOf } from '../routes.js'
 import { type ClientFlags, connect, print, size, type Terminal } from '../terminal.js'
 import { ExportFolder, type ExportSavings } from '../transfer/export-folder.js'
 import { progress } from '../transfer/progress.js'
@@ -58,18 +59,15 @@ export function exportCommand(terminal: Terminal): Command {
     .option('--without-imported', 'leave out the versions that imports have brought')
     .addHelpText('after', HELP)
     .action(async (name: string, repositories: string[], flags: ExportFlags) => {
-      const body = JSON.stringify({
+      const body = {
         repositories,
         without_imported: flags.withoutImported,
         ...(await selectionOf(flags, terminal)),
-      })
+      }
       const client = await connect(flags, terminal)
       const root = resolve(terminal.folder, name)
       const folder = await ExportFolder.open(root, client)
-      const reply = await client.raw('POST', '/api/v1/export', {
-        headers: { 'content-type': 'application/json' },
-        body,
-      })
+      const reply = await client.open('POST /export', { body })
       await pipeline(bodyBytes(reply), createWriteStream(folder.manifest, { flush: true }))
       const summary = await summarize(linesOf(folder.manifest))
       await downloadFiles(folder, summary, terminal)
@@ -118,7 +116,7 @@ function earlierManifest({ since }: ExportFlags, terminal: Terminal): string | u
   return existsSync(manifest) ? manifest : undefined
 }
 
-async function selectionOf(flags: ExportFlags, terminal: Terminal): Promise<object> {
+async function selectionOf(flags: ExportFlags, terminal: Terminal): Promise<RequestBodyOf<'POST /export'>> {
   const { since, package: packages } = flags
   const newChain = { packages, deltas: flags.deltas ? { crossed: [] } : undefined }
   if (since === undefined) return newChain

@@ -95,12 +95,16 @@ export function lsCommand(terminal: Terminal): Command {
       const target = text === undefined ? undefined : parseTarget(text)
       const client = await connectTo(target, flags, terminal)
       if (!target) {
-        const found = await client.all('/api/v1/repositories?limit=1000', flags.limit)
+        const found = await client.all('GET /repositories', { query: { limit: 1000 } }, flags.limit)
         return print(terminal, flags, found, () => tableOf({ KEY: 'key', FORMAT: 'format', TYPE: 'repo_type' }, found))
       }
-      const prefix = target.path === '' ? '' : `&prefix=${encodeURIComponent(target.path)}`
-      const found = await client.all(`/api/v1/repositories/${keyOf(target)}/artifacts?limit=1000${prefix}`, flags.limit)
-      const columns: Columns = { SIZE: (file) => size(file.size), PUBLISHED: 'published_at', PATH: 'path' }
+      const query = { limit: 1000, prefix: target.path || undefined }
+      const found = await client.all('GET /repositories/{key}/artifacts', { key: keyOf(target), query }, flags.limit)
+      const columns: Columns<(typeof found)[number]> = {
+        SIZE: (file) => size(file.size),
+        PUBLISHED: 'published_at',
+        PATH: 'path',
+      }
       print(terminal, flags, found, () => tableOf(columns, found))
     })
 }
@@ -111,7 +115,7 @@ export function rmCommand(terminal: Terminal): Command {
     .action(async (text: string, flags: ClientFlags) => {
       const target = parseTarget(text)
       const client = await connectTo(target, flags, terminal)
-      await client.json('DELETE', artifactPath(target))
+      await client.call('DELETE /repositories/{key}/artifacts/{path*}', { key: keyOf(target), path: target.path })
       print(
         terminal,
         flags,
@@ -119,11 +123,6 @@ export function rmCommand(terminal: Terminal): Command {
         () => `Removed ${target.key}/${target.path}`,
       )
     })
-}
-
-/** Path of the REST resource with the metadata of a file. */
-export function artifactPath(target: FileTarget): string {
-  return `/api/v1/repositories/${keyOf(target)}/artifacts/${target.path.split('/').map(encodeURIComponent).join('/')}`
 }
 
 /** Connects to the registry of a URL, or else to that of the settings. Credentials are sent only to the registry that they belong to. */
@@ -135,9 +134,10 @@ export async function connectTo(
   return await connect(target?.origin === undefined ? flags : { ...flags, url: target.origin }, terminal)
 }
 
-function keyOf({ key }: FileTarget): string {
+/** Throws `invalid` for a URL that leads to no repository. */
+export function keyOf({ key }: FileTarget): string {
   if (key === undefined) throw usageError('That URL does not name a file of a repository')
-  return encodeURIComponent(key)
+  return key
 }
 
 function named(target: FileTarget, file: string): FileTarget {

@@ -1,7 +1,6 @@
 /** `cairn provider` and `cairn trust`: who vouches for people, and for CI jobs. Settings come from files, since they are long or contain secrets. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { record } from '../client.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { readJsonFile, readJsonObject } from './input-file.js'
 import { clientCommand } from './options.js'
@@ -58,7 +57,7 @@ export function providerCommand(terminal: Terminal): Command {
     rest('token <key>', 'POST /identity-providers/{key}/tokens', {
       summary: 'create a token for provisioning by SCIM; its value is shown only once',
       options: { '--name <text>': { about: 'name of the token', default: 'provisioning' }, '--days <number>': DAYS },
-      says: ({ value }) => String(value),
+      says: ({ value }) => value,
       after: ({ expires_at }, { json }) => {
         if (!json && typeof expires_at === 'string')
           terminal.err.write(
@@ -66,8 +65,9 @@ export function providerCommand(terminal: Terminal): Command {
           )
       },
     }),
-    rest('tokens <key>', 'GET /identity-providers/{key}/tokens?limit=1000', {
+    rest('tokens <key>', 'GET /identity-providers/{key}/tokens', {
       summary: 'list the tokens for provisioning, without their values',
+      fields: { limit: 1000 },
       columns: TOKEN_COLUMNS,
     }),
   ])
@@ -78,8 +78,8 @@ function testProvider(terminal: Terminal): Command {
     .argument('<key>')
     .option('--user <name>', 'look up this user as well')
     .action(async (key: string, flags: ClientFlags & { user?: string }) => {
-      const path = `/api/v1/identity-providers/${encodeURIComponent(key)}/test`
-      const result = record(await (await connect(flags, terminal)).json('POST', path, { username: flags.user }))
+      const client = await connect(flags, terminal)
+      const result = await client.call('POST /identity-providers/{key}/test', { key, body: { username: flags.user } })
       if (result.works !== true) throw new RegistryError('unavailable', String(result.reason))
       const found = result.identity === null ? '' : `\n${JSON.stringify(result.identity, null, 2)}`
       print(terminal, flags, result, () => `${key} works${found}`)

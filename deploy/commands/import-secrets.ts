@@ -1,6 +1,6 @@
 /** `cairn import secrets`: gives imported accounts the password hashes and tokens that only the old registry's database has. */
 import type { Command } from 'commander'
-import { printable, record } from '../client.js'
+import { listOf, printable } from '../client.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand } from './options.js'
@@ -35,10 +35,8 @@ export function importSecrets(terminal: Terminal): Command {
     .addHelpText('after', HELP)
     .action(async (name: string, path: string, flags: ClientFlags & { prune?: true }) => {
       const [client, file] = [await connect(flags, terminal), await readTextFile(path, terminal)]
-      const reply = record(
-        await client.json('POST', `/api/v1/imports/${encodeURIComponent(name)}/secrets`, { file, prune: flags.prune }),
-      )
-      const notes = Array.isArray(reply.notes) ? reply.notes.map((note) => printable(String(note))) : []
+      const reply = await client.call('POST /imports/{name}/secrets', { name, body: { file, prune: flags.prune } })
+      const notes = listOf(reply.notes).map(printable)
       const sum = `Passwords: ${reply.passwords}, tokens: ${reply.tokens}, unchanged: ${reply.unchanged}${flags.prune ? `, revoked: ${reply.revoked}` : ''}`
       print(terminal, flags, reply, () => [...notes, sum].join('\n'))
     })

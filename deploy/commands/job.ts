@@ -2,31 +2,24 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
-import { record, records } from '../client.js'
+import { listOf } from '../client.js'
 import { usageError } from '../exit-code.js'
-import {
-  type ClientFlags,
-  type Columns,
-  connect,
-  type Fields,
-  print,
-  size,
-  type Terminal,
-  table,
-  tableOf,
-} from '../terminal.js'
+import type { ItemOf, ReplyOf } from '../routes.js'
+import { type ClientFlags, type Columns, connect, print, size, type Terminal, table, tableOf } from '../terminal.js'
 import { clientCommand, wholeNumber } from './options.js'
-import { commandGroup, rest } from './rest.js'
+import { commandGroup, type NamedValues, rest } from './rest.js'
 
-const SCHEDULES = '/api/v1/job-schedules'
+type ListedJob = ItemOf<'GET /jobs'>
+
 const UNITS: Record<string, number> = { m: 60, h: 3600, d: 86_400 }
 
 export function jobCommand(terminal: Terminal): Command {
-  const state = (job: Fields, { id }: Fields): string => `Job ${id} is ${stateOf(job)}`
+  const state = (job: ListedJob, { id }: NamedValues): string => `Job ${id} is ${stateOf(job)}`
   const summary = 'show and manage the jobs of the primary, such as garbage collection'
   return commandGroup('job', summary, terminal, [
-    rest('list', 'GET /jobs?limit=100', {
+    rest('list', 'GET /jobs', {
       summary: 'list jobs, the newest first',
+      fields: { limit: 100 },
       options: {
         '--kind <name>': 'only jobs of this kind, such as garbage',
         '--state <state>': { choices: ['waiting', 'running', 'done', 'failed', 'cancelled'] },
@@ -57,19 +50,19 @@ export function jobCommand(terminal: Terminal): Command {
   ])
 }
 
-function jobText({ log, input, result, progress, ...fields }: Fields): string {
+function jobText({ log, input, result, progress, ...fields }: ReplyOf<'GET /jobs/{id}'>): string {
   const rows = [
     ...Object.entries(fields),
     ...(fields.state === 'running' ? [['progress', progressOf(progress)]] : []),
     ...fieldsOf(input),
     ...fieldsOf(result),
   ]
-  return [table(['FIELD', 'VALUE'], rows), ...records(log).map(({ at, line }) => `${at}  ${line}`)].join('\n')
+  return [table(['FIELD', 'VALUE'], rows), ...listOf(log).map(({ at, line }) => `${at}  ${line}`)].join('\n')
 }
 
-const SCHEDULE: Columns = {
+const SCHEDULE: Columns<ItemOf<'GET /job-schedules'>> = {
   KIND: 'kind',
-  EVERY: ({ every_seconds }) => intervalText(Number(every_seconds)),
+  EVERY: ({ every_seconds }) => intervalText(every_seconds),
   AT: 'at',
   NEXT: ({ is_paused, next_at }) => (is_paused ? 'paused' : next_at),
   DOES: 'summary',
@@ -102,18 +95,18 @@ function schedule(terminal: Terminal): Command {
       }
       const isChange = Object.keys(changes).length > 0
       if (isChange && kind === undefined) throw usageError('Name the job that is to run then')
-      if (isChange) await client.json('PATCH', `${SCHEDULES}/${encodeURIComponent(kind ?? '')}`, changes)
-      const { items } = record(await client.json('GET', SCHEDULES))
-      const shown = records(items).filter((one) => kind === undefined || one.kind === kind)
+      if (isChange) await client.call('PATCH /job-schedules/{kind}', { kind: kind ?? '', body: changes })
+      const { items } = await client.call('GET /job-schedules')
+      const shown = listOf(items).filter((one) => kind === undefined || one.kind === kind)
       print(terminal, flags, shown, () => tableOf(SCHEDULE, shown))
     })
 }
 
-function stateOf({ state, is_cancelled }: Fields): string {
-  return state === 'running' && is_cancelled ? 'ending' : String(state)
+function stateOf({ state, is_cancelled }: ListedJob): string {
+  return state === 'running' && is_cancelled ? 'ending' : state
 }
 
-function outcomeOf({ state, error, result, progress }: Fields): string {
+function outcomeOf({ state, error, result, progress }: ListedJob): string {
   if (state === 'running') return progressOf(progress) ?? ''
   if (typeof error === 'string') return error
   return fieldsOf(result)
@@ -121,9 +114,9 @@ function outcomeOf({ state, error, result, progress }: Fields): string {
     .join(', ')
 }
 
-function progressOf(progress: unknown): string | undefined {
-  if (typeof progress !== 'object' || progress === null) return undefined
-  const { done, total, unit } = record(progress)
+function progressOf(progress: ListedJob['progress']): string | undefined {
+  if (!progress) return undefined
+  const { done, total, unit } = progress
   if (unit === 'bytes') return typeof total === 'number' ? `${size(done)} of ${size(total)}` : size(done)
   return typeof total === 'number' ? `${done} of ${total} ${unit}` : `${done} ${unit}`
 }

@@ -1,13 +1,13 @@
 /** `cairn lease …`: manages leases. With a lease, one node alone publishes packages of certain names, even while it is cut off. */
 import type { Command } from 'commander'
-import { leaseResource } from '../../protocol/rest/resources/lease.js'
-import type { Fields, Terminal } from '../terminal.js'
+import { leaseResource, type ShownLease } from '../../protocol/rest/resources/lease.js'
+import type { Terminal } from '../terminal.js'
 import { operation } from './operation.js'
-import { commandGroup } from './rest.js'
+import { commandGroup, type NamedValues } from './rest.js'
 
 export function leaseCommand(terminal: Terminal): Command {
-  const until = ({ id, until: end }: Fields): string => `${id} until ${end}`
-  const status = ({ status: now }: Fields, { id }: Fields): string => `${id} is ${now}`
+  const until = ({ id, until: end }: ShownLease): string => `${id} until ${end}`
+  const status = ({ status: now }: ShownLease, { id }: NamedValues): string => `${id} is ${now}`
   const summary = 'manage leases, which let a node publish certain packages even while it is cut off'
   return commandGroup('lease', summary, terminal, [
     operation(leaseResource, 'create', 'create <repository> <names...>', { says: until }),

@@ -5,7 +5,7 @@ import { type LockedVersion, versionKey } from '../../protocol/format/lock-file.
 import type { LockedVersionState } from '../../protocol/registry/lock-files/holding.js'
 import { isWhole, type LockVerdict, sentenceOf, verdictOf } from '../../protocol/registry/lock-files/verdict.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, PRIMARY_TOO_OLD, record } from '../client.js'
+import { type Client, PRIMARY_TOO_OLD } from '../client.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import { askDirectly } from '../lock/direct.js'
 import { Holder } from '../lock/holder.js'
@@ -81,8 +81,8 @@ async function judge(
   await loadClientFormats(terminal)
   const client = await connect(flags, terminal)
   const { repository, platform } = flags
-  const { format } = record(await client.json('GET', `/api/v1/repositories/${encodeURIComponent(repository)}`))
-  const options = { format: String(format), name: flags.as, platform }
+  const { format } = await client.call('GET /repositories/{key}', { key: repository })
+  const options = { format, name: flags.as, platform }
   const { locked, elsewhere, unchecked } = await readLockFile(resolve(terminal.folder, file), options)
   const ignored = unchecked.map((entry) => ({ ...entry, files: [] }))
   const use = async (name: string, asked: Client, node?: string): Promise<Judged> => {
@@ -105,20 +105,22 @@ async function judgeNodes(
   only: string | undefined,
   use: (name: string, asked: Client, id?: string) => Promise<Judged>,
 ): Promise<{ results: Judged[]; away: NodeAway[] }> {
-  const nodes = (await primary.all('/api/v1/edge-nodes?limit=1000')).filter(({ status }) => status !== 'revoked')
+  const nodes = (await primary.all('GET /edge-nodes', { query: { limit: 1000 } })).filter(
+    ({ status }) => status !== 'revoked',
+  )
   const wanted = nodes.filter(({ id, name }) => only === undefined || id === only || name === only)
   if (wanted.length === 0)
     throw new RegistryError('missing', only === undefined ? 'There are no nodes' : `There is no node ${only}`)
   const results: Judged[] = []
   const away: NodeAway[] = []
   for (const node of wanted) {
-    const name = String(node.name)
+    const { name } = node
     const directly = (error: unknown) => {
       if (!(error instanceof RegistryError) || error.code !== PRIMARY_TOO_OLD) throw error
       return askDirectly(primary, String(node.url), (asked) => use(name, asked))
     }
     try {
-      if (node.status === 'online') results.push(await use(name, primary, String(node.id)).catch(directly))
+      if (node.status === 'online') results.push(await use(name, primary, node.id).catch(directly))
       else away.push({ name, reason: undefined })
     } catch (error) {
       if (only !== undefined || !(error instanceof RegistryError)) throw error

@@ -10,7 +10,7 @@ export function logCommand(terminal: Terminal): Command {
     rest('show', 'GET /log', {
       summary: 'show the key and the newest checkpoint of the log, for `cairn verify --log-key`',
       says: ({ fleet, key, checkpoint, witnesses }) =>
-        fieldTable({ fleet, key, changes: String(checkpoint).split('\n')[1], witnesses }),
+        fieldTable({ fleet, key, changes: checkpoint.split('\n')[1], witnesses }),
     }),
     rest('rotate-key', 'POST /log/rotate-key', {
       summary: 'replace the key that signs the log',

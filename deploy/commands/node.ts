@@ -1,15 +1,15 @@
 /** `cairn node` runs a node. Its subcommands manage the nodes of a fleet. */
 
 import { Command } from 'commander'
-import { record } from '../client.js'
 import { usageError } from '../exit-code.js'
+import type { ItemOf } from '../routes.js'
 import { type ClientFlags, type Columns, connect, fieldTable, print, size, type Terminal } from '../terminal.js'
 import { readJsonFile } from './input-file.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { addCommands, rest } from './rest.js'
 import { addRunNode } from './run.js'
 
-export const NODE_COLUMNS: Columns = {
+export const NODE_COLUMNS: Columns<ItemOf<'GET /edge-nodes'>> = {
   ID: 'id',
   NAME: 'name',
   STATUS: (node) => (node.replaced_by ? `${node.status}, replaced` : node.status),
@@ -28,8 +28,9 @@ export function nodeCommand(terminal: Terminal): Command {
     .enablePositionalOptions()
   return addCommands(addRunNode(command, terminal), terminal, [
     createNode(terminal),
-    rest('list', 'GET /edge-nodes?limit=1000', {
+    rest('list', 'GET /edge-nodes', {
       summary: 'list nodes and their state',
+      fields: { limit: 1000 },
       columns: NODE_COLUMNS,
     }),
     rest('show <id>', 'GET /edge-nodes/{id}', {
@@ -81,8 +82,8 @@ function createNode(terminal: Terminal): Command {
         ...(name === undefined ? {} : { name }),
         ...(flags.repository === undefined ? {} : { repositories: flags.repository }),
       }
-      const made = record(await (await connect(flags, terminal)).json('POST', '/api/v1/edge-nodes', draft))
-      print(terminal, flags, made, () => String(made.join_token))
+      const made = await (await connect(flags, terminal)).call('POST /edge-nodes', { body: draft })
+      print(terminal, flags, made, () => made.join_token)
     })
 }
 

@@ -1,9 +1,12 @@
 /** `cairn notify …`: subscribes people, groups and channels to events. */
 import type { Command } from 'commander'
 import { CHATS, TOPIC_NAMES } from '../../primary/integrations/messages/subscription.js'
-import { ask, type Fields, readLine, type Terminal } from '../terminal.js'
+import type { ItemOf } from '../routes.js'
+import { ask, readLine, type Terminal } from '../terminal.js'
 import { wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
+
+type ListedSubscription = ItemOf<'GET /subscriptions'>
 
 export function notifyCommand(terminal: Terminal): Command {
   return commandGroup('notify', 'have yourself, a group or a channel told when something happens', terminal, [
@@ -65,10 +68,10 @@ export function notifyCommand(terminal: Terminal): Command {
   ])
 }
 
-function subjectOf({ repository, package: name }: Fields): string {
+function subjectOf({ repository, package: name }: ListedSubscription): string {
   return name === null ? String(repository) : `${name} in ${repository}`
 }
 
-function targetOf({ to, owner, group, host }: Fields): string {
+function targetOf({ to, owner, group, host }: ListedSubscription): string {
   return to === 'me' ? String(owner) : to === 'group' ? `group ${group}` : `${to} at ${host}`
 }

@@ -4,6 +4,8 @@
  *
  *     operation(stageResource, 'create', 'create <name> [repositories...]', { says: (stage) => `Created ${stage.name}` })
  */
+
+import type { ReplySchemaOf } from '../../protocol/rest/resources/endpoints.js'
 import {
   defaultOf,
   emptyValueOf,
@@ -14,9 +16,10 @@ import {
   type ResourceField,
 } from '../../protocol/rest/resources/field.js'
 import { type ListedResource, type OperationName, operationOf } from '../../protocol/rest/resources/resource.js'
+import type { ReplyBy } from '../routes.js'
 import type { Columns } from '../terminal.js'
 import { wholeNumber } from './options.js'
-import type { RestCommand, RestOption } from './rest.js'
+import type { CommandDetails, RestCommand, RestOption } from './rest.js'
 
 type NamedOption = [flags: string, details: RestOption]
 
@@ -24,29 +27,28 @@ type NamedOption = [flags: string, details: RestOption]
 const MOST_CHOICES = 8
 
 /** `command`: its name and arguments. The first arguments fill the parameters of the path. The others are fields, which then have no option. */
-export function operation<Item, R extends ListedResource<Item>>(
+export function operation<Item, R extends ListedResource<Item>, Name extends OperationName<R>>(
   resource: R & ListedResource<Item>,
-  name: OperationName<R>,
+  name: Name,
   command: string,
-  details: Partial<RestCommand> = {},
+  details: NoInfer<Partial<CommandDetails<ReplyBy<ReplySchemaOf<R, Name>>, never>>> = {},
 ): RestCommand {
   const { method, path, summary, query, fields = {} } = operationOf<R>(resource, name)
   const argumentNames: string[] = command.match(/(?<=[<[])\w+/g) ?? []
-  const unused = [...argumentNames]
-  const route = path.replace(/\{\w+\}/g, () => `{${unused.shift()}}`)
   const optionFields = Object.entries(fields).filter(([field]) => !argumentNames.includes(field))
   const isChange = name === 'update'
   const options = optionFields.flatMap(([field, described]) => optionFor(field, described, isChange))
   const negations = isChange ? optionFields.flatMap(([field, described]) => negationFor(field, described)) : []
   return {
     command,
-    request: `${method} ${route}${query?.shape.limit ? `?limit=${details.most ?? 1000}` : ''}`,
+    route: `${method} ${path}`,
+    ...(query?.shape.limit && { fields: { limit: details.most ?? 1000 } }),
     summary: inHelp(summary.replace(/^(\w+)s\b/, '$1')),
     arguments: mapFields(fields, ({ hint = '' }) => inHelp(hint)),
     ...(name === 'list' && { columns: columnsOf(resource) }),
     ...details,
     options: { ...Object.fromEntries([...options, ...negations]), ...details.options },
-  }
+  } as RestCommand
 }
 
 function optionFor(name: string, field: ResourceField, isChange: boolean): NamedOption[] {
@@ -75,8 +77,8 @@ function negationFor(name: string, field: ResourceField): NamedOption[] {
 }
 
 /** The items are not parsed, so that the command also lists those of a registry of another version. */
-function columnsOf<Item>({ columns }: ListedResource<Item>): Columns {
-  return Object.fromEntries(Object.entries(columns).map(([title, cell]) => [title.toUpperCase(), cell])) as Columns
+function columnsOf<Item>({ columns }: ListedResource<Item>): Columns<Item> {
+  return Object.fromEntries(Object.entries(columns).map(([title, cell]) => [title.toUpperCase(), cell]))
 }
 
 /** Help is written in lower case, with semicolons between its sentences. */

@@ -1,7 +1,8 @@
 /** The options by which an administrator configures a plugin. `install`, `update`, `enable` and `configure` all take them. */
 import { type Command, Option } from 'commander'
 import { usageError } from '../exit-code.js'
-import { ask, type Fields, readLine, type Terminal } from '../terminal.js'
+import type { RequestBodyOf } from '../routes.js'
+import { ask, readLine, type Terminal } from '../terminal.js'
 import { repeatable, wholeNumber } from './options.js'
 
 export interface ChoiceFlags {
@@ -37,8 +38,11 @@ export async function choicesOf(
   { set = [], secret = [], unset = [], repository, deadline, whenBroken, onlyReport, enforce }: ChoiceFlags,
   declared: readonly { name: string; type: string }[],
   terminal: Terminal,
-): Promise<Fields> {
-  const settings: Fields = { ...Object.fromEntries(unset.map((name) => [name, null])), ...assignments(set) }
+): Promise<RequestBodyOf<'PATCH /plugins/{name}'>> {
+  const settings: Record<string, unknown> = {
+    ...Object.fromEntries(unset.map((name) => [name, null])),
+    ...assignments(set),
+  }
   const isSecret = (name: string) => declared.some((one) => one.name === name && one.type === 'secret')
   const exposed = Object.keys(assignments(set)).find(isSecret)
   if (exposed) throw usageError(`Everybody on this machine can see a command line; use --secret ${exposed}`)

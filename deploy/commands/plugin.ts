@@ -2,9 +2,10 @@
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
 import { pluginLogList, pluginPreviewShape, pluginShape, pluginTrialShape } from '../../protocol/rest/shapes/plugins.js'
-import { printable, record } from '../client.js'
+import { printable } from '../client.js'
 import { usageError } from '../exit-code.js'
-import { ask, type ClientFlags, connect, type Fields, print, type Terminal, tableOf } from '../terminal.js'
+import type { ItemOf, RequestBodyOf } from '../routes.js'
+import { ask, type ClientFlags, type Columns, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { awaitJob } from './await-job.js'
 import { readKeyFile, readTextFile } from './input-file.js'
 import { clientCommand, wholeNumber } from './options.js'
@@ -14,8 +15,7 @@ import { commandGroup, rest } from './rest.js'
 
 type CodeFlags = ClientFlags & ChoiceFlags & { sha256?: string; signedBy?: string; yes?: boolean; enable?: boolean }
 type ShownPlugin = z.output<typeof pluginShape>
-
-const PATH = '/api/v1/plugins'
+type PluginChanges = RequestBodyOf<'PATCH /plugins/{name}'>
 
 export function pluginCommand(terminal: Terminal): Command {
   return commandGroup(
@@ -29,7 +29,7 @@ export function pluginCommand(terminal: Terminal): Command {
       }),
       rest('show <name>', 'GET /plugins/{name}', {
         summary: 'show what a plugin may do, and its settings',
-        says: (plugin) => pluginText(pluginShape.parse(plugin)),
+        says: (plugin) => pluginText(pluginShape.decode(plugin)),
       }),
       withCode(clientCommand('install', 'show what a plugin wants, and install it if you agree')).action(
         (from: string, flags: CodeFlags) => install(from, flags, false, terminal),
@@ -74,8 +74,8 @@ async function install(from: string, flags: CodeFlags, isUpdate: boolean, termin
     signed_by: flags.signedBy === undefined ? undefined : await readKeyFile(flags.signedBy, terminal),
   }
   const pinned = flags.sha256?.toLowerCase().replace(/^sha256:/, '')
-  const preview = pluginPreviewShape.parse(
-    await client.json('POST', '/api/v1/plugin-previews', { ...code, sha256: pinned }),
+  const preview = pluginPreviewShape.decode(
+    await client.call('POST /plugin-previews', { body: { ...code, sha256: pinned } }),
   )
   const { name, sha256, installed_version: installed } = preview
   if (isUpdate !== (installed !== null))
@@ -87,20 +87,20 @@ async function install(from: string, flags: CodeFlags, isUpdate: boolean, termin
   if (!flags.yes && !/^y(es)?$/i.test((await ask('Do you agree? [y/N] ', terminal)).trim()))
     throw usageError('Nothing was installed')
   const body = { ...code, sha256, is_enabled: flags.enable, ...(await choicesOf(flags, preview.settings, terminal)) }
-  const plugin = record(
-    await (isUpdate ? client.json('PUT', `${PATH}/${name}`, body) : client.json('POST', PATH, body)),
-  )
+  const plugin = await (isUpdate
+    ? client.call('PUT /plugins/{name}', { name, body })
+    : client.call('POST /plugins', { body }))
   const next = plugin.is_enabled ? '' : `. Switch it on with: cairn plugin enable ${name}`
   print(terminal, flags, plugin, () => `${name} ${preview.version} is installed and ${stateOf(plugin)}${next}`)
 }
 
-function configureCommand(verb: string, summary: string, fields: Fields, terminal: Terminal): Command {
+function configureCommand(verb: string, summary: string, fields: PluginChanges, terminal: Terminal): Command {
   return withChoices(clientCommand(verb, summary).argument('<name>')).action(
     async (name: string, flags: ClientFlags & ChoiceFlags) => {
       const client = await connect(flags, terminal)
-      const { settings } = pluginShape.parse(await client.json('GET', pathOf(name)))
+      const { settings } = pluginShape.decode(await client.call('GET /plugins/{name}', { name }))
       const body = { ...fields, ...(await choicesOf(flags, settings, terminal)) }
-      const plugin = pluginShape.parse(await client.json('PATCH', pathOf(name), body))
+      const plugin = pluginShape.decode(await client.call('PATCH /plugins/{name}', { name, body }))
       print(terminal, flags, plugin, () => choicesText(plugin))
     },
   )
@@ -112,7 +112,9 @@ function logsCommand(terminal: Terminal): Command {
     .addOption(new Option('--limit <number>', 'most lines').argParser(wholeNumber(1, 1000)).default(100))
     .action(async (name: string, flags: ClientFlags & { limit: number }) => {
       const client = await connect(flags, terminal)
-      const { items } = pluginLogList.parse(await client.json('GET', `${pathOf(name)}/logs?limit=${flags.limit}`))
+      const { items } = pluginLogList.decode(
+        await client.call('GET /plugins/{name}/logs', { name, query: { limit: flags.limit } }),
+      )
       items.reverse()
       print(terminal, flags, items, () => items.map(({ at, text }) => `${at}  ${printable(text)}`).join('\n'))
     })
@@ -124,8 +126,8 @@ function tryCommand(terminal: Terminal): Command {
     .option('--repository <key>', "a repository or a pattern; default: the plugin's own")
     .action(async (name: string, flags: ClientFlags & { repository?: string }) => {
       const client = await connect(flags, terminal)
-      const { id } = record(await client.json('POST', `${pathOf(name)}/trials`, { repository: flags.repository }))
-      const trial = pluginTrialShape.parse((await awaitJob(client, String(id), terminal)).result)
+      const { id } = await client.call('POST /plugins/{name}/trials', { name, body: { repository: flags.repository } })
+      const trial = pluginTrialShape.parse((await awaitJob(client, id, terminal)).result)
       print(terminal, flags, trial, () => trialText(trial))
     })
 }
@@ -140,7 +142,7 @@ function trialText({
   findings,
   is_complete,
 }: z.output<typeof pluginTrialShape>): string {
-  const columns = {
+  const columns: Columns<(typeof findings)[number]> = {
     REPOSITORY: 'repository',
     PACKAGE: 'package',
     VERSION: 'version',
@@ -204,11 +206,7 @@ function settingLine({ name, type, about, value, is_set, is_required }: ShownPlu
   return `  ${name} (${type}): ${value === null ? unshown : JSON.stringify(value)}${about && `  # ${about}`}`
 }
 
-function stateOf({ is_enabled, only_reports, failing_since }: Fields): string {
+function stateOf({ is_enabled, only_reports, failing_since }: ItemOf<'GET /plugins'>): string {
   if (!is_enabled) return 'disabled'
   return `${failing_since ? `failing since ${failing_since}` : 'enabled'}${only_reports ? ', but only reports' : ''}`
-}
-
-function pathOf(name: string): string {
-  return `${PATH}/${encodeURIComponent(name)}`
 }

@@ -1,12 +1,13 @@
 /** `cairn project …`: manages projects, their members, and their service accounts with tokens. */
 
 import { type Command, Option } from 'commander'
-import { record } from '../client.js'
+import { type Client, listOf } from '../client.js'
 import { usageError } from '../exit-code.js'
+import type { ReplyOf } from '../routes.js'
 import { type ClientFlags, type Columns, connect, print, size, type Terminal, tableOf } from '../terminal.js'
 import { byteSize, clientCommand } from './options.js'
 import { commandGroup, type Options, rest } from './rest.js'
-import { createAnyway, sendRights, type UnknownNameFlags } from './rights.js'
+import { createAnyway, givingRights, type UnknownNameFlags } from './rights.js'
 import { DAYS, SCOPE, TOKEN_COLUMNS } from './token.js'
 
 const DESCRIBED: Options = {
@@ -22,12 +23,13 @@ const DESCRIBED: Options = {
 export function projectCommand(terminal: Terminal): Command {
   const summary = 'manage projects: groups of repositories with members, a quota and service accounts'
   return commandGroup('project', summary, terminal, [
-    rest('list', 'GET /projects?limit=1000', {
+    rest('list', 'GET /projects', {
       summary: 'list projects that you may see',
+      fields: { limit: 1000 },
       columns: {
         KEY: 'key',
         NAME: 'name',
-        MEMBERS: ({ members: listed }) => (Array.isArray(listed) ? listed.length : 0),
+        MEMBERS: ({ members: listed }) => listOf(listed).length,
         QUOTA: ({ quota_bytes }) => size(quota_bytes),
         REPOSITORIES: 'repositories',
       },
@@ -42,7 +44,7 @@ export function projectCommand(terminal: Terminal): Command {
     }),
     members(terminal),
     accounts(terminal),
-    rest('token <key> <account> <name>', 'POST /projects/{key}/service-accounts/{account}/tokens', {
+    rest('token <key> <account> <name>', 'POST /projects/{key}/service-accounts/{name}/tokens', {
       summary: 'create a token for a service account; its value is shown only once',
       arguments: { key: 'key of the project', name: 'name of the token' },
       fields: { scopes: ['*'] },
@@ -50,10 +52,11 @@ export function projectCommand(terminal: Terminal): Command {
         '--scope <scope>': { ...SCOPE, about: 'as for `cairn token create`; repeatable' },
         '--days <number>': DAYS,
       },
-      says: ({ value }) => String(value),
+      says: ({ value }) => value,
     }),
-    rest('tokens <key> <account>', 'GET /projects/{key}/service-accounts/{account}/tokens?limit=1000', {
+    rest('tokens <key> <account>', 'GET /projects/{key}/service-accounts/{name}/tokens', {
       summary: 'list the tokens of a service account, without their values',
+      fields: { limit: 1000 },
       columns: TOKEN_COLUMNS,
     }),
     rest('delete <key>', 'DELETE /projects/{key}', {
@@ -62,7 +65,7 @@ export function projectCommand(terminal: Terminal): Command {
   ])
 }
 
-const MEMBERS: Columns = {
+const MEMBERS: Columns<NonNullable<ReplyOf<'GET /projects/{key}'>['members']>[number]> = {
   MEMBER: ({ user, group }) => (user === null ? `group ${group}` : `user ${user}`),
   ROLE: 'role',
 }
@@ -84,21 +87,22 @@ function members(terminal: Terminal): Command {
     .addOption(createAnyway())
     .action(async (key: string, flags: MemberFlags) => {
       const client = await connect(flags, terminal)
-      const member = memberOf(flags)
-      if (member !== undefined && flags.remove) await client.json('DELETE', `${addressOf(key)}/${member}`)
-      else if (member !== undefined)
-        await sendRights(client, 'PUT', `${addressOf(key)}/${member}`, { role: flags.role }, flags)
-      const { members: found } = record(await client.json('GET', addressOf(key)))
+      await changeMember(client, key, flags)
+      const { members: found } = await client.call('GET /projects/{key}', { key })
       print(terminal, flags, found, () => tableOf(MEMBERS, found))
     })
 }
 
-function memberOf({ user, group, role, remove }: MemberFlags): string | undefined {
-  const named = user ?? group
-  if (named === undefined && role === undefined && !remove) return undefined
-  if (named === undefined || (role === undefined && !remove))
+async function changeMember(client: Client, key: string, flags: MemberFlags): Promise<void> {
+  const { user, group, role, remove } = flags
+  const name = user ?? group
+  if (name === undefined && role === undefined && !remove) return
+  if (name === undefined || (role === undefined && !remove))
     throw usageError('Name a --user or a --group, and a --role or --remove')
-  return `${user === undefined ? 'groups' : 'users'}/${encodeURIComponent(named)}`
+  const path = user === undefined ? '/projects/{key}/groups/{name}' : '/projects/{key}/users/{username}'
+  const member = { key, name, username: name }
+  if (remove) await client.call(`DELETE ${path}`, member)
+  else await givingRights(flags, (query) => client.call(`PUT ${path}`, { ...member, query, body: { role } }))
 }
 
 interface AccountFlags extends ClientFlags {
@@ -115,14 +119,11 @@ function accounts(terminal: Terminal): Command {
     .option('--remove <name>')
     .action(async (key: string, { add, remove, role, ...flags }: AccountFlags) => {
       const client = await connect(flags, terminal)
-      const path = `${addressOf(key)}/service-accounts`
-      if (add !== undefined) await client.json('POST', path, { username: add, role })
-      if (remove !== undefined) await client.json('DELETE', `${path}/${encodeURIComponent(remove)}`)
-      const found = await client.all(`${path}?limit=1000`)
+      if (add !== undefined)
+        await client.call('POST /projects/{key}/service-accounts', { key, body: { username: add, role } })
+      if (remove !== undefined)
+        await client.call('DELETE /projects/{key}/service-accounts/{name}', { key, name: remove })
+      const found = await client.all('GET /projects/{key}/service-accounts', { key, query: { limit: 1000 } })
       print(terminal, flags, found, () => tableOf({ NAME: 'username', CREATED: 'created_at' }, found))
     })
-}
-
-function addressOf(key: string): string {
-  return `/api/v1/projects/${encodeURIComponent(key)}`
 }

@@ -15,7 +15,7 @@ import { type ProvedFile, proofShape, verifyProof } from '../../protocol/contrac
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
-import { type Client, record } from '../client.js'
+import { type Client, listOf } from '../client.js'
 import { usageError } from '../exit-code.js'
 import type { Terminal } from '../terminal.js'
 
@@ -42,15 +42,14 @@ export async function prove(
   terminal: Terminal,
 ): Promise<ProvedFile | undefined> {
   const { logKey, saveProof, witness, witnesses } = flags
-  const address = `/api/v1/repositories/${encodeURIComponent(key)}/proof/${path.split('/').map(encodeURIComponent).join('/')}`
   const insists = [logKey, saveProof, witness, witnesses].some((flag) => flag !== undefined)
-  const answer = await client.json('GET', address).catch((error: unknown) => {
+  const answer = await client.call('GET /repositories/{key}/proof/{path*}', { key, path }).catch((error: unknown) => {
     const none = error instanceof RegistryError && ['missing', 'unavailable'].includes(error.kind)
     if (insists || !none) throw error
     return undefined
   })
   if (answer === undefined) return undefined
-  const saved = parse({ ...record(answer), path })
+  const saved = parse({ ...answer, path } satisfies z.input<typeof savedShape>)
   const trusted = await trustedLogKey(client, logKey)
   const proved = check(saved, trusted, digest, flags)
   if (saveProof !== undefined) await writeFile(resolve(terminal.folder, saveProof), `${JSON.stringify(saved)}\n`)
@@ -59,10 +58,10 @@ export async function prove(
 
 /** The pinned key, or else the key that the registry reports. Throws `corrupt` if the pinned key was replaced and has stopped signing. */
 export async function trustedLogKey(client: Client, pinned: string | undefined): Promise<string> {
-  const { key, successions } = record(await client.json('GET', '/api/v1/log'))
-  if (pinned === undefined) return String(key)
+  const { key, successions } = await client.call('GET /log')
+  if (pinned === undefined) return key
   const { fleet, publicKey } = parseVerifierKey(pinned)
-  const keys = new LogKeys(fleet, publicKey, Array.isArray(successions) ? successions.map(String) : [])
+  const keys = new LogKeys(fleet, publicKey, listOf(successions))
   if (keys.at(new Date()).some((good) => Buffer.compare(good, publicKey) === 0)) return pinned
   throw new RegistryError(
     'corrupt',

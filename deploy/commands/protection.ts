@@ -1,9 +1,13 @@
 /** `cairn protection …`: what protects the registry, what waits for a person, and a sensible start. */
 import type { Command } from 'commander'
-import { printable, records } from '../client.js'
-import { type ClientFlags, connect, type Fields, print, type Terminal, tableOf } from '../terminal.js'
+import { listOf, printable } from '../client.js'
+import type { ItemOf } from '../routes.js'
+import { type ClientFlags, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
+
+type ListedGuard = ItemOf<'GET /protection'>
+type JudgedCount = NonNullable<ListedGuard['observed']>[number]
 
 const STATES: Readonly<Record<string, string>> = { on: 'on', reports: 'only reports', off: 'off' }
 const NAMED_REPOSITORIES = 6
@@ -13,7 +17,7 @@ export function protectionCommand(terminal: Terminal): Command {
     rest('inbox', 'GET /protection/inbox', {
       summary: 'list what waits for your decision',
       says: ({ items }) =>
-        records(items).length === 0
+        listOf(items).length === 0
           ? 'Nothing waits for you'
           : tableOf({ KIND: 'kind', SINCE: 'since', WHAT: 'text' }, items),
     }),
@@ -37,7 +41,7 @@ export function protectionCommand(terminal: Terminal): Command {
         },
         '--advisories-url <url>': "a mirror of OSV's archives, for a primary without the internet",
       },
-      says: ({ done }) => (Array.isArray(done) ? done.map((line) => printable(String(line))).join('\n') : ''),
+      says: ({ done }) => listOf(done).map(printable).join('\n'),
     }),
   ]).addCommand(showCommand(terminal), { isDefault: true })
 }
@@ -46,15 +50,15 @@ function showCommand(terminal: Terminal): Command {
   return clientCommand('show', 'list the guards with their gaps; this is the default')
     .option('--repository <key>', 'only this repository and its members')
     .action(async (flags: ClientFlags & { repository?: string }) => {
-      const query = flags.repository === undefined ? '' : `?${new URLSearchParams({ repository: flags.repository })}`
-      const guards = await (await connect(flags, terminal)).all(`/api/v1/protection${query}`, Infinity)
-      print(terminal, flags, guards, () => records(guards).map(guardText).join('\n\n'))
+      const query = { repository: flags.repository }
+      const guards = await (await connect(flags, terminal)).all('GET /protection', { query }, Infinity)
+      print(terminal, flags, guards, () => guards.map(guardText).join('\n\n'))
     })
 }
 
 /** With many repositories, only those with missing data are named. */
-function observedLines(counts: readonly Fields[]): string[] {
-  const sum = (some: readonly Fields[]) => some.reduce((all, { judged }) => all + Number(judged), 0)
+function observedLines(counts: readonly JudgedCount[]): string[] {
+  const sum = (some: readonly JudgedCount[]) => some.reduce((all, { judged }) => all + judged, 0)
   const whole = counts.length > NAMED_REPOSITORIES ? counts.filter((one) => one.passed_without_data === 0) : []
   const named = counts
     .filter((one) => !whole.includes(one))
@@ -65,17 +69,15 @@ function observedLines(counts: readonly Fields[]): string[] {
   return whole.length === 0 ? named : [...named, `Judged: all ${sum(whole)} in ${whole.length} more repositories`]
 }
 
-function guardText({ title, state, summary, repositories, stopped, gaps, observed }: Fields): string {
-  const keys = Array.isArray(repositories) ? repositories : []
+function guardText({ title, state, summary, repositories, stopped, gaps, observed }: ListedGuard): string {
+  const keys = listOf(repositories)
   const where = keys.length > NAMED_REPOSITORIES ? `${keys.length} repositories` : keys.join(', ')
   const details = [
     summary,
     ...(where === '' ? [] : [`In: ${where}`]),
-    ...observedLines(records(observed)),
-    ...records(stopped).map(({ what, repository, at }) => `Stopped: ${what} in ${repository}, ${at}`),
-    ...records(gaps).map(({ reason }) => `Not covered: ${reason}`),
+    ...observedLines(listOf(observed)),
+    ...listOf(stopped).map(({ what, repository, at }) => `Stopped: ${what} in ${repository}, ${at}`),
+    ...listOf(gaps).map(({ reason }) => `Not covered: ${reason}`),
   ]
-  return [`${title}: ${STATES[String(state)] ?? state}`, ...details.map((line) => `  ${line}`)]
-    .map(printable)
-    .join('\n')
+  return [`${title}: ${STATES[state] ?? state}`, ...details.map((line) => `  ${line}`)].map(printable).join('\n')
 }

@@ -1,8 +1,9 @@
 /** `cairn quarantine …`: reviews quarantined versions. It calls the former routes, which a primary of the previous version has, too. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, printable, record, records } from '../client.js'
+import { type Client, listOf, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
+import type { ReplyOf } from '../routes.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { clientCommand } from './options.js'
 import { commandGroup, rest } from './rest.js'
@@ -14,15 +15,16 @@ interface DecisionFlags extends ClientFlags {
 
 export function quarantineCommand(terminal: Terminal): Command {
   return commandGroup('quarantine', 'review versions that nobody can download until they are approved', terminal, [
-    rest('list <key>', 'GET /repositories/{key}/held?limit=1000', {
+    rest('list <key>', 'GET /repositories/{key}/held', {
       summary: 'list the quarantined versions of a repository, with the reasons',
+      fields: { limit: 1000 },
       options: { '--rejected': { about: 'list the rejected ones instead', field: 'state', value: () => 'rejected' } },
       columns: {
         VERSION: 'label',
         SINCE: 'since',
         BY: 'by',
         REASON: ({ reasons }) =>
-          records(reasons)
+          listOf(reasons)
             .map(({ validator, reason }) => (validator ? `${validator}: ${reason}` : reason))
             .join('; '),
       },
@@ -42,7 +44,7 @@ export function quarantineCommand(terminal: Terminal): Command {
   ]).alias('held')
 }
 
-function decision(terminal: Terminal, verb: string, done: string, summary: string): Command {
+function decision(terminal: Terminal, verb: 'approve' | 'reject', done: string, summary: string): Command {
   return clientCommand(verb, summary)
     .argument('<key>')
     .argument('<versions...>', 'as `cairn quarantine list` shows them, such as left@1.0.0')
@@ -54,15 +56,16 @@ function decision(terminal: Terminal, verb: string, done: string, summary: strin
         throw usageError('A fingerprint belongs to one version, so name only that one')
       const versions = labels.map((label) => (fingerprint === undefined ? label : { label, fingerprint }))
       const client = await connect(flags, terminal)
-      const path = `/api/v1/repositories/${encodeURIComponent(key)}/held/${verb === 'approve' ? 'release' : verb}`
-      const reply = record(await client.json('POST', path, { versions, reason: flags.reason }))
+      const route =
+        verb === 'approve' ? 'POST /repositories/{key}/held/release' : 'POST /repositories/{key}/held/reject'
+      const reply = await client.call(route, { key, body: { versions, reason: flags.reason } })
       print(terminal, flags, reply, () =>
-        records(reply.decided)
+        listOf(reply.decided)
           .map(({ label }) => `${done} ${label}`)
           .join('\n'),
       )
-      if (verb === 'approve') await warnOfFindings(terminal, client, key, records(reply.decided))
-      const failed = records(reply.failed).map(({ reason }) => reason)
+      if (verb === 'approve') await warnOfFindings(terminal, client, key, listOf(reply.decided))
+      const failed = listOf(reply.failed).map(({ reason }) => reason)
       if (failed.length > 0) throw new RegistryError('conflict', failed.join('\n'))
     })
 }
@@ -72,13 +75,14 @@ async function warnOfFindings(
   terminal: Terminal,
   client: Client,
   key: string,
-  approved: readonly Record<string, unknown>[],
+  approved: Readonly<ReplyOf<'POST /repositories/{key}/held/release'>['decided']>,
 ): Promise<void> {
   for (const { package: name, version, label } of approved.filter((one) => one.version !== '')) {
-    const query = new URLSearchParams({ package: String(name), version: String(version) })
-    const path = `/api/v1/repositories/${encodeURIComponent(key)}/version/assessment?${query}`
+    const query = { package: name, version }
     // The approval has succeeded, even if the primary is too old to assess, or the token may not see the version.
-    const assessment = await client.json('GET', path).then(record, () => undefined)
+    const assessment = await client
+      .call('GET /repositories/{key}/version/assessment', { key, query })
+      .catch(() => undefined)
     const warning = `Warning: advisories or blocks affect ${label}. See: cairn assess ${key} ${name} ${version}`
     if (assessment?.outcome === 'found') terminal.err.write(`${printable(warning)}\n`)
   }

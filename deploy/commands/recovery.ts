@@ -7,12 +7,9 @@ import { Command } from 'commander'
 import { parseVerifierKey } from '../../protocol/contract/log/checkpoint.js'
 import { endorse, newRecoveryKey, parseRecoveryKey, publicHalves } from '../../protocol/contract/recovery/key.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { record } from '../client.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand } from './options.js'
-
-const API = '/api/v1/recovery-key'
 
 export function recoveryCommand(terminal: Terminal): Command {
   return new Command('recovery')
@@ -26,7 +23,7 @@ export function recoveryCommand(terminal: Terminal): Command {
     .addCommand(
       clientCommand('status', 'show whether there is a recovery key, and what is sealed to it').action(
         async (flags: ClientFlags) => {
-          const found = record(await (await connect(flags, terminal)).json('GET', API))
+          const found = await (await connect(flags, terminal)).call('GET /recovery-key')
           print(
             terminal,
             flags,
@@ -48,14 +45,14 @@ async function create(flags: ClientFlags & CreateFlags, terminal: Terminal): Pro
   const client = await connect(flags, terminal)
   const before =
     flags.oldKeyFile === undefined ? undefined : parseRecoveryKey(await readTextFile(flags.oldKeyFile, terminal))
-  const { publicKey } = parseVerifierKey(String(record(await client.json('GET', '/api/v1/log')).key))
+  const { publicKey } = parseVerifierKey((await client.call('GET /log')).key)
   const text = newRecoveryKey(publicKey)
   const halves = publicHalves(parseRecoveryKey(text))
   const path = flags.out === undefined ? undefined : resolve(terminal.folder, flags.out)
   // Written before the registry uses the key, so that a failure cannot leave a key in use that nobody has.
   if (path !== undefined) await writeNew(path, `${text}\n`)
   try {
-    await client.json('PUT', API, { ...halves, ...(before ? { endorsement: endorse(halves, before) } : {}) })
+    await client.call('PUT /recovery-key', { body: { ...halves, endorsement: before && endorse(halves, before) } })
   } catch (error) {
     if (path !== undefined && error instanceof RegistryError && error.kind !== 'unavailable') await rm(path)
     throw error

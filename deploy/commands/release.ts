@@ -3,12 +3,16 @@ import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { manualPath } from '../../protocol/runtime/manual.js'
 import { outputsOfBuild } from '../builds/outputs.js'
-import { printable, record, records } from '../client.js'
+import { listOf, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
-import { type ClientFlags, connect, type Fields, print, size, type Terminal, tableOf } from '../terminal.js'
+import type { ReplyOf } from '../routes.js'
+import { type ClientFlags, connect, print, size, type Terminal, tableOf } from '../terminal.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand, repeatable } from './options.js'
 import { commandGroup, rest } from './rest.js'
+
+type ShownRelease = ReplyOf<'GET /releases/{name}'>
+type NextStage = ShownRelease['next'][number]
 
 interface CreateFlags extends ClientFlags {
   file?: string
@@ -39,16 +43,16 @@ export function releaseCommand(terminal: Terminal): Command {
         summary: 'approve a release for a stage',
         options: { '--to <stage>': TO },
         says: (release) =>
-          lines([`Approved ${release.name}`, ...findingLines(release), ...records(release.next).flatMap(nextLines)]),
+          lines([`Approved ${release.name}`, ...findingLines(release), ...listOf(release.next).flatMap(nextLines)]),
       }),
-      rest('rollback <stage>', 'POST /stages/{stage}/rollback', {
+      rest('rollback <stage>', 'POST /stages/{name}/rollback', {
         summary: 'roll back the last promotion to a stage: remove what it added, and return the tags that it moved',
         options: { '--release <name>': 'roll back this release instead', '--dry-run': DRY_RUN },
         says: ({ release, stage, outcome, changes, remarks }) =>
           lines([
             `${outcome === 'possible' ? 'Would roll back' : 'Rolled back'} ${release} in ${stage}`,
             ...changeLines(changes),
-            ...texts(remarks),
+            ...listOf(remarks),
           ]),
       }),
       rest('list', 'GET /releases', {
@@ -89,7 +93,7 @@ function createCommand(terminal: Terminal): Command {
       if (versions.length === 0 && !flags.build) throw usageError(`Name the versions of the release, ${VERSIONS}`)
       const client = await connect(flags, terminal)
       for (const id of flags.build ?? []) versions.push(...(await outputsOfBuild(client, id)))
-      const release = record(await client.json('POST', '/api/v1/releases', { name, stage: flags.stage, versions }))
+      const release = await client.call('POST /releases', { body: { name, stage: flags.stage, versions } })
       print(terminal, flags, release, () => `${headline(release)}\n${contentsOf(release)}`)
     })
 }
@@ -103,14 +107,9 @@ function promoteCommand(terminal: Terminal): Command {
     .action(async (named: string[], flags: PromoteFlags) => {
       const what = named.length === 1 && !/[/@:]/.test(named[0] ?? '') ? { release: named[0] } : { versions: named }
       const client = await connect(flags, terminal)
-      const reply = record(
-        await client.json('POST', '/api/v1/promotions', {
-          ...what,
-          to: flags.to,
-          dry_run: flags.dryRun,
-          accept_gaps: flags.acceptGaps,
-        }),
-      )
+      const reply = await client.call('POST /promotions', {
+        body: { ...what, to: flags.to, dry_run: flags.dryRun, accept_gaps: flags.acceptGaps },
+      })
       const { release, stage, outcome } = reply
       if (outcome === 'refused') {
         print(terminal, flags, reply, () => lines(checkLines(reply)))
@@ -122,38 +121,36 @@ function promoteCommand(terminal: Terminal): Command {
         promoted: `Promoted ${release} to ${stage}`,
         possible: `${release} can enter ${stage}`,
         already_there: `${release} is in ${stage} already`,
-      }[String(outcome)]
-      print(terminal, flags, reply, () =>
-        lines([said ?? String(outcome), ...checkLines(reply), ...changeLines(reply.changes)]),
-      )
+      }[outcome]
+      print(terminal, flags, reply, () => lines([said ?? outcome, ...checkLines(reply), ...changeLines(reply.changes)]))
     })
 }
 
-function describe(release: Fields): string {
-  const next = lines(records(release.next).flatMap(nextLines))
+function describe(release: ShownRelease): string {
+  const next = lines(listOf(release.next).flatMap(nextLines))
   const history = tableOf({ WHEN: 'at', WHO: 'by', WHAT: actionOf, STAGE: 'stage' }, release.history)
   return [`${headline(release)}\n${contentsOf(release)}`, lines(findingLines(release)), next, history]
     .filter((part) => part !== '')
     .join('\n\n')
 }
 
-function actionOf({ action, accepted }: Fields): string {
-  return `${String(action).replace('_', ' ')}${accepted ? `, accepting gaps: ${record(accepted).reason}` : ''}`
+function actionOf({ action, accepted }: ShownRelease['history'][number]): string {
+  return `${action.replace('_', ' ')}${accepted ? `, accepting gaps: ${accepted.reason}` : ''}`
 }
 
 /** A registry of an earlier version sends no outcome. */
-function advisoriesOf({ outcome, finding_count: count, findings }: Fields): string {
+function advisoriesOf({ outcome, finding_count: count, findings }: ShownRelease['versions'][number]): string {
   if (outcome !== 'found') return outcome === 'clean' ? 'none known' : 'not known'
-  const { severity } = records(findings)[0] ?? {}
+  const { severity } = listOf(findings)[0] ?? {}
   if (severity === 'blocked') return `${count}, with a blocked package`
   return `${count}, ${severity === 'unknown' ? 'not rated' : `up to ${severity}`}`
 }
 
-function headline({ name, stages, bytes }: Fields): string {
-  return `${name} (${size(bytes)}) is in ${texts(stages).join(', ')}`
+function headline({ name, stages, bytes }: ShownRelease): string {
+  return `${name} (${size(bytes)}) is in ${listOf(stages).join(', ')}`
 }
 
-function contentsOf({ versions }: Fields): string {
+function contentsOf({ versions }: ShownRelease): string {
   return tableOf(
     {
       REPOSITORY: 'repository',
@@ -168,13 +165,13 @@ function contentsOf({ versions }: Fields): string {
 }
 
 /** The findings and the first gap of each version. A stage without a condition on advisories does not name them. */
-function findingLines({ versions }: Fields): string[] {
-  return records(versions).flatMap(({ findings, finding_count: count = 0, gaps }) => {
-    const listed = records(findings).map(({ affected, advisory, severity }) =>
+function findingLines({ versions }: ShownRelease): string[] {
+  return listOf(versions).flatMap(({ findings, finding_count: count = 0, gaps }) => {
+    const listed = listOf(findings).map(({ affected, advisory, severity }) =>
       advisory === null ? `${affected}: blocked by a rule` : `${affected}: ${advisory} (${severity})`,
     )
-    const more = Number(count) - listed.length
-    const [gap, ...others] = records(gaps)
+    const more = count - listed.length
+    const [gap, ...others] = listOf(gaps)
     return [
       ...listed.map((line) => `Found: ${line}`),
       ...(more > 0 ? [`And ${more} more.`] : []),
@@ -183,23 +180,23 @@ function findingLines({ versions }: Fields): string[] {
   })
 }
 
-function nextLines(check: Fields): string[] {
+function nextLines(check: NextStage): string[] {
   const own = checkLines(check)
   return own.length === 0 ? [`${check.stage} comes next, and has no conditions`] : [`For ${check.stage}:`, ...own]
 }
 
-function checkLines({ conditions, problems }: Fields): string[] {
+function checkLines({ conditions, problems }: Pick<NextStage, 'conditions' | 'problems'>): string[] {
   return [
-    ...records(conditions).flatMap(({ state, sentence, details, examined, accepted }) => [
-      `  ${String(state).padEnd(8)}${sentence}${accepted ? '. The gaps are accepted' : ''}`,
-      ...texts([details, examined ?? []].flat()).map((line) => `            ${line}`),
+    ...listOf(conditions).flatMap(({ state, sentence, details, examined, accepted }) => [
+      `  ${state.padEnd(8)}${sentence}${accepted ? '. The gaps are accepted' : ''}`,
+      ...[details, examined ?? []].flat().map((line) => `            ${line}`),
     ]),
-    ...texts(problems).map((problem) => `  problem ${problem}`),
+    ...listOf(problems).map((problem) => `  problem ${problem}`),
   ]
 }
 
-function changeLines(changes: unknown): string[] {
-  return records(changes).map(({ repository, added, removed, tags_moved }) => {
+function changeLines(changes: ReplyOf<'POST /promotions'>['changes']): string[] {
+  return listOf(changes).map(({ repository, added, removed, tags_moved }) => {
     const counts = [
       added && `${added} added`,
       removed && `${removed} removed`,
@@ -207,10 +204,6 @@ function changeLines(changes: unknown): string[] {
     ]
     return `  ${repository}: ${counts.filter(Boolean).join(', ') || 'no version added or removed'}`
   })
-}
-
-function texts(value: unknown): string[] {
-  return Array.isArray(value) ? value.map(String) : []
 }
 
 /** Names of packages and sentences of validators must not control the terminal. */

@@ -1,10 +1,9 @@
 /** `cairn repo mirror`: creates a remote repository for each of several container registries. Running it again changes only what differs. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { listOf } from '../client.js'
 import { type ClientFlags, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand } from './options.js'
-
-const PATH = '/api/v1/repositories'
 
 export function mirrorCommand(terminal: Terminal): Command {
   return clientCommand('mirror', 'mirror container registries, each in a remote repository that is named after it')
@@ -16,10 +15,10 @@ export function mirrorCommand(terminal: Terminal): Command {
     .action(async (registries: string[], flags: ClientFlags & { private?: true }) => {
       const wanted = registries.map(parseRegistry)
       const client = await connect(flags, terminal)
-      const existing = await client.all(`${PATH}?limit=1000`)
-      const mirrors: unknown[] = []
+      const existing = await client.all('GET /repositories', { query: { limit: 1000 } })
+      const mirrors: typeof existing = []
       for (const { name, url } of wanted) {
-        const known = existing.find(({ mirror_of }) => Array.isArray(mirror_of) && mirror_of.includes(name))
+        const known = existing.find(({ mirror_of }) => listOf(mirror_of).includes(name))
         const fields = {
           key: name.replace(':', '-'),
           format: 'oci',
@@ -28,9 +27,10 @@ export function mirrorCommand(terminal: Terminal): Command {
           upstream_url: url ?? `https://${name}`,
           mirror_of: [name],
         }
-        if (!known) mirrors.push(await client.json('POST', PATH, fields))
+        if (!known) mirrors.push(await client.call('POST /repositories', { body: fields }))
         else if (url === undefined) mirrors.push(known)
-        else mirrors.push(await client.json('PATCH', `${PATH}/${known.key}`, { upstream_url: url }))
+        else
+          mirrors.push(await client.call('PATCH /repositories/{key}', { key: known.key, body: { upstream_url: url } }))
       }
       print(terminal, flags, mirrors, () =>
         tableOf({ REGISTRY: 'mirror_of', KEY: 'key', UPSTREAM: 'upstream_url' }, mirrors),

@@ -2,7 +2,6 @@
 
 import { type Command, Option } from 'commander'
 import { FORMER_RULE_NAMES, withCurrentNames, withFormerFields } from '../../protocol/rest/shapes/former-names.js'
-import { record } from '../client.js'
 import { type ClientFlags, connect, fieldTable, print, type Terminal, tableOf } from '../terminal.js'
 import { readJsonObject, readKeyFile } from './input-file.js'
 import { byteSize, clientCommand, repeatable, wholeNumber } from './options.js'
@@ -62,8 +61,9 @@ Listed files that are not here yet are fetched on first use, checked against the
 
 export function repoCommand(terminal: Terminal): Command {
   return commandGroup('repo', 'manage repositories', terminal, [
-    rest('list', 'GET /repositories?limit=1000', {
+    rest('list', 'GET /repositories', {
       summary: 'list repositories that you may see',
+      fields: { limit: 1000 },
       columns: {
         KEY: 'key',
         FORMAT: 'format',
@@ -131,8 +131,9 @@ export function repoCommand(terminal: Terminal): Command {
           ...(warning ? [warning] : []),
         ].join('\n'),
     }),
-    rest('snapshots <key>', 'GET /repositories/{key}/snapshots?limit=1000', {
+    rest('snapshots <key>', 'GET /repositories/{key}/snapshots', {
       summary: 'list the snapshots of a repository; /repository/KEY@TIME leads to the newest one at or before TIME',
+      fields: { limit: 1000 },
       columns: { NAME: 'key', TIME: 'time', URL: 'url', DESCRIPTION: 'description' },
     }),
     members(terminal),
@@ -150,12 +151,14 @@ export function repoCommand(terminal: Terminal): Command {
       says: ({ fingerprint, until }, { key, overlap }) =>
         `The new key of ${key} is ${fingerprint}\n${overlap === 0 ? 'The old key signs no more' : `The old key signs too until ${until}`}`,
     }),
-    rest('withheld <key>', 'GET /repositories/{key}/withheld?limit=100', {
+    rest('withheld <key>', 'GET /repositories/{key}/withheld', {
       summary: 'list versions that package rules refuse at the moment',
+      fields: { limit: 100 },
       columns: { PACKAGE: 'package', VERSION: 'version', RULE: 'rule', UNTIL: 'until', REASON: 'reason' },
     }),
-    rest('removed <key>', 'GET /repositories/{key}/removed?limit=100', {
+    rest('removed <key>', 'GET /repositories/{key}/removed', {
       summary: 'list removed versions that can be restored, the newest first',
+      fields: { limit: 100 },
       columns: {
         PACKAGE: 'package',
         VERSION: 'version',
@@ -164,7 +167,7 @@ export function repoCommand(terminal: Terminal): Command {
         PATH: 'path',
       },
     }),
-    rest('restore <key> <path>', 'POST /repositories/{key}/artifacts/{path}/restore', {
+    rest('restore <key> <path>', 'POST /repositories/{key}/artifacts/{path*}/restore', {
       summary: 'restore a removed version; `cairn repo removed` shows the paths',
       says: (_, { path }) => `Restored ${path}`,
     }),
@@ -185,14 +188,12 @@ function members(terminal: Terminal): Command {
     .option('--priority <number>', 'priority of the added member; lower numbers come first', wholeNumber(0, 1_000_000))
     .action(async (key: string, flags: MemberFlags) => {
       const client = await connect(flags, terminal)
-      const path = `/api/v1/repositories/${encodeURIComponent(key)}/members`
-      if (flags.add !== undefined)
-        await client.json('POST', path, {
-          member_key: flags.add,
-          ...(flags.priority === undefined ? {} : { priority: flags.priority }),
-        })
-      if (flags.remove !== undefined) await client.json('DELETE', `${path}/${encodeURIComponent(flags.remove)}`)
-      const { items } = record(await client.json('GET', path))
+      const { add, remove, priority } = flags
+      if (add !== undefined)
+        await client.call('POST /repositories/{key}/members', { key, body: { member_key: add, priority } })
+      if (remove !== undefined)
+        await client.call('DELETE /repositories/{key}/members/{member_key}', { key, member_key: remove })
+      const { items } = await client.call('GET /repositories/{key}/members', { key })
       print(terminal, flags, items, () => tableOf({ PRIORITY: 'priority', MEMBER: 'member_key' }, items))
     })
 }

@@ -7,43 +7,47 @@
  *       says: (lease, { id }) => `${id} until ${lease.until}`,
  *     })
  *
- * Arguments fill the braces of the path. The other arguments and the options become fields of the body, or of the query of a GET. Without
- * `says`, the command prints its first argument after Created, Changed, Set or Removed. A command that needs more than one request is a
- * function, and stands in the same list.
+ * The route decides the types of the reply and of the columns (../routes.ts). The first arguments fill the braces of the path, in their order.
+ * The other arguments and the options become fields of the body, or of the query of a list. Without `says`, the command prints its first
+ * argument after Created, Changed, Set or Removed. A command that needs more than one request is a function, and stands in the same list.
  */
 import { Command, Option } from 'commander'
-import { record } from '../client.js'
-import { type ClientFlags, type Columns, connect, type Fields, print, type Terminal, tableOf } from '../terminal.js'
+import { methodOf, parametersOf } from '../rest-path.js'
+import type { ItemIn, JsonRoute, ListRoute, QueryOf, ReplyOf, RequestBodyOf } from '../routes.js'
+import { type ClientFlags, type Columns, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand } from './options.js'
 
 /** Options with their descriptions, or with more. */
 export type Options = Readonly<Record<string, string | RestOption>>
 
-export interface RestCommand extends Details {
+/** Arguments, options or fields of a request by their names. */
+export type NamedValues = Record<string, unknown>
+
+/** A table entry after the compiler has checked it against its route. */
+export interface RestCommand extends CommandDetails<object, NamedValues, object> {
   /** Name and arguments. */
   command: string
-  /** Method, and path below /api/v1. */
-  request: string
+  route: JsonRoute
 }
 
-interface Details {
+export interface CommandDetails<Reply, Sent, Item = ItemIn<Reply>> {
   summary: string
   alias?: string
   /** Descriptions of arguments that do not explain themselves. */
   arguments?: Readonly<Record<string, string>>
   options?: Options
   /** Fields that are sent unless an option says something else. */
-  fields?: Fields
+  fields?: Sent
   /** The reply is a list. */
-  columns?: Columns
+  columns?: [Item] extends [never] ? never : Columns<Item>
   /** Longest list, if there is no --limit. */
   most?: number
   /** `given`: arguments and options by their names. */
-  says?: (reply: Fields, given: Fields) => string
+  says?: (reply: Reply, given: NamedValues) => string
   /** What --json prints instead of the reply. */
-  json?: (given: Fields) => unknown
+  json?: (given: NamedValues) => unknown
   /** Called when the reply was printed. May throw, for the exit code. */
-  after?: (reply: Fields, given: Fields) => void
+  after?: (reply: Reply, given: NamedValues) => void
 }
 
 export interface RestOption {
@@ -66,8 +70,13 @@ type KnownOption = RestOption & { option: Option }
 const DONE: Readonly<Record<string, string>> = { POST: 'Created', PUT: 'Set', PATCH: 'Changed', DELETE: 'Removed' }
 
 /** A table entry. */
-export function rest(command: string, request: string, details: Details): RestCommand {
-  return { command, request, ...details }
+export function rest<R extends JsonRoute>(
+  command: string,
+  route: R,
+  details: NoInfer<CommandDetails<ReplyOf<R>, Partial<QueryOf<R> | RequestBodyOf<R>>>>,
+): RestCommand {
+  // `run` hands these functions nothing but the reply of this route.
+  return { command, route, ...details } as unknown as RestCommand
 }
 
 export function commandGroup(
@@ -86,6 +95,7 @@ export function addCommands(group: Command, terminal: Terminal, commands: readon
 
 function restCommand(entry: RestCommand, terminal: Terminal): Command {
   const [name = '', ...words] = entry.command.split(' ')
+  if (words.length < parametersOf(entry.route).length) throw new Error(`${entry.command} cannot fill ${entry.route}`)
   const command = clientCommand(name, entry.summary)
   if (entry.alias !== undefined) command.alias(entry.alias)
   for (const word of words) command.argument(word, entry.arguments?.[word.replace(/\W/g, '')])
@@ -101,32 +111,37 @@ function restCommand(entry: RestCommand, terminal: Terminal): Command {
 
 async function run(
   entry: RestCommand,
-  named: Fields,
-  flags: ClientFlags & Fields,
+  named: NamedValues,
+  flags: ClientFlags & NamedValues,
   options: readonly KnownOption[],
   terminal: Terminal,
 ): Promise<void> {
-  const [method = '', path = ''] = entry.request.split(' ')
-  const address = `/api/v1${path.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(String(named[name])))}`
-  const unnamed = Object.entries(named).filter(([name]) => !path.includes(`{${name}}`))
+  const { route, columns, says, json, after } = entry
+  const values = Object.values(named)
+  const parameters = parametersOf(route).map((name, i) => [name, values[i]])
+  const unnamed = Object.entries(named).slice(parameters.length)
   const fields = { ...Object.fromEntries(unnamed), ...entry.fields, ...(await typedFields(options, flags, terminal)) }
   const client = await connect(flags, terminal)
-  const { columns, says, json, after } = entry
   if (columns) {
-    const found = await client.all(withQuery(address, fields), Number(flags.limit ?? entry.most ?? Infinity))
+    const request = { ...Object.fromEntries(parameters), query: fields }
+    const found = await client.all(route as ListRoute, request, Number(flags.limit ?? entry.most ?? Infinity))
     return print(terminal, flags, found, () => tableOf(columns, found))
   }
   const hasBody = unnamed.length > 0 || entry.fields !== undefined || options.some(({ field }) => field !== null)
-  const reply = await client.json(method, address, hasBody ? fields : undefined)
+  const reply = await client.call(route, { ...Object.fromEntries(parameters), ...(hasBody && { body: fields }) })
   const given = { ...named, ...flags }
   print(terminal, flags, json?.(given) ?? reply ?? { ...named, removed: true }, () =>
-    says ? says(record(reply), given) : `${DONE[method]} ${Object.values(named)[0]}`,
+    says ? says(reply ?? {}, given) : `${DONE[methodOf(route)]} ${values[0]}`,
   )
-  after?.(record(reply), given)
+  after?.(reply ?? {}, given)
 }
 
-async function typedFields(options: readonly KnownOption[], flags: Fields, terminal: Terminal): Promise<Fields> {
-  const fields: Fields = {}
+async function typedFields(
+  options: readonly KnownOption[],
+  flags: NamedValues,
+  terminal: Terminal,
+): Promise<NamedValues> {
+  const fields: NamedValues = {}
   for (const { option, field, value } of options) {
     const typed = flags[option.attributeName()]
     // `--x` and `--no-x` have one value, which is false for `--no-x`.
@@ -153,9 +168,4 @@ function withFormerOption(current: KnownOption): KnownOption[] {
   const former = optionOf(formerly, { ...current, conflicts: option.attributeName() })
   former.option.hideHelp()
   return [current, former]
-}
-
-function withQuery(address: string, fields: Fields): string {
-  const query = Object.entries(fields).map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`)
-  return query.length === 0 ? address : `${address}${address.includes('?') ? '&' : '?'}${query.join('&')}`
 }

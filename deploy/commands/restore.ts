@@ -1,5 +1,6 @@
 /** `cairn backup restore`: a whole primary on its machine, or a single repository as a job of the running primary. */
 import { join, resolve } from 'node:path'
+import type { RepositoryRestoreReport } from '../../primary/backups/repository/restore.js'
 import type { RestoredMoment, VaultRestoreReport } from '../../primary/backups/restore.js'
 import type { RestoreTarget } from '../../primary/backups/restored/log-point.js'
 import type { Vault } from '../../primary/backups/vault.js'
@@ -9,12 +10,11 @@ import type { PrimarySettings } from '../../protocol/process/settings.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readMoment } from '../../protocol/runtime/moment.js'
 import { claim, claimForRestore } from '../claim.js'
-import { record } from '../client.js'
 import { EXIT } from '../exit-code.js'
 import { packageRoot } from '../root.js'
 import { connect, print, type Terminal } from '../terminal.js'
 import { programVersion } from '../version.js'
-import { awaitJob } from './await-job.js'
+import { awaitJob, resultOf } from './await-job.js'
 import { keysFor, progress, settingsOf, withBackups } from './backup-place.js'
 import { readTextFile } from './input-file.js'
 
@@ -179,18 +179,28 @@ export async function restoreRepository(
   ended: Ended,
 ): Promise<void> {
   const client = await connect({}, terminal)
-  const begun = record(
-    await client.json('POST', '/api/v1/backups/restore-repository', {
+  const begun = await client.call('POST /backups/restore-repository', {
+    body: {
       repository,
       as: flags.as,
       backup: flags.backupId,
       to_time: flags.toTime === undefined ? undefined : readMoment(flags.toTime, '--to-time'),
       to_number: flags.toNumber,
       recovery_key: (await readTextFile(flags.recoveryKeyFile, terminal)).trim(),
-    }),
-  )
-  const job = await awaitJob(client, String(begun.id), terminal)
-  const { repository: key, number, at, created, isPublic, isRemote, versions, restored, refused } = record(job.result)
+    },
+  })
+  const job = await awaitJob(client, begun.id, terminal)
+  const {
+    repository: key,
+    number,
+    at,
+    created,
+    isPublic,
+    isRemote,
+    versions,
+    restored,
+    refused,
+  } = resultOf<RepositoryRestoreReport>(job)
   print(terminal, flags, job.result, () =>
     [
       isRemote

@@ -2,26 +2,21 @@
 
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, record, records } from '../client.js'
+import { type Client, listOf } from '../client.js'
 import { usageError } from '../exit-code.js'
-import {
-  type ClientFlags,
-  type Columns,
-  connect,
-  counted,
-  type Fields,
-  print,
-  size,
-  type Terminal,
-  tableOf,
-} from '../terminal.js'
+import type { ReplyOf, RequestBodyOf } from '../routes.js'
+import { type ClientFlags, type Columns, connect, counted, print, size, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
+
+type ShownRetention = ReplyOf<'GET /repositories/{key}/retention'>
+type RetentionPreview = ReplyOf<'POST /repositories/{key}/retention/preview'>
+type ForeseenVersion = RetentionPreview['items'][number]
 
 const DAYS = wholeNumber(1, 36_500)
 const MAX_LISTED = 1_000_000
 
-const RULES: Columns = {
+const RULES: Columns<NonNullable<ShownRetention['rules']>[number]> = {
   RULE: 'name',
   CONCERNS: ({ packages, versions, untagged }) =>
     [packages, versions, untagged ? 'untagged' : undefined].filter(Boolean).join(' ') || 'everything',
@@ -30,7 +25,7 @@ const RULES: Columns = {
   'DOWNLOADED DAYS': 'keep_downloaded_days',
 }
 
-const FORESEEN: Columns = {
+const FORESEEN: Columns<ForeseenVersion> = {
   PACKAGE: 'package',
   VERSION: 'version',
   TAGS: ({ tags }) => tags ?? '',
@@ -50,8 +45,9 @@ export function retentionCommand(terminal: Terminal): Command {
     drop(terminal),
     keep(terminal),
     preview(terminal),
-    rest('removed <key>', 'GET /repositories/{key}/retention/removals?limit=1000', {
+    rest('removed <key>', 'GET /repositories/{key}/retention/removals', {
       summary: 'list what rules have removed, the newest first',
+      fields: { limit: 1000 },
       arguments: { key: 'repository' },
       options: {
         '--limit <number>': { about: 'most versions to list', field: null, parse: wholeNumber(1, MAX_LISTED) },
@@ -70,7 +66,7 @@ function policyCommand(name: string, summary: string): Command {
 
 function show(terminal: Terminal): Command {
   return policyCommand('show', 'show the rules').action(async (key: string, flags: PolicyFlags) => {
-    const policy = record(await (await connect(flags, terminal)).json('GET', addressOf(key, flags)))
+    const policy = await (await connect(flags, terminal)).call(`GET ${policyPath(flags)}`, { key })
     print(terminal, flags, policy, () => textOf(policy))
   })
 }
@@ -101,7 +97,7 @@ function add(terminal: Terminal): Command {
         )
       const draft = { name: rule, packages, versions, untagged, keep_newest: newest, keep_days: days }
       await change(terminal, key, flags, (policy) => {
-        const others = records(policy.rules).filter(({ name }) => name !== rule)
+        const others = listOf(policy.rules).filter(({ name }) => name !== rule)
         return { ...policy, rules: [...others, { ...draft, keep_downloaded_days: downloaded }] }
       })
     })
@@ -112,7 +108,7 @@ function drop(terminal: Terminal): Command {
     .argument('<rule>', 'name of the rule')
     .action(async (key: string, rule: string, flags: PolicyFlags) => {
       await change(terminal, key, flags, (policy) => {
-        const rules = records(policy.rules)
+        const rules = listOf(policy.rules)
         const left = rules.filter(({ name }) => name !== rule)
         if (left.length === rules.length) throw new RegistryError('missing', `${key} has no rule ${rule}`)
         return { ...policy, rules: left }
@@ -149,15 +145,12 @@ function preview(terminal: Terminal): Command {
     })
 }
 
-type Rows = Fields[]
-
-async function foreseen(client: Client, key: string): Promise<{ items: Rows; silent_nodes: Rows }> {
-  const items: Rows = []
-  for (let after: unknown; ; ) {
-    const asked = after === undefined ? {} : { after }
-    const page = record(await client.json('POST', `${addressOf(key)}/preview`, asked))
-    items.push(...records(page.items))
-    if (typeof page.next !== 'string') return { items, silent_nodes: records(page.silent_nodes) }
+async function foreseen(client: Client, key: string) {
+  const items: ForeseenVersion[] = []
+  for (let after: string | undefined; ; ) {
+    const page = await client.call('POST /repositories/{key}/retention/preview', { key, body: { after } })
+    items.push(...page.items)
+    if (typeof page.next !== 'string') return { items, silent_nodes: listOf(page.silent_nodes) }
     after = page.next
   }
 }
@@ -165,8 +158,10 @@ async function foreseen(client: Client, key: string): Promise<{ items: Rows; sil
 /** What the rules would remove from a repository now, as far as one request finds out. */
 async function effect(client: Client, key: string): Promise<string> {
   try {
-    const { items, next } = record(await client.json('POST', `${addressOf(key)}/preview`, { limit: 10_000 }))
-    const found = records(items)
+    const { items: found, next } = await client.call('POST /repositories/{key}/retention/preview', {
+      key,
+      body: { limit: 10_000 },
+    })
     const names = [...new Set(found.map(({ rule }) => rule))]
     const byRule = names.map((name) => `, ${found.filter(({ rule }) => rule === name).length} by ${name}`).join('')
     const least = next === null ? '' : 'at least '
@@ -178,8 +173,8 @@ async function effect(client: Client, key: string): Promise<string> {
   }
 }
 
-function bytesOf(items: Rows): number {
-  return items.reduce((sum, { bytes }) => sum + Number(bytes), 0)
+function bytesOf(items: readonly ForeseenVersion[]): number {
+  return items.reduce((sum, { bytes }) => sum + bytes, 0)
 }
 
 function restore(terminal: Terminal): Command {
@@ -191,9 +186,12 @@ function restore(terminal: Terminal): Command {
       const client = await connect(flags, terminal)
       const asked = { job: flags.job, package: flags.package }
       const isAll = flags.job === undefined && flags.package === undefined
-      if (isAll && (await client.all(`${addressOf(key)}/removals?limit=1`, 1)).length === 0)
+      if (
+        isAll &&
+        (await client.all('GET /repositories/{key}/retention/removals', { key, query: { limit: 1 } }, 1)).length === 0
+      )
         throw new RegistryError('missing', `Rules have removed nothing from ${key}`)
-      const { job } = record(await client.json('POST', `${addressOf(key)}/restore`, asked))
+      const { job } = await client.call('POST /repositories/{key}/retention/restore', { key, body: asked })
       print(terminal, flags, { job }, () => `Job ${job} brings it back: cairn job show ${job}`)
     })
 }
@@ -202,26 +200,23 @@ async function change(
   terminal: Terminal,
   key: string,
   flags: PolicyFlags,
-  edit: (policy: Fields) => Fields,
+  edit: (policy: ShownRetention) => RequestBodyOf<'PUT /repositories/{key}/retention'>,
 ): Promise<void> {
   const client = await connect(flags, terminal)
-  const address = addressOf(key, flags)
-  const policy = record(await client.json('PUT', address, edit(record(await client.json('GET', address)))))
+  const path = policyPath(flags)
+  const policy = await client.call(`PUT ${path}`, { key, body: edit(await client.call(`GET ${path}`, { key })) })
   print(terminal, flags, policy, () => textOf(policy))
   if (flags.json) return
-  const { repositories } = flags.project
-    ? record(await client.json('GET', `/api/v1/projects/${encodeURIComponent(key)}`))
-    : { repositories: [key] }
-  for (const one of Array.isArray(repositories) ? repositories : [])
-    terminal.out.write(`${await effect(client, String(one))}\n`)
+  const { repositories } = flags.project ? await client.call('GET /projects/{key}', { key }) : { repositories: [key] }
+  for (const one of listOf(repositories)) terminal.out.write(`${await effect(client, one)}\n`)
 }
 
-function addressOf(key: string, { project }: PolicyFlags = {}): string {
-  return `/api/v1/${project ? 'projects' : 'repositories'}/${encodeURIComponent(key)}/retention`
+function policyPath({ project }: PolicyFlags) {
+  return project ? '/projects/{key}/retention' : '/repositories/{key}/retention'
 }
 
-function textOf({ rules, keep_tags, keep_packages }: Fields): string {
-  const kept = [keep_tags, keep_packages].flatMap((list) => (Array.isArray(list) ? list : []))
+function textOf({ rules, keep_tags, keep_packages }: ShownRetention): string {
+  const kept = [...listOf(keep_tags), ...listOf(keep_packages)]
   const always =
     kept.length > 0
       ? `

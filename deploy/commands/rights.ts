@@ -10,12 +10,15 @@ import { groupResource } from '../../protocol/rest/resources/group.js'
 import { roleResource } from '../../protocol/rest/resources/role.js'
 import { ANONYMOUS_DENY } from '../../protocol/rest/shapes/grants.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, printable, record } from '../client.js'
+import { type Client, listOf, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
+import type { ItemOf } from '../routes.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { operation } from './operation.js'
 import { clientCommand, repeatable } from './options.js'
 import { commandGroup, rest } from './rest.js'
+
+type UserWithAccess = ItemOf<'GET /repositories/{key}/access'>
 
 const SUBJECTS = ['user', 'group', 'token'] as const
 
@@ -37,9 +40,10 @@ function createGroup(terminal: Terminal): Command {
     .action(async (name: string, flags: ClientFlags & { description?: string; member?: string[] }) => {
       const client = await connect(flags, terminal)
       // Looked up first, so that a mistyped name leaves no group behind.
-      for (const user of flags.member ?? []) await client.json('GET', `/api/v1/users/${encodeURIComponent(user)}`)
-      await client.json('POST', '/api/v1/groups', { name, description: flags.description })
-      for (const user of flags.member ?? []) await client.json('PUT', memberAddress(name, user))
+      for (const username of flags.member ?? []) await client.call('GET /users/{username}', { username })
+      await client.call('POST /groups', { body: { name, description: flags.description } })
+      for (const username of flags.member ?? [])
+        await client.call('PUT /groups/{name}/members/{username}', { name, username })
       print(terminal, flags, { name, members: flags.member ?? [] }, () => `Created ${name}`)
     })
 }
@@ -51,16 +55,14 @@ function members(terminal: Terminal): Command {
     .option('--remove <user>', 'user to remove; repeatable', repeatable)
     .action(async (name: string, flags: ClientFlags & { add?: string[]; remove?: string[] }) => {
       const client = await connect(flags, terminal)
-      for (const user of flags.add ?? []) await client.json('PUT', memberAddress(name, user))
-      for (const user of flags.remove ?? []) await client.json('DELETE', memberAddress(name, user))
-      const { members: found } = record(await client.json('GET', `/api/v1/groups/${encodeURIComponent(name)}`))
-      const names = Array.isArray(found) ? found.map((user) => printable(String(user))) : []
+      for (const username of flags.add ?? [])
+        await client.call('PUT /groups/{name}/members/{username}', { name, username })
+      for (const username of flags.remove ?? [])
+        await client.call('DELETE /groups/{name}/members/{username}', { name, username })
+      const { members: found } = await client.call('GET /groups/{name}', { name })
+      const names = listOf(found).map(printable)
       print(terminal, flags, names, () => names.join('\n'))
     })
-}
-
-function memberAddress(group: string, user: string): string {
-  return `/api/v1/groups/${encodeURIComponent(group)}/members/${encodeURIComponent(user)}`
 }
 
 export function roleCommand(terminal: Terminal): Command {
@@ -75,8 +77,9 @@ export function roleCommand(terminal: Terminal): Command {
 export function grantCommand(terminal: Terminal): Command {
   const summary = 'manage grants: what users and groups may do, and what users, groups and tokens may not'
   return commandGroup('grant', summary, terminal, [
-    rest('list', 'GET /grants?limit=1000', {
+    rest('list', 'GET /grants', {
       summary: 'list grants',
+      fields: { limit: 1000 },
       options: {
         '--user <name>': '',
         '--group <name>': '',
@@ -89,8 +92,8 @@ export function grantCommand(terminal: Terminal): Command {
         WHO: (grant) => SUBJECTS.flatMap((kind) => (grant[kind] ? [`${kind} ${grant[kind]}`] : [])),
         WHAT: ({ role, actions }) => role ?? actions,
         REPOSITORY: 'repository',
-        PATH: ({ path, is_exact }) => writtenPath(String(path), is_exact === true),
-        '': ({ warnings }) => (Array.isArray(warnings) ? warnings.join('; ') : ''),
+        PATH: ({ path, is_exact }) => writtenPath(path, is_exact === true),
+        '': ({ warnings }) => listOf(warnings).join('; '),
       },
     }),
     createGrant(terminal),
@@ -129,11 +132,12 @@ function createGrant(terminal: Terminal): Command {
       const exact = path !== undefined && namesOne(path) ? { is_exact: true } : {}
       const effect = flags.deny ? 'deny' : 'allow'
       const draft = { user, group, token, repository, path, ...exact, role, actions, effect }
-      const made = record(await sendRights(await connect(flags, terminal), 'POST', '/api/v1/grants', draft, flags))
-      const covered = writtenPath(String(made.path ?? ''), made.is_exact === true)
+      const client = await connect(flags, terminal)
+      const made = await givingRights(flags, (query) => client.call('POST /grants', { query, body: draft }))
+      const covered = writtenPath(made.path ?? '', made.is_exact === true)
       if (/[^/]\*$/.test(covered)) terminal.err.write(`It covers all paths that begin with ${covered.slice(0, -1)}\n`)
       if (user === 'anonymous' && flags.deny) terminal.err.write(`${ANONYMOUS_DENY}\n`)
-      print(terminal, flags, made, () => `Created ${String(made.id)}`)
+      print(terminal, flags, made, () => `Created ${made.id}`)
     })
 }
 
@@ -153,41 +157,36 @@ export function accessCommand(terminal: Terminal): Command {
       .option('--user <name>', 'show what this user may do; default: all users who may do the action')
       .action(async (flags: ExplainFlags) => {
         const client = await connect(flags, terminal)
-        const found = await client.all(addressOf(flags))
-        const lines = flags.user === undefined ? found.flatMap(whoLines) : found.flatMap(whatLines)
+        const { found, lines } = await explainAccess(client, flags)
         print(terminal, flags, found, () => (lines.length > 0 ? lines : ['No access.']).join('\n'))
       }),
   )
 }
 
-function addressOf({ repository, path, action, user }: ExplainFlags): string {
-  const query = new URLSearchParams({ limit: '1000', ...(path === undefined ? {} : { path }) })
+async function explainAccess(client: Client, { repository, path, action, user }: ExplainFlags) {
+  const query = { limit: 1000, path }
   if (user !== undefined) {
-    if (repository !== undefined) query.set('repository', repository)
-    return `/api/v1/users/${encodeURIComponent(user)}/access?${query}`
+    const found = await client.all('GET /users/{username}/access', { username: user, query: { ...query, repository } })
+    return { found, lines: found.flatMap(whatLines) }
   }
   if (repository === undefined) throw usageError('Name a --repository, or a --user, or both')
-  query.set('action', action)
-  return `/api/v1/repositories/${encodeURIComponent(repository)}/access?${query}`
+  const found = await client.all('GET /repositories/{key}/access', { key: repository, query: { ...query, action } })
+  return { found, lines: found.flatMap(whoLines) }
 }
 
-function whoLines({ username, partly, sources }: Record<string, unknown>): string[] {
-  return [printable(`${String(username)}${partly ? ' (on some paths)' : ''}`), ...reasons(sources)]
+function whoLines({ username, partly, sources }: UserWithAccess): string[] {
+  return [printable(`${username}${partly ? ' (on some paths)' : ''}`), ...reasons(sources)]
 }
 
-function whatLines({ repository, actions, partly, sources }: Record<string, unknown>): string[] {
-  const whole = words(actions)
-  const part = words(partly)
+function whatLines({ repository, actions, partly, sources }: ItemOf<'GET /users/{username}/access'>): string[] {
+  const whole = listOf(actions).join(', ')
+  const part = listOf(partly).join(', ')
   const may = [...(whole ? [whole] : []), ...(part ? [`${part} on some paths`] : [])].join('; ') || 'nothing'
-  return [printable(`${String(repository)}: ${may}`), ...reasons(sources)]
+  return [printable(`${repository}: ${may}`), ...reasons(sources)]
 }
 
-function reasons(sources: unknown): string[] {
-  return Array.isArray(sources) ? sources.map((source) => `  ${printable(String(record(source).reason))}`) : []
-}
-
-function words(value: unknown): string {
-  return Array.isArray(value) ? value.join(', ') : ''
+function reasons(sources: UserWithAccess['sources']): string[] {
+  return listOf(sources).map(({ reason }) => `  ${printable(reason)}`)
 }
 
 /** Rights may be given for a group or repository that does not exist yet. Without the option, an unknown name is a mistake. */
@@ -199,16 +198,13 @@ export function createAnyway(): Option {
   return new Option('--create-anyway', 'accept a group or repository that does not exist yet')
 }
 
-/** Sends a body that gives rights. Throws for an unknown name unless the user has accepted it. */
-export async function sendRights(
-  client: Client,
-  method: string,
-  path: string,
-  body: object,
+/** `send` makes a request that gives rights, with this query. It throws for an unknown name unless the user has accepted it. */
+export async function givingRights<Reply>(
   flags: UnknownNameFlags,
-): Promise<unknown> {
+  send: (query: { unknown: string }) => Promise<Reply>,
+): Promise<Reply> {
   try {
-    return await client.json(method, `${path}?unknown=${flags.createAnyway ? 'accept' : 'refuse'}`, body)
+    return await send({ unknown: flags.createAnyway ? 'accept' : 'refuse' })
   } catch (error) {
     if (!(error instanceof RegistryError && ['group_missing', 'repository_missing'].includes(error.code))) throw error
     const { kind, message, code } = error

@@ -4,9 +4,10 @@ import { BLOCKING_SEVERITIES } from '../../protocol/contract/records/advisories.
 import { STOPPED_WORDS } from '../../protocol/rest/shapes/refusal-words.js'
 import { originInWords } from '../../protocol/rest/shapes/rule-words.js'
 import type { RuleInForce } from '../../protocol/rest/shapes/rules.js'
-import { printable, record, records } from '../client.js'
+import { listOf, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
-import { ask, type ClientFlags, connect, counted, type Fields, print, type Terminal, table } from '../terminal.js'
+import type { ReplyOf } from '../routes.js'
+import { ask, type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, type Options, rest } from './rest.js'
@@ -116,8 +117,9 @@ async function list(key: string | undefined, flags: ClientFlags, terminal: Termi
   // Loaded only here, so that other commands start quickly.
   const { ruleList } = await import('../../protocol/rest/shapes/rules.js')
   const client = await connect(flags, terminal)
-  const path = key === undefined ? '/rules' : `/repositories/${encodeURIComponent(key)}/rules`
-  const { items } = ruleList.parse(await client.json('GET', `/api/v1${path}`))
+  const { items } = ruleList.decode(
+    await (key === undefined ? client.call('GET /rules') : client.call('GET /repositories/{key}/rules', { key })),
+  )
   const cells = ({ id, origin, only_reports, format, sentence, block }: RuleInForce) => [
     ...[id, originInWords(origin), only_reports ? 'only reports' : 'enforced', format],
     block ? `${sentence} ${block.reason}` : sentence,
@@ -141,10 +143,10 @@ async function block(what: string | undefined, flags: BlockFlags, terminal: Term
   if (!flags.yes && !onlyReport) await confirmEveryVersion(wholeNames, where, terminal)
   const holder = { repository, project, format, only_reports: onlyReport }
   if (file === undefined) {
-    const rule = record(await client.json('POST', '/api/v1/rules/blocks', { ...holder, ...blocks[0] }))
+    const rule = await client.call('POST /rules/blocks', { body: { ...holder, reason, ...blocks[0] } })
     return print(terminal, flags, rule, () => addedText(rule))
   }
-  const added = record(await client.json('POST', '/api/v1/rules/block-list', { ...holder, blocks }))
+  const added = await client.call('POST /rules/block-list', { body: { ...holder, blocks } })
   const mode = onlyReport ? 'only report' : 'are enforced'
   print(terminal, flags, added, () =>
     printable(`The blocks of ${counted(blocks.length, 'line')} ${mode} in ${reachText(added.repositories)}.`),
@@ -165,35 +167,49 @@ function nameAndVersions(text: string | undefined): { name: string | undefined; 
   return text === undefined || at < 0 ? { name: text } : { name: text.slice(0, at), versions: text.slice(at + 1) }
 }
 
-function reachText(repositories: unknown): string {
-  const keys = Array.isArray(repositories) ? repositories : []
+function reachText(repositories: readonly string[]): string {
+  const keys = listOf(repositories)
   return keys.length > MOST_NAMED ? `${keys.length} repositories` : keys.join(', ') || 'no repository yet'
 }
 
-function addedText({ id, sentence, only_reports: onlyReports, repositories, gaps }: Fields): string {
+function addedText({
+  id,
+  sentence,
+  only_reports: onlyReports,
+  repositories,
+  gaps,
+}: ReplyOf<'POST /rules/blocks'>): string {
   return printableLines([
     onlyReports
       ? `Rule ${id} only reports. If it were enforced: ${sentence}`
       : `${id ? `Rule ${id}: ` : ''}${sentence}`,
     `It applies in ${reachText(repositories)}.`,
-    ...records(gaps).map(({ reason }) => `Gap: ${reason}`),
+    ...listOf(gaps).map(({ reason }) => `Gap: ${reason}`),
   ])
 }
 
-function reportText({ outcome, total, examined, items, unknown_licences: unknown, gaps, limits }: Fields): string {
-  const cells = (one: Fields) => [
+function reportText({
+  outcome,
+  total,
+  examined,
+  items,
+  unknown_licences: unknown,
+  gaps,
+  limits,
+}: ReplyOf<'GET /rules/{id}/report'>): string {
+  const cells = (one: (typeof items)[number]) => [
     `${one.package}@${one.version}`,
     one.repository,
     one.downloads,
     one.last_at,
     one.reason,
   ]
-  const rows = [...records(items), ...records(unknown)].map(cells)
+  const rows = [...listOf(items), ...listOf(unknown)].map(cells)
   const nothing = outcome === 'clean' ? 'nothing' : 'nothing that could be examined'
   const notes = printableLines([
     `The rule would have refused ${outcome === 'found' ? counted(total, 'version') : nothing}. ${examined}`,
-    ...records(gaps).map(({ reason }) => `Gap: ${reason}`),
-    ...(Array.isArray(limits) ? limits.map(String) : []),
+    ...listOf(gaps).map(({ reason }) => `Gap: ${reason}`),
+    ...listOf(limits),
   ])
   return rows.length === 0
     ? notes

@@ -119,12 +119,8 @@ async function untilSynced(url: string): Promise<void> {
 }
 
 async function visibleRepositories(client: Client): Promise<Found[]> {
-  const all = await client.all('/api/v1/repositories?limit=1000')
-  return all.map(({ key, format, repo_type: type }) => ({
-    key: String(key),
-    format: String(format),
-    type: String(type),
-  }))
+  const all = await client.all('GET /repositories', { query: { limit: 1000 } })
+  return all.map(({ key, format, repo_type: type }) => ({ key, format, type }))
 }
 
 /** Chooses a repository for each format with clients to set up: the one that was named, else a virtual, remote or local one, in this order. Throws `missing`. */

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import { type Command, Option } from 'commander'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { bodyBytes, readText, record } from '../client.js'
+import { bodyBytes, type Client } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, size, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand } from './options.js'
@@ -26,6 +26,8 @@ interface GetFlags extends VersionFlags {
 /** The arguments that name a version: repository, package, and version or tag. */
 type VersionWords = [string, string | undefined, string | undefined]
 
+type SbomRequest = (client: Client) => Promise<Response>
+
 const MOST_BYTES = 32 * 1024 * 1024
 
 export function sbomCommand(terminal: Terminal): Command {
@@ -39,10 +41,14 @@ export function sbomCommand(terminal: Terminal): Command {
       .addOption(new Option('--id <id>', 'an uploaded SBOM from `cairn sbom list`').conflicts('format'))
       .option('--contents', 'in the SBOM of a repository, list the packages inside each version, too')
       .action((key, name, version, flags: GetFlags) =>
-        download(addressOfSbom([key, name, version], flags), flags, terminal),
+        download(sbomRequest([key, name, version], flags), flags, terminal),
       ),
     release.action((name: string, flags: GetFlags) =>
-      download(`/api/v1/releases/${encodeURIComponent(name)}/sbom?format=${flags.format}`, flags, terminal),
+      download(
+        (client) => client.open('GET /releases/{name}/sbom', { name, query: { format: flags.format } }),
+        flags,
+        terminal,
+      ),
     ),
     aboutVersion(listing).action((key, name, version, flags) => list([key, name, version], flags, terminal)),
     aboutVersion(attaching.argument('<file>', 'CycloneDX or SPDX in JSON, at most 32 MiB')).action(
@@ -73,25 +79,25 @@ function aboutVersion(command: Command, packageWord = '<package>'): Command {
     .option('--platform <platform>', 'one image of an index, such as linux/arm64')
 }
 
-function addressOf([key, name = '', version]: VersionWords, rest: string, { platform }: VersionFlags): string {
-  const query = new URLSearchParams({ package: name, ...(version && { version }), ...(platform && { platform }) })
-  return `/api/v1/repositories/${encodeURIComponent(key)}/version/${rest}?${query}`
+function versionRequest([key, name = '', version]: VersionWords, { platform }: VersionFlags) {
+  return { key, query: { package: name, version: version || undefined, platform: platform || undefined } }
 }
 
-function addressOfSbom(words: VersionWords, flags: GetFlags): string {
+function sbomRequest(words: VersionWords, flags: GetFlags): SbomRequest {
   const [key, name] = words
   const { id, format, platform, contents = false } = flags
   if (name === undefined) {
     if (id ?? platform) throw usageError('--id and --platform need a package')
-    return `/api/v1/repositories/${encodeURIComponent(key)}/sbom?format=${format}&contents=${contents}`
+    return (client) => client.open('GET /repositories/{key}/sbom', { key, query: { format, contents } })
   }
+  const { query } = versionRequest(words, flags)
   return id === undefined
-    ? `${addressOf(words, 'sbom', flags)}&format=${format}`
-    : addressOf(words, `sboms/${encodeURIComponent(id)}`, flags)
+    ? (client) => client.open('GET /repositories/{key}/version/sbom', { key, query: { ...query, format } })
+    : (client) => client.open('GET /repositories/{key}/version/sboms/{id}', { key, id, query })
 }
 
-async function download(address: string, flags: GetFlags, terminal: Terminal): Promise<void> {
-  const reply = await (await connect(flags, terminal)).raw('GET', address)
+async function download(request: SbomRequest, flags: GetFlags, terminal: Terminal): Promise<void> {
+  const reply = await request(await connect(flags, terminal))
   const { output } = flags
   if (output === undefined) await pipeline(bodyBytes(reply), terminal.out, { end: false })
   else {
@@ -114,7 +120,10 @@ async function save(bytes: AsyncIterable<Uint8Array>, path: string): Promise<voi
 }
 
 async function list(words: VersionWords, flags: VersionFlags, terminal: Terminal): Promise<void> {
-  const items = await (await connect(flags, terminal)).all(addressOf(words, 'sboms', flags))
+  const items = await (await connect(flags, terminal)).all(
+    'GET /repositories/{key}/version/sboms',
+    versionRequest(words, flags),
+  )
   print(terminal, flags, items, () =>
     tableOf(
       { ID: 'id', ORIGIN: 'origin', FORMAT: 'format', SIZE: ({ bytes }) => size(bytes), ABOUT: 'subject' },
@@ -125,19 +134,19 @@ async function list(words: VersionWords, flags: VersionFlags, terminal: Terminal
 
 async function attach(file: string, words: VersionWords, flags: VersionFlags, terminal: Terminal): Promise<void> {
   const tooLong = () => new RegistryError('too_large', `${file} is larger than ${size(MOST_BYTES)}`)
-  const body = await collect(createReadStream(resolve(terminal.folder, file)), MOST_BYTES, tooLong).catch(
+  const content = await collect(createReadStream(resolve(terminal.folder, file)), MOST_BYTES, tooLong).catch(
     (cause: unknown) => {
       throw cause instanceof RegistryError ? cause : usageError(`${file} cannot be read`, cause)
     },
   )
   const client = await connect(flags, terminal)
-  const reply = await client.raw('POST', addressOf(words, 'sboms', flags), { body })
-  const sbom = record(JSON.parse(await readText(reply, 64 * 1024)))
+  const request = { ...versionRequest(words, flags), content, deadlineMs: null }
+  const sbom = await client.call('POST /repositories/{key}/version/sboms', request)
   print(terminal, flags, sbom, () => `Attached ${sbom.id} to ${`${sbom.package} ${sbom.version}`.trim()}`)
 }
 
 async function detach(id: string, words: VersionWords, flags: VersionFlags, terminal: Terminal): Promise<void> {
   const client = await connect(flags, terminal)
-  await client.json('DELETE', addressOf(words, `sboms/${encodeURIComponent(id)}`, flags))
+  await client.call('DELETE /repositories/{key}/version/sboms/{id}', { ...versionRequest(words, flags), id })
   print(terminal, flags, { id, removed: true }, () => `Removed ${id}`)
 }

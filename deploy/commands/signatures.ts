@@ -1,16 +1,21 @@
 /** `cairn signatures …`: who must have signed the versions of a repository, and what that policy says about them. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Command, Option } from 'commander'
-import { type Client, record, records } from '../client.js'
+import { type Client, listOf } from '../client.js'
 import { usageError } from '../exit-code.js'
-import { type ClientFlags, type Columns, connect, type Fields, print, type Terminal, tableOf } from '../terminal.js'
+import type { ItemOf, ReplyOf } from '../routes.js'
+import { type ClientFlags, type Columns, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { readKeyFile } from './input-file.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
 
+type PolicyReply = ReplyOf<'GET /repositories/{key}/signature-policy'>
+type ShownSigner = NonNullable<PolicyReply['policy']>['signers'][number]
+type ListedVerdict = ItemOf<'POST /repositories/{key}/signatures/preview'>
+
 const LOOK_MS = 250
-const VERDICTS: Columns = { PACKAGE: 'package', VERSION: 'version', STATE: 'state', WHY: 'sentence' }
-const SIGNERS: Columns = {
+const VERDICTS: Columns<ListedVerdict> = { PACKAGE: 'package', VERSION: 'version', STATE: 'state', WHY: 'sentence' }
+const SIGNERS: Columns<ShownSigner & { number: number }> = {
   NUMBER: 'number',
   SIGNER: ({ issuer, key_names: names, subject }) => [subject, issuer ?? names].flat().filter(Boolean).join(', '),
   SOURCE: 'source',
@@ -52,8 +57,9 @@ export function signaturesCommand(terminal: Terminal): Command {
       summary: 'remove the policy, and approve the versions that only it has quarantined',
       says: (_, { key }) => `${key} needs no signatures`,
     }),
-    rest('list <key>', 'GET /repositories/{key}/signatures?limit=1000', {
+    rest('list <key>', 'GET /repositories/{key}/signatures', {
       summary: 'list the verdicts about the stored versions',
+      fields: { limit: 1000 },
       options: { '--state <state>': { about: 'only these', choices: ['verified', 'missing', 'failed'] } },
       columns: VERDICTS,
     }),
@@ -91,7 +97,8 @@ function trust(terminal: Terminal): Command {
       const { issuer, source, builder, subject, packages } = flags
       const keys = flags.key === undefined ? undefined : await readKeyFile(flags.key, terminal)
       const signer = { issuer, source, builder, subject, packages, key: keys }
-      const textOf = (one: Fields) => JSON.stringify(Object.keys(signer).map((name) => one[name]))
+      const textOf = (one: Pick<ShownSigner, keyof typeof signer>) =>
+        JSON.stringify([one.issuer, one.source, one.builder, one.subject, one.packages, one.key])
       await change(terminal, key, flags, (signers) => [
         ...signers.filter((one) => textOf(one) !== textOf(signer)),
         signer,
@@ -103,30 +110,30 @@ async function change(
   terminal: Terminal,
   key: string,
   flags: PolicyFlags,
-  signersAfter: (before: Fields[]) => Fields[],
+  signersAfter: (before: readonly ShownSigner[]) => readonly ShownSigner[],
 ): Promise<void> {
   const client = await connect(flags, terminal)
-  const path = `${addressOf(key)}/signature-policy`
-  const before = record(record(await client.json('GET', path)).policy ?? {})
+  const { policy: before } = await client.call('GET /repositories/{key}/signature-policy', { key })
   const policy = {
-    mode: flags.mode ?? before.mode,
-    needs_provenance: flags.needsProvenance ?? before.needs_provenance,
-    exempt: flags.exempt === false ? [] : (flags.exempt ?? before.exempt),
-    signers: signersAfter(records(before.signers ?? [])),
+    mode: flags.mode ?? before?.mode,
+    needs_provenance: flags.needsProvenance ?? before?.needs_provenance,
+    exempt: flags.exempt === false ? [] : (flags.exempt ?? before?.exempt),
+    signers: signersAfter(listOf(before?.signers)),
   }
   if (flags.dryRun) {
     const verdicts = await preview(client, key, policy)
     return print(terminal, flags, verdicts, () => tableOf(VERDICTS, verdicts))
   }
-  const reply = record(await client.json('PUT', path, policy))
+  const reply = await client.call('PUT /repositories/{key}/signature-policy', { key, body: policy })
   print(terminal, flags, reply, () => policyText(reply))
 }
 
-async function preview(client: Client, key: string, policy: Fields): Promise<Fields[]> {
-  const all: Fields[] = []
-  for (let after: unknown; after !== null; ) {
-    const page = record(await client.json('POST', `${addressOf(key)}/signatures/preview`, { policy, after }))
-    all.push(...records(page.items))
+async function preview(client: Client, key: string, policy: object): Promise<ListedVerdict[]> {
+  const all: ListedVerdict[] = []
+  for (let after: string | null | undefined; after !== null; ) {
+    const body: { policy: object; after: unknown } = { policy, after }
+    const page = await client.call('POST /repositories/{key}/signatures/preview', { key, body })
+    all.push(...page.items)
     after = page.next
   }
   return all
@@ -138,10 +145,10 @@ function verify(terminal: Terminal): Command {
     .argument('<key>', 'repository')
     .action(async (key: string, flags: ClientFlags) => {
       const client = await connect(flags, terminal)
-      await client.json('POST', `${addressOf(key)}/signatures/verify`)
-      const look = async () => record(await client.json('GET', `${addressOf(key)}/signatures?limit=1`))
+      await client.call('POST /repositories/{key}/signatures/verify', { key })
+      const look = () => client.call('GET /repositories/{key}/signatures', { key, query: { limit: 1 } })
       while ((await look()).is_verifying) await delay(LOOK_MS)
-      const counts = record((await look()).counts)
+      const { counts } = await look()
       print(
         terminal,
         flags,
@@ -151,27 +158,23 @@ function verify(terminal: Terminal): Command {
     })
 }
 
-function policyText({ policy, why_not: whyNot, has_trust_root: hasRoot, warnings }: Fields): string {
-  if (!policy) return String(whyNot ?? 'No signature is needed')
-  const { mode, needs_provenance: needsProvenance, signers, exempt } = record(policy)
+function policyText({ policy, why_not: whyNot, has_trust_root: hasRoot, warnings }: PolicyReply): string {
+  if (!policy) return whyNot ?? 'No signature is needed'
+  const { mode, needs_provenance: needsProvenance, signers, exempt } = policy
   const wanted = needsProvenance ? 'provenance' : 'a signature'
-  const numbered = records(signers).map((one, i): Fields => ({ ...one, number: i + 1 }))
+  const numbered = listOf(signers).map((one, i) => ({ ...one, number: i + 1 }))
   return [
     mode === 'enforce'
       ? `New versions need ${wanted} from one of these:`
       : `It is only reported whether versions have ${wanted} from one of these:`,
     tableOf(SIGNERS, numbered),
-    Array.isArray(exempt) && exempt.length > 0 && `Except: ${exempt.join(', ')}`,
+    listOf(exempt).length > 0 && `Except: ${listOf(exempt).join(', ')}`,
     mode !== 'enforce' && '`cairn signatures list` shows what it would have refused, as missing or failed',
-    ...(Array.isArray(warnings) ? warnings : []),
+    ...listOf(warnings),
     !hasRoot &&
       numbered.some(({ issuer }) => issuer) &&
       'No keyless signature can be verified until a trust root is pinned; see `cairn trust-root set --help`',
   ]
     .filter(Boolean)
     .join('\n')
-}
-
-function addressOf(key: string): string {
-  return `/api/v1/repositories/${encodeURIComponent(key)}`
 }

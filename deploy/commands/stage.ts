@@ -1,8 +1,9 @@
 /** `cairn stage …`: manages the stages that releases move through. */
 import type { Command } from 'commander'
 import { stageResource } from '../../protocol/rest/resources/stage.js'
-import { records } from '../client.js'
-import type { Fields, Terminal } from '../terminal.js'
+import { listOf } from '../client.js'
+import type { ReplyOf } from '../routes.js'
+import type { Terminal } from '../terminal.js'
 import { operation } from './operation.js'
 import { commandGroup } from './rest.js'
 
@@ -16,8 +17,8 @@ export function stageCommand(terminal: Terminal): Command {
   ])
 }
 
-function says({ name, repositories, gaps }: Fields): string {
-  const keys = records(repositories).map(({ key }) => key)
-  const notes = Array.isArray(gaps) ? gaps.map((gap) => `Gap: ${gap}`) : []
+function says({ name, repositories, gaps }: ReplyOf<'GET /stages/{name}'>): string {
+  const keys = listOf(repositories).map(({ key }) => key)
+  const notes = listOf(gaps).map((gap) => `Gap: ${gap}`)
   return [`${name} has ${keys.join(', ')}`, ...notes].join('\n')
 }

@@ -4,24 +4,19 @@ import type { Command } from 'commander'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
-import { type Client, readText, record } from '../client.js'
-import {
-  type ClientFlags,
-  type Columns,
-  connect,
-  type Fields,
-  print,
-  size,
-  type Terminal,
-  table,
-  tableOf,
-} from '../terminal.js'
+import { type Client, readText } from '../client.js'
+import { record } from '../json-record.js'
+import type { ItemOf, ReplyOf } from '../routes.js'
+import { type ClientFlags, type Columns, connect, print, size, type Terminal, table, tableOf } from '../terminal.js'
 import { NODE_COLUMNS } from './node.js'
 import { clientCommand } from './options.js'
 
 interface StatusFlags extends ClientFlags {
   mesh?: boolean
 }
+
+type MeshReport = ReplyOf<'GET /mesh'>
+type ExpiringCredential = ItemOf<'GET /expiring-credentials'>
 
 const MAX_BYTES = 1024 * 1024
 
@@ -33,11 +28,11 @@ export function statusCommand(terminal: Terminal): Command {
 
 async function status(terminal: Terminal, flags: ClientFlags): Promise<void> {
   const client = await connect(flags, terminal)
-  const health = record(await client.json('GET', '/health'))
+  const health = await client.health()
   const missing = await notReady(client)
   const isPrimary = health.part === 'primary'
-  const nodes = isPrimary ? await ifSeen(() => client.all('/api/v1/edge-nodes?limit=1000')) : undefined
-  const expiring = isPrimary ? await ifSeen(() => client.all('/api/v1/expiring-credentials')) : undefined
+  const nodes = isPrimary ? await ifSeen(() => client.all('GET /edge-nodes', { query: { limit: 1000 } })) : undefined
+  const expiring = isPrimary ? await ifSeen(() => client.all('GET /expiring-credentials')) : undefined
   const value = {
     url: client.url,
     ...health,
@@ -59,20 +54,20 @@ async function status(terminal: Terminal, flags: ClientFlags): Promise<void> {
 }
 
 async function mesh(terminal: Terminal, flags: ClientFlags): Promise<void> {
-  const found = record(await (await connect(flags, terminal)).json('GET', '/api/v1/mesh'))
+  const found = await (await connect(flags, terminal)).call('GET /mesh')
   print(terminal, flags, found, () => whereabouts(found))
 }
 
-const amount = (value: unknown) => `${record(value).blobs} (${size(record(value).bytes)})`
+const amount = ({ blobs, bytes }: MeshReport['places'][number]['only_here']) => `${blobs} (${size(bytes)})`
 
-const PLACES: Columns = {
+const PLACES: Columns<MeshReport['places'][number]> = {
   PLACE: 'place',
   NODES: 'nodes',
   HOLDS: amount,
   'NOWHERE ELSE': ({ only_here }) => amount(only_here),
 }
 
-const COPIES: Columns = {
+const COPIES: Columns<MeshReport['repositories'][number]> = {
   REPOSITORY: 'key',
   HOLDS: amount,
   COPIES: 'copies',
@@ -80,20 +75,20 @@ const COPIES: Columns = {
   'WITH NONE': ({ none }) => amount(none),
 }
 
-function whereabouts({ share, silent, places, repositories }: Fields): string {
+function whereabouts({ share, silent, places, repositories }: MeshReport): string {
   const lines = [tableOf(PLACES, places), '', tableOf(COPIES, repositories)]
-  if (Number(share) < 1) lines.push('', `Estimated from ${Number(share) * 100} % of all blobs.`)
-  if (Number(silent) > 0) lines.push('', `${silent} connected nodes did not answer; they are not counted.`)
+  if (share < 1) lines.push('', `Estimated from ${share * 100} % of all blobs.`)
+  if (silent > 0) lines.push('', `${silent} connected nodes did not answer; they are not counted.`)
   return lines.join('\n')
 }
 
-function alarms(nodes: readonly Fields[]): string[] {
+function alarms(nodes: readonly ItemOf<'GET /edge-nodes'>[]): string[] {
   return nodes.flatMap(({ name, alarm }) => (typeof alarm === 'string' ? [`ALARM from ${name}: ${alarm}`] : []))
 }
 
-function due(credentials: readonly Fields[]): string[] {
+function due(credentials: readonly ExpiringCredential[]): string[] {
   const rows = credentials.filter(({ state }) => state !== 'valid')
-  const columns = { RENEW: 'credential', OF: 'of', UNTIL: 'expires_at', STATE: 'state' }
+  const columns: Columns<ExpiringCredential> = { RENEW: 'credential', OF: 'of', UNTIL: 'expires_at', STATE: 'state' }
   return rows.length === 0 ? [] : ['', tableOf(columns, rows)]
 }
 

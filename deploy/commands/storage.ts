@@ -1,13 +1,13 @@
 /** `cairn storage …`: checks the stored files of a registry, and moves them to another place. */
 import { Command } from 'commander'
+import type { StorageMoveReport } from '../../primary/storage/content/move-job.js'
+import type { StoreCheckReport } from '../../primary/storage/content/store-check.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { record, records } from '../client.js'
+import { listOf } from '../client.js'
 import { type ClientFlags, connect, counted, print, size, type Terminal } from '../terminal.js'
-import { awaitJob, endOfJob } from './await-job.js'
+import { awaitJob, endOfJob, resultOf } from './await-job.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand } from './options.js'
-
-const JOBS = '/api/v1/jobs'
 
 export function storageCommand(terminal: Terminal): Command {
   return new Command('storage')
@@ -22,13 +22,13 @@ function check(terminal: Terminal): Command {
     .action(async (flags: ClientFlags & { recoveryKeyFile?: string }) => {
       const client = await connect(flags, terminal)
       const key = flags.recoveryKeyFile && (await readTextFile(flags.recoveryKeyFile, terminal)).trim()
-      const { id } = record(await client.json('POST', '/api/v1/storage/check', { recovery_key: key }))
+      const { id } = await client.call('POST /storage/check', { body: { recovery_key: key } })
       terminal.err.write(`Job ${id} checks the files; it goes on without this command (cairn job show ${id})\n`)
-      const job = await endOfJob(client, String(id), terminal)
-      const { blobs, bytes, repaired } = record(job.result ?? {})
-      const summary = `${counted(Number(blobs), 'file')} checked, ${size(bytes)} read, ${repaired} repaired. No published file is lost.`
+      const job = await endOfJob(client, id, terminal)
+      const { blobs, bytes, repaired } = resultOf<StoreCheckReport>(job)
+      const summary = `${counted(blobs, 'file')} checked, ${size(bytes)} read, ${repaired} repaired. No published file is lost.`
       print(terminal, flags, job, () =>
-        [...records(job.log).map(({ line }) => line), ...(job.state === 'done' ? [summary] : [])].join('\n'),
+        [...listOf(job.log).map(({ line }) => line), ...(job.state === 'done' ? [summary] : [])].join('\n'),
       )
       if (job.state === 'cancelled') throw new RegistryError('unavailable', `Somebody cancelled job ${id}`)
       const advice = key ? '' : '. The backups were not searched: that needs --recovery-key-file'
@@ -44,12 +44,12 @@ function move(terminal: Terminal): Command {
     .action(async (flags: ClientFlags & { to: string; wait: boolean; allowMissing?: boolean }) => {
       const client = await connect(flags, terminal)
       const input = { to: flags.to, allow_missing: flags.allowMissing }
-      const begun = record(await client.json('POST', JOBS, { kind: 'storage-move', input }))
+      const begun = await client.call('POST /jobs', { body: { kind: 'storage-move', input } })
       terminal.err.write(
         `Job ${begun.id} moves the files; it goes on without this command (cairn job show ${begun.id})\n`,
       )
-      const job = flags.wait ? await awaitJob(client, String(begun.id), terminal) : begun
-      const { copied, copiedBytes } = record(job.result ?? {})
+      const job = flags.wait ? await awaitJob(client, begun.id, terminal) : begun
+      const { copied, copiedBytes } = resultOf<StorageMoveReport>(job)
       print(terminal, flags, job, () =>
         flags.wait ? `The files are at ${flags.to} (${copied} copied, ${size(copiedBytes)})` : '',
       )

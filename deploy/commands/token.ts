@@ -1,5 +1,6 @@
 /** `cairn token …`: API tokens. Projects and identity providers have tokens, too, with the same options and columns. */
 import type { Command } from 'commander'
+import type { ItemOf } from '../routes.js'
 import type { Columns, Terminal } from '../terminal.js'
 import { repeatable, wholeNumber } from './options.js'
 import { commandGroup, type RestOption, rest } from './rest.js'
@@ -14,7 +15,7 @@ export const DAYS: RestOption = {
   parse: wholeNumber(1, MAX_DAYS),
 }
 
-export const TOKEN_COLUMNS: Columns = {
+export const TOKEN_COLUMNS: Columns<ItemOf<'GET /auth/tokens'>> = {
   ID: 'id',
   NAME: 'name',
   SCOPES: 'scopes',
@@ -41,10 +42,11 @@ export function tokenCommand(terminal: Terminal): Command {
           conflicts: 'days',
         },
       },
-      says: ({ value }) => String(value),
+      says: ({ value }) => value,
     }),
-    rest('list', 'GET /auth/tokens?limit=1000', {
+    rest('list', 'GET /auth/tokens', {
       summary: 'list your API tokens, without their values',
+      fields: { limit: 1000 },
       columns: TOKEN_COLUMNS,
     }),
     rest('rotate <id>', 'POST /auth/tokens/{id}/rotate', {
@@ -64,7 +66,7 @@ export function tokenCommand(terminal: Terminal): Command {
         },
         '--days <number>': { ...DAYS, about: 'lifetime of the new token; default: that of the old one' },
       },
-      says: ({ value }) => String(value),
+      says: ({ value }) => value,
       after: ({ old_value_valid_until: until }) => {
         if (typeof until === 'string')
           terminal.err.write(`The old value is valid until ${until}; --leaked ends it at once\n`)

@@ -1,6 +1,5 @@
 /** `cairn trust-root …`: the authorities and logs of Sigstore that keyless signatures are verified with. */
 import type { Command } from 'commander'
-import { record } from '../client.js'
 import { type ClientFlags, connect, fieldTable, print, type Terminal } from '../terminal.js'
 import { readJsonObject } from './input-file.js'
 import { clientCommand } from './options.js'
@@ -13,7 +12,8 @@ export function trustRootCommand(terminal: Terminal): Command {
       .argument('<file>', 'trusted_root.json, from `cosign trusted-root create` or from TUF on a connected machine')
       .action(async (file: string, flags: ClientFlags) => {
         const document = await readJsonObject(file, terminal)
-        const reply = record(await (await connect(flags, terminal)).json('PUT', '/api/v1/trust-root', document))
+        const request = { headers: { 'content-type': 'application/json' }, content: JSON.stringify(document) }
+        const reply = await (await connect(flags, terminal)).call('PUT /trust-root', request)
         print(terminal, flags, reply, () => fieldTable(reply))
       }),
     rest('remove', 'DELETE /trust-root', { summary: 'remove the trust root', says: () => 'Removed the trust root' }),

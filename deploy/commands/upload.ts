@@ -30,8 +30,7 @@ export function uploadCommand(terminal: Terminal): Command {
       const { guideShape } = await import('../../protocol/rest/shapes/records.js')
       const { uploadFile } = await import('../transfer/upload.js')
       const client = await connect(flags, terminal)
-      const guidePath = `/api/v1/repositories/${encodeURIComponent(repository)}/guide`
-      const { upload } = guideShape.parse(await client.json('GET', guidePath))
+      const { upload } = guideShape.decode(await client.call('GET /repositories/{key}/guide', { key: repository }))
       checkFields(typed, upload)
 
       const done: ({ file: string } & Pick<PublishedFile, 'published' | 'quarantine_reason'>)[] = []

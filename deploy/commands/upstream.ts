@@ -1,20 +1,21 @@
 /** `cairn upstream …`: shows whether the upstreams of remote repositories answer. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { record, records } from '../client.js'
+import { listOf } from '../client.js'
 import type { Terminal } from '../terminal.js'
 import { commandGroup, rest } from './rest.js'
 
 export function upstreamCommand(terminal: Terminal): Command {
   return commandGroup('upstream', 'show the upstreams of remote repositories', terminal, [
-    rest('list', 'GET /upstreams?limit=1000', {
+    rest('list', 'GET /upstreams', {
       summary: 'list upstreams and their health since the start of the primary',
+      fields: { limit: 1000 },
       options: { '--troubled': 'only those with a problem' },
       columns: {
         REPOSITORY: 'repository',
-        URL: ({ hosts }) => records(hosts).map(({ url }) => url),
-        STATE: ({ hosts }) => records(hosts).map(({ state }) => state),
-        PROBLEM: ({ hosts }) => records(hosts).flatMap(({ problem }) => record(problem).sentence ?? []),
+        URL: ({ hosts }) => listOf(hosts).map(({ url }) => url),
+        STATE: ({ hosts }) => listOf(hosts).map(({ state }) => state),
+        PROBLEM: ({ hosts }) => listOf(hosts).flatMap(({ problem }) => problem?.sentence ?? []),
       },
     }),
     rest('check <key>', 'POST /upstreams/{key}/check', {

@@ -1,6 +1,7 @@
 /** `cairn usage`: shows the space that repositories, packages and versions occupy, and what their deletion would free. */
 import type { Command } from 'commander'
-import { type Client, record } from '../client.js'
+import type { Client } from '../client.js'
+import type { ItemOf } from '../routes.js'
 import { type ClientFlags, type Columns, connect, print, size, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand, wholeNumber } from './options.js'
 
@@ -10,7 +11,7 @@ interface UsageFlags extends ClientFlags {
   days?: number
 }
 
-const REPOSITORIES: Columns = {
+const REPOSITORIES: Columns<ItemOf<'GET /usage'>> = {
   REPOSITORY: 'repository',
   SIZE: ({ stored_bytes }) => size(stored_bytes),
   'FREED IF DELETED': ({ own_bytes }) => size(own_bytes),
@@ -19,7 +20,7 @@ const REPOSITORIES: Columns = {
   'LAST DOWNLOAD': 'last_download_at',
 }
 
-const PACKAGES: Columns = {
+const PACKAGES: Columns<ItemOf<'GET /repositories/{key}/usage'>> = {
   PACKAGE: 'package',
   SIZE: ({ bytes }) => size(bytes),
   'FREED IF DELETED': ({ own_bytes }) => size(own_bytes),
@@ -27,7 +28,7 @@ const PACKAGES: Columns = {
   'LAST DOWNLOAD': 'last_download_at',
 }
 
-const VERSIONS: Columns = {
+const VERSIONS: Columns<ItemOf<'GET /repositories/{key}/usage/versions'>> = {
   VERSION: 'version',
   TAGS: 'tags',
   SIZE: ({ bytes }) => size(bytes),
@@ -48,21 +49,23 @@ export function usageCommand(terminal: Terminal): Command {
     .action(async (key: string | undefined, name: string | undefined, flags: UsageFlags) => {
       const client = await connect(flags, terminal)
       if (key === undefined) return repositories(client, flags, terminal)
-      const limit = `limit=${flags.limit ?? 20}`
-      const order = flags.leastUsed ? 'least_used' : 'largest'
-      const query =
-        name === undefined ? `?order=${order}&${limit}` : `/versions?package=${encodeURIComponent(name)}&${limit}`
-      const path = `/api/v1/repositories/${encodeURIComponent(key)}/usage${query}`
-      const { items } = record(await client.json('GET', path))
-      print(terminal, flags, items, () => tableOf(name === undefined ? PACKAGES : VERSIONS, items))
+      const { limit = 20 } = flags
+      if (name === undefined) {
+        const query = { order: flags.leastUsed ? 'least_used' : 'largest', limit }
+        const { items } = await client.call('GET /repositories/{key}/usage', { key, query })
+        return print(terminal, flags, items, () => tableOf(PACKAGES, items))
+      }
+      const query = { package: name, limit }
+      const { items } = await client.call('GET /repositories/{key}/usage/versions', { key, query })
+      print(terminal, flags, items, () => tableOf(VERSIONS, items))
     })
 }
 
 async function repositories(client: Client, flags: UsageFlags, terminal: Terminal): Promise<void> {
-  const found = await client.all(`/api/v1/usage?limit=1000&days=${flags.days ?? 30}`)
-  const { store } = record(await client.json('GET', '/api/v1/usage?limit=1'))
+  const found = await client.all('GET /usage', { query: { limit: 1000, days: flags.days ?? 30 } })
+  const { store } = await client.call('GET /usage', { query: { limit: 1 } })
   const sentence = store
-    ? `The content store held ${size(record(store).bytes)} at ${record(store).at}.`
+    ? `The content store held ${size(store.bytes)} at ${store.at}.`
     : 'The content store is measured by garbage collection, which has not run yet (cairn job run garbage).'
   print(terminal, flags, { store, repositories: found }, () => `${tableOf(REPOSITORIES, found)}\n${sentence}`)
 }

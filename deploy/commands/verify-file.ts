@@ -6,13 +6,13 @@
 import { resolve } from 'node:path'
 import type { ProvedFile } from '../../protocol/contract/log/proof.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, record } from '../client.js'
+import type { Client } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { getStream } from '../transfer/get.js'
 import { digestOf, openFile } from '../transfer/put.js'
-import { parseTarget } from '../transfer/target.js'
-import { artifactPath, connectTo } from './files.js'
+import { type FileTarget, parseTarget } from '../transfer/target.js'
+import { connectTo, keyOf } from './files.js'
 import { type ProofFlags, prove, provedText, proveSaved, readProof } from './proof.js'
 import { isOfLock, type LockFlags, verifyLock } from './verify-lock.js'
 import { verifyLog } from './verify-log.js'
@@ -70,7 +70,7 @@ function verdictOn(
 async function verifyUrl(what: string, flags: VerifyFlags, terminal: Terminal): Promise<Verdict> {
   const target = parseTarget(what)
   const client = await connectTo(target, flags, terminal)
-  const recorded = await recordedDigest(client, artifactPath(target))
+  const recorded = await recordedDigest(client, target)
   const { digest } = await getStream(client, target.urlPath, () => Promise.resolve())
   if (digest !== recorded) throw mismatch(what, digest, recorded)
   return at(client, { key: target.key ?? '', path: target.path, digest }, flags, terminal)
@@ -86,21 +86,20 @@ async function verifyFile(
   if (against !== undefined) {
     const target = parseTarget(against)
     const client = await connectTo(target, flags, terminal)
-    const recorded = await recordedDigest(client, artifactPath(target))
+    const recorded = await recordedDigest(client, target)
     if (digest !== recorded) throw mismatch(path, digest, recorded)
     return at(client, { key: target.key ?? '', path: target.path, digest }, flags, terminal)
   }
   const client = await connect(flags, terminal)
-  const { items } = record(await client.json('GET', `/api/v1/search/artifacts?checksum=${digest}`))
-  const found = (Array.isArray(items) ? items : []).map(record)
+  const { items: found } = await client.call('GET /search/artifacts', { query: { checksum: digest } })
   const [first] = found
   if (!first)
     throw new RegistryError(
       'missing',
       `${client.url} has no record of these bytes (sha256 ${digest}); what a lock file names is verified with --repository`,
     )
-  const verdict = await at(client, { key: String(first.repository), path: String(first.path), digest }, flags, terminal)
-  return { ...verdict, places: found.map((one) => `${String(one.repository)}/${String(one.path)}`) }
+  const verdict = await at(client, { key: first.repository, path: first.path, digest }, flags, terminal)
+  return { ...verdict, places: found.map((one) => `${one.repository}/${one.path}`) }
 }
 
 async function verifySaved(path: string, saved: unknown, flags: VerifyFlags): Promise<Verdict> {
@@ -129,8 +128,9 @@ async function fileDigest(path: string): Promise<string> {
   return await digestOf(file).finally(() => file.close())
 }
 
-async function recordedDigest(client: Client, path: string): Promise<string> {
-  return String(record(await client.json('GET', path)).digest)
+async function recordedDigest(client: Client, target: FileTarget): Promise<string> {
+  const file = { key: keyOf(target), path: target.path }
+  return (await client.call('GET /repositories/{key}/artifacts/{path*}', file)).digest
 }
 
 function mismatch(what: string, digest: string, recorded: string): RegistryError {

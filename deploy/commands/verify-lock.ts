@@ -17,7 +17,7 @@ import {
 import { sentenceOf } from '../../protocol/registry/lock-files/verdict.js'
 import { lockProofsShape } from '../../protocol/rest/api/lock-proofs.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, record } from '../client.js'
+import type { Client } from '../client.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import { downloadedSum } from '../lock/downloaded-sum.js'
 import { pagesOf } from '../lock/holder.js'
@@ -83,8 +83,8 @@ interface LockToVerify extends Required<LockContent>, Pick<JudgingOptions, 'comp
 
 async function lockFromRegistry(file: string, flags: Flags, terminal: Terminal): Promise<LockToVerify> {
   const client = await connect(flags, terminal)
-  const path = `/api/v1/repositories/${encodeURIComponent(flags.repository ?? '')}`
-  const format = String(record(await client.json('GET', path)).format)
+  const { repository = '' } = flags
+  const { format } = await client.call('GET /repositories/{key}', { key: repository })
   const platform = flags.platform ?? null
   const content = await readLockFile(resolve(terminal.folder, file), {
     format,
@@ -92,14 +92,14 @@ async function lockFromRegistry(file: string, flags: Flags, terminal: Terminal):
     platform: flags.platform,
   })
   const key = await trustedLogKey(client, flags.logKey)
-  const proofs = await fetchProofs(client, `${path}/prove`, content.locked, {
+  const proofs = await fetchProofs(client, repository, content.locked, {
     ...(platform === null ? {} : { platform }),
     ...(flags.witness === undefined ? {} : { cosigned: true }),
   })
   const found = { ...content, key, proofs: { format, platform, ...proofs } }
   // A saved proof must suffice without any download.
   if (flags.saveProof !== undefined) return found
-  return { ...found, computeSum: (proved) => downloadedSum({ client, path, format }, proved) }
+  return { ...found, computeSum: (proved) => downloadedSum({ client, repository, format }, proved) }
 }
 
 async function lockFromProof(file: string, proofs: Saved, flags: Flags, terminal: Terminal): Promise<LockToVerify> {
@@ -112,7 +112,7 @@ async function lockFromProof(file: string, proofs: Saved, flags: Flags, terminal
 /** Fetches the proofs page by page. All lead to the checkpoint of the first page. */
 async function fetchProofs(
   client: Client,
-  path: string,
+  key: string,
   locked: readonly LockedVersion[],
   asked: { platform?: string; cosigned?: boolean },
 ): Promise<LockProofs> {
@@ -121,7 +121,8 @@ async function fetchProofs(
   for (let left = [...locked]; left.length > 0 || all.checkpoint === ''; ) {
     const [items = []] = pagesOf(left)
     const length = all.checkpoint === '' ? {} : { length: Number(all.checkpoint.split('\n')[1]) }
-    const page = lockProofsShape.safeParse(await client.json('POST', path, { items, ...asked, ...length })).data
+    const reply = await client.call('POST /repositories/{key}/prove', { key, body: { items, ...asked, ...length } })
+    const page = lockProofsShape.safeDecode(reply).data
     if (!page || (items.length > 0 && page.items.length === 0))
       throw new RegistryError('upstream', `${client.url} did not answer as a Cairn registry does`)
     all.checkpoint ||= page.checkpoint

@@ -9,7 +9,7 @@ import { isConsistent } from '../../protocol/contract/log/consistency.js'
 import { contradictionError, contradicts } from '../../protocol/contract/log/contradiction.js'
 import { LogKeys } from '../../protocol/contract/log/keys.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { record } from '../client.js'
+import { listOf } from '../client.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { demandWitnesses, type WitnessFlags } from './proof.js'
 
@@ -20,24 +20,23 @@ export async function verifyLog(
 ): Promise<void> {
   const path = resolve(terminal.folder, file)
   const client = await connect(flags, terminal)
-  const told = record(await client.json('GET', '/api/v1/log'))
-  const { fleet, publicKey } = parseVerifierKey(flags.logKey ?? String(told.key))
+  const told = await client.call('GET /log')
+  const { fleet, publicKey } = parseVerifierKey(flags.logKey ?? told.key)
   // The saved checkpoint may be signed with a key that was replaced since.
-  const successions = Array.isArray(told.successions) ? told.successions.map(String) : []
-  const keys = new LogKeys(fleet, publicKey, successions)
+  const keys = new LogKeys(fleet, publicKey, listOf(told.successions))
   const checked = (note: string) => keys.verify(note).checkpoint
   const kept = await readFile(path, 'utf8').catch(() => undefined)
   const before = kept === undefined ? undefined : checked(kept)
   const isCosigned = flags.witness !== undefined || flags.witnesses !== undefined
-  let note = String((isCosigned ? told.witnessed : undefined) ?? told.checkpoint)
+  let note = (isCosigned ? told.witnessed : undefined) ?? told.checkpoint
   demandWitnesses(note, flags)
   // Checked before the proof is requested, since there can be no proof for a shorter log.
   refuseContradiction(before, checked(note))
   if (before && before.number > 0 && before.number <= checked(note).number) {
-    const to = isCosigned ? `&to=${checked(note).number}` : ''
-    const answer = record(await client.json('GET', `/api/v1/log/consistency?from=${before.number}${to}`))
-    if (!isCosigned) note = String(answer.checkpoint)
-    if (!isConsistent(before, checked(note), Buffer.from(String(answer.proof), 'base64')))
+    const query = { from: before.number, to: isCosigned ? checked(note).number : undefined }
+    const answer = await client.call('GET /log/consistency', { query })
+    if (!isCosigned) note = answer.checkpoint
+    if (!isConsistent(before, checked(note), Buffer.from(answer.proof, 'base64')))
       throw contradictionError({ sentence: `The log of ${before.number} in ${file} is not how the present one begins` })
   }
   const now = checked(note)

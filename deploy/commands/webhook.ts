@@ -1,9 +1,10 @@
 /** `cairn webhook …`: manages the receivers of events, and shows what became of the events that they were sent. */
 import type { Command } from 'commander'
 import { webhookResource, webhookState } from '../../protocol/rest/resources/webhook.js'
-import { deliveryResource } from '../../protocol/rest/resources/webhook-delivery.js'
+import { deliveryResource, type ListedDelivery } from '../../protocol/rest/resources/webhook-delivery.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { ask, type Fields, fieldTable, readLine, type Terminal } from '../terminal.js'
+import type { ReplyOf } from '../routes.js'
+import { ask, fieldTable, readLine, type Terminal } from '../terminal.js'
 import { operation } from './operation.js'
 import { wholeNumber } from './options.js'
 import { commandGroup, type Options } from './rest.js'
@@ -54,10 +55,10 @@ const HEADER: Options = {
 }
 
 /** The exit code tells scripts whether the receiver accepted the event. */
-function refuseFailed({ state, error }: Fields): void {
+function refuseFailed({ state, error }: ListedDelivery): void {
   if (state !== 'delivered') throw new RegistryError('upstream', `The event was not delivered. ${error ?? ''}`.trim())
 }
 
-function secretText({ name, secret }: Fields): string {
+function secretText({ name, secret }: ReplyOf<'POST /webhooks'>): string {
   return `Secret of ${name}, shown only now: ${secret}`
 }

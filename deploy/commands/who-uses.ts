@@ -6,7 +6,7 @@ import type { z } from 'zod'
 import { labelOf } from '../../protocol/format/reason.js'
 import { REFUSAL_WORDS } from '../../protocol/rest/shapes/refusal-words.js'
 import type { blockedShape, whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
-import { readText, record, records } from '../client.js'
+import { listOf } from '../client.js'
 import { OUTCOME_EXIT, usageError } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
 import { outputsText } from './build.js'
@@ -57,19 +57,15 @@ export function whoUsesCommand(terminal: Terminal, ended: (code: number) => void
       // Loaded only here, so that other commands start quickly.
       const { whoUsesShape: shape, blockedShape: replyShape } = await import('../../protocol/rest/shapes/who-uses.js')
       const client = await connect(flags, terminal)
-      const query = new URLSearchParams({
-        q,
-        limit: String(flags.limit),
-        ...(flags.format && { format: flags.format }),
-      })
-      const found = record(await client.json('GET', `/api/v1/who-uses?${query}`))
+      const query = { q, limit: flags.limit, format: flags.format || undefined }
+      const found = await client.call('GET /who-uses', { query })
       // A primary of the previous version sends only the former names.
-      const builds = records(found.builds).map((build) => ({ inputs: build.took, ...build }))
-      const uses = shape.parse({ ...found, builds })
+      const builds = listOf(found.builds).map((build) => ({ ...build, inputs: build.inputs ?? build.took }))
+      const uses = shape.decode({ ...found, builds })
       if (flags.exitCode) ended(OUTCOME_EXIT[uses.outcome])
       if (flags.block === undefined && !flags.unblock) return print(terminal, flags, uses, () => usesText(uses))
       const format = uses.advisories.length > 0 ? flags.format : onlyFormat(uses)
-      const [verb, done] = flags.unblock ? ['unblock', 'Unblocked'] : ['block', 'Blocked']
+      const [verb, done] = flags.unblock ? (['unblock', 'Unblocked'] as const) : (['block', 'Blocked'] as const)
       const body = { q, format, reason: flags.block, ...(flags.onlyReport && { only_reports: true }) }
       const { block_reach: reach } = uses
       if (reach && !flags.unblock && !flags.yes && !flags.onlyReport)
@@ -78,7 +74,7 @@ export function whoUsesCommand(terminal: Terminal, ended: (code: number) => void
           [...reach.repositories, 'later repositories'].join(', '),
           terminal,
         )
-      const changed = replyShape.parse(await client.json('POST', `/api/v1/who-uses/${verb}`, body))
+      const changed = replyShape.decode(await client.call(`POST /who-uses/${verb}`, { body }))
       print(terminal, flags, changed, () =>
         flags.onlyReport ? `Rule ${changed.rule} only reports ${q}` : changeText(`${done} ${q}`, changed),
       )
@@ -200,10 +196,12 @@ export function lockFileCommand(terminal: Terminal): Command {
 async function save(file: string, flags: SaveFlags, terminal: Terminal): Promise<void> {
   const { repository, name, project, as = basename(file) } = flags
   const client = await connect(flags, terminal)
-  const query = new URLSearchParams({ name, file: as, ...(project && { project }) })
-  const path = `/api/v1/repositories/${encodeURIComponent(repository)}/lock-files?${query}`
-  const reply = await client.raw('POST', path, { body: await readTextFile(file, terminal) })
-  const saved = record(JSON.parse(await readText(reply, 64 * 1024)))
+  const saved = await client.call('POST /repositories/{key}/lock-files', {
+    key: repository,
+    query: { name, file: as, project: project || undefined },
+    content: await readTextFile(file, terminal),
+    deadlineMs: null,
+  })
   const left =
     saved.unchecked === 0 ? '' : ` Entries without a version, and included files, were left out: ${saved.unchecked}.`
   print(terminal, flags, saved, () => `Saved ${name} with ${counted(saved.versions, 'version')}.${left}`)

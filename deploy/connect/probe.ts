@@ -28,8 +28,7 @@ export const PROBE_MS = 5_000
 const SAMPLES = 4
 
 export async function probe(url: string, timeoutMs: number = PROBE_MS): Promise<ProbeResult> {
-  const get = (path: string): Promise<unknown> =>
-    new Client({ url, token: undefined, signal: deadline(timeoutMs) }).json('GET', path)
+  const client = () => new Client({ url, token: undefined, signal: deadline(timeoutMs) })
   const reasonOf = (error: unknown): string =>
     error instanceof RegistryError ? error.message : `There is no reply from ${url} within ${Math.round(timeoutMs)} ms`
   try {
@@ -37,12 +36,15 @@ export async function probe(url: string, timeoutMs: number = PROBE_MS): Promise<
     let reply: unknown
     for (let i = 0; i < SAMPLES; i++) {
       const startMs = performance.now()
-      reply = await get('/health')
+      reply = await client().health()
       ms = Math.min(ms, performance.now() - startMs)
     }
     const { data: health } = healthSchema.safeParse(reply)
     if (!health) return { problem: `${url} does not answer as a Cairn registry` }
-    const unready = await get('/ready').then(() => undefined, reasonOf)
+    const unready = await client()
+      .raw('GET', '/ready')
+      .then((ready) => ready.body?.cancel())
+      .then(() => undefined, reasonOf)
     const incomplete = health.records === 'complete' ? undefined : 'It is still loading its records'
     return { health, ms, problem: unready ?? health.alarm ?? health.disk ?? incomplete }
   } catch (error) {

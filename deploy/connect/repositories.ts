@@ -3,11 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { z } from 'zod'
 import { scopedPaths } from '../../protocol/registry/access/scope.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, record } from '../client.js'
+import type { Client } from '../client.js'
 import { usageError } from '../exit-code.js'
+import type { ItemOf } from '../routes.js'
 
 const AT_ONCE = 16
-const identitySchema = z.object({ token: z.object({ scopes: z.array(z.string()) }).nullish() })
 /** Keys and host names are written into settings files. */
 const plainName = z.string().regex(/^[\w.:-]+$/)
 const offeredSchema = z.object({
@@ -18,7 +18,7 @@ const offeredSchema = z.object({
   snapshot_of: z.string().optional(),
   members: z.array(plainName),
   mirror_of: z.array(plainName).catch([]),
-})
+} satisfies { [Name in keyof ItemOf<'GET /repositories'>]?: z.ZodType })
 export type OfferedRepository = z.output<typeof offeredSchema>
 
 /** A token that was made a moment ago may not have reached the node yet. */
@@ -26,7 +26,7 @@ const TOKEN_PAUSES_MS = [200, 800, 2000]
 
 /** Throws unless the named repositories exist and have different formats. */
 export async function offeredRepositories(client: Client, named: readonly string[]): Promise<OfferedRepository[]> {
-  const all = z.array(offeredSchema).parse(await client.all('/api/v1/repositories?limit=1000'))
+  const all = z.array(offeredSchema).parse(await client.all('GET /repositories', { query: { limit: 1000 } }))
   const formats = [...new Set(named)].map((key) => {
     const found = all.find((one) => one.key === key)
     if (!found) throw new RegistryError('missing', `There is no repository ${key} that you may see`)
@@ -87,12 +87,12 @@ export async function tryRepositories(
 }
 
 async function problemWith(client: Client, key: string): Promise<string | undefined> {
-  const { url, is_held } = record(await client.json('GET', `/api/v1/repositories/${key}`))
+  const { url, is_held } = await client.call('GET /repositories/{key}', { key })
   if (is_held === false) return `It does not hold ${key}`
   if (!String(url).startsWith(`${client.url}/`))
     return `Its links lead to ${url}; add this address to its CAIRN_PUBLIC_URLS`
   // A node refuses this list if its knowledge is older than the repository allows.
-  await client.json('GET', `/api/v1/repositories/${key}/artifacts?limit=1&prefix=cairn-connect`)
+  await client.call('GET /repositories/{key}/artifacts', { key, query: { limit: 1, prefix: 'cairn-connect' } })
   return undefined
 }
 
@@ -100,6 +100,6 @@ async function problemWith(client: Client, key: string): Promise<string | undefi
 export async function beyondScopes(client: Client, repositories: readonly OfferedRepository[]): Promise<string[]> {
   const keys = repositories.filter(({ is_public }) => !is_public).map(({ key }) => key)
   if (keys.length === 0) return []
-  const { token } = identitySchema.parse(await client.json('GET', '/api/v1/auth/me'))
+  const { token } = await client.call('GET /auth/me')
   return keys.filter((key) => token && scopedPaths(token.scopes, 'read', key).length === 0)
 }

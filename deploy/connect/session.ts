@@ -80,14 +80,14 @@ export async function machinesOf(
   if (token === undefined)
     return { machines: [own], note: 'You are not logged in, so the registry does not name its other nodes.' }
   const reply = await client
-    .json('GET', `/api/v1/addresses?repositories=${repositories.join(',')}`)
+    .call('GET /addresses', { query: { repositories: repositories.join(',') } })
     .catch((error: unknown) => {
       // An older node passes this request on to the primary.
       if (error instanceof RegistryError && (error.code === PRIMARY_TOO_OLD || health.primary === 'unreachable'))
         return { items: [] }
       throw error
     })
-  const machines = machineList.parse(reply).items.filter(({ urls }) => urls.length > 0)
+  const machines = machineList.decode(reply).items.filter(({ urls }) => urls.length > 0)
   if (machines.length === 0) return { machines: [own], note: `${client.url} cannot name the other nodes.` }
   // The user vouches for the address that they have named.
   const answering = machines.find((one) => isAnswerOf(one, health))
@@ -119,7 +119,7 @@ async function storedLogin(
 
 async function isAccepted(client: Client): Promise<boolean> {
   try {
-    await client.json('GET', '/api/v1/auth/me')
+    await client.call('GET /auth/me')
     return true
   } catch (error) {
     if (error instanceof RegistryError && error.kind === 'unauthenticated') return false

@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers'
 import { reasonOf } from '../../protocol/process/doctor/examine.js'
 import { keptWarnings } from '../../protocol/process/observe/kept-warnings.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { type Client, readText, record, records } from '../client.js'
+import { type Client, readText } from '../client.js'
 import { configRows } from '../commands/config.js'
 import { KEYS, SETTINGS } from '../config/table.js'
 import type { Terminal } from '../terminal.js'
@@ -61,15 +61,17 @@ export async function writeBundle(file: string, bundle: unknown, terminal: Termi
 }
 
 async function stateOf(client: Client): Promise<Record<string, unknown>> {
-  const items = async (path: string) => records(record(await client.json('GET', `/api/v1/${path}`)).items)
+  const query = { limit: 1000 }
   const metrics = async () =>
     readText(await client.raw('GET', '/metrics', { signal: deadline(METRICS_MS) }), METRICS_BYTES)
   const asked = {
-    health: client.json('GET', '/health'),
-    nodes: items('edge-nodes?limit=1000'),
-    upstreams: items('upstreams?limit=1000'),
+    health: client.health(),
+    nodes: client.all('GET /edge-nodes', { query }, query.limit),
+    upstreams: client.all('GET /upstreams', { query }, query.limit),
     // The input of a job is whatever somebody typed.
-    jobs: items('jobs?limit=100').then((jobs) => jobs.map(({ input: _, ...job }) => job)),
+    jobs: client
+      .call('GET /jobs', { query: { limit: 100 } })
+      .then(({ items }) => items.map(({ input: _, ...job }) => job)),
     metrics: metrics().then((all) => all.split('\n').filter((line) => /^\w/.test(line))),
   }
   const answers = Object.entries(asked).map(async ([name, answer]) => [name, await answer.catch(reasonOf)])
@@ -78,7 +80,7 @@ async function stateOf(client: Client): Promise<Record<string, unknown>> {
 
 async function logOf(local: LocalPart | undefined, client: Client | undefined): Promise<unknown> {
   if (local) return await endOfLog(local.settings.data).catch(() => keptWarnings(local.settings.data))
-  return await client?.json('GET', '/api/v1/doctor/warnings').then((reply) => record(reply).lines, reasonOf)
+  return await client?.call('GET /doctor/warnings').then(({ lines }) => lines, reasonOf)
 }
 
 /**

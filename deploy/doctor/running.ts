@@ -16,7 +16,7 @@ import { checkClock } from '../../protocol/process/doctor/machine.js'
 import { nodeHealthChecks } from '../../protocol/process/doctor/node-health.js'
 import { doctorShape } from '../../protocol/rest/shapes/doctor.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, record } from '../client.js'
+import type { Client, HealthReport } from '../client.js'
 import { notReady } from '../commands/status.js'
 import { EXIT, exitCodeOf } from '../exit-code.js'
 
@@ -33,13 +33,11 @@ export interface DoctorOutcome extends Omit<Examination, 'client'> {
   bundle?: unknown
 }
 
-const PATH = '/api/v1/doctor'
-
 /** `machine`: the checks that work without a reply, if the primary or node is on this machine. */
 export async function examineRunning(client: Client, machine?: DoctorChecks): Promise<Examination> {
-  let health: Record<string, unknown>
+  let health: HealthReport
   try {
-    health = record(await client.json('GET', '/health'))
+    health = await client.health()
     if (typeof health.fleet !== 'string') throw new RegistryError('upstream', `${client.url} is no Cairn registry`)
   } catch (error) {
     const remedy = machine
@@ -77,8 +75,8 @@ export async function examineRunning(client: Client, machine?: DoctorChecks): Pr
 
 /** The thorough check is for administrators, and is written to the audit trail first, which needs the database. */
 async function report(client: Client, isPrimary: boolean) {
-  const thorough = isPrimary ? await client.json('POST', PATH).catch(() => undefined) : undefined
-  const found = doctorShape.parse(thorough ?? (await client.json('GET', PATH)))
+  const thorough = isPrimary ? await client.call('POST /doctor').catch(() => undefined) : undefined
+  const found = doctorShape.decode(thorough ?? (await client.call('GET /doctor')))
   // A node without a doctor forwards the request, and the primary answers about itself.
   if (isPrimary || found.findings.some(({ check }) => check === 'primary')) return found
   throw new RegistryError('unsupported', 'This node is older than the doctor')
@@ -92,7 +90,7 @@ function fromOutside({ url }: Client, site: string, skewMs: number): DoctorCheck
   }
 }
 
-async function publicChecks(client: Client, health: Record<string, unknown>): Promise<DoctorChecks> {
+async function publicChecks(client: Client, health: HealthReport): Promise<DoctorChecks> {
   const unready = await notReady(client).catch(reasonOf)
   if (health.part === 'node') return nodeHealthChecks(health, unready)
   return { ready: () => [unready === undefined ? ok('It is ready') : failure(unready, 'Read the log of the primary')] }

@@ -27,16 +27,16 @@ const LARGEST_BYTES = 1024 * 1024
 
 /** `keys`: the repositories to use. Default: a choice of all that the client may read. */
 export async function findAddresses(client: Client, keys: readonly string[] | undefined): Promise<FoundAddresses> {
-  const all = await client.all('/api/v1/repositories?limit=1000')
+  const all = await client.all('GET /repositories', { query: { limit: 1000 } })
   const hosted = all.filter(({ repo_type: type }) => type === 'local')
   const wrong = keys?.find((key) => !hosted.some((repository) => repository.key === key))
   if (wrong !== undefined) throw usageError(`${wrong} is no hosted repository that you can see`)
   const step = Math.ceil(hosted.length / MOST_REPOSITORIES)
-  const chosen = hosted.filter(({ key }, place) => (keys ? keys.includes(String(key)) : place % step === 0))
+  const chosen = hosted.filter(({ key }, place) => (keys ? keys.includes(key) : place % step === 0))
   const found: LoadAddress[][] = []
   for (const { key, format } of chosen) {
     const known = formats.find(({ name }) => name === format)
-    found.push(await addressesIn(client, String(key), known, Math.ceil(MOST_FILES / chosen.length)))
+    found.push(await addressesIn(client, key, known, Math.ceil(MOST_FILES / chosen.length)))
   }
   return { repositories: found.filter(({ length }) => length > 0).length, addresses: found.flat() }
 }
@@ -48,15 +48,15 @@ async function addressesIn(
   limit: number,
 ): Promise<LoadAddress[]> {
   const base = new URL(`${client.url}/repository/${encodeURIComponent(key)}/`)
-  const list = `/api/v1/repositories/${encodeURIComponent(key)}/artifacts?limit=${Math.min(limit, 1000)}`
-  const files = await client.all(list, limit)
-  const hasOnlyIndexes = files.length < limit && files.every((file) => isIndexSet(String(file.package)))
+  const query = { limit: Math.min(limit, 1000) }
+  const files = await client.all('GET /repositories/{key}/artifacts', { key, query }, limit)
+  const hasOnlyIndexes = files.length < limit && files.every((file) => isIndexSet(file.package))
   if (hasOnlyIndexes) return []
   const addresses = files.flatMap(({ path, size }): LoadAddress[] => {
-    const encoded = String(path).split('/').map(encodeURIComponent).join('/')
-    return Number(size) <= LARGEST_BYTES ? [{ path: base.pathname + encoded, headers: {}, kind: 'file' }] : []
+    const encoded = path.split('/').map(encodeURIComponent).join('/')
+    return size <= LARGEST_BYTES ? [{ path: base.pathname + encoded, headers: {}, kind: 'file' }] : []
   })
-  for (const name of new Set(files.map((file) => String(file.package)))) {
+  for (const name of new Set(files.map((file) => file.package))) {
     const document = format && documentOf(format, name, base)
     if (document) addresses.push(document)
   }

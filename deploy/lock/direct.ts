@@ -5,20 +5,20 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { Client, record } from '../client.js'
+import { Client } from '../client.js'
 
 const KNOWN_MS = 10_000
 const AGAIN_MS = 100
 
 export async function askDirectly<T>(primary: Client, url: string, ask: (node: Client) => Promise<T>): Promise<T> {
   const draft = { name: 'cairn prefetch', scopes: ['read'], expires_in_days: 1 }
-  const { id, value } = record(await primary.json('POST', '/api/v1/auth/tokens', draft))
+  const { id, value } = await primary.call('POST /auth/tokens', { body: draft })
   try {
-    const node = new Client({ url, token: String(value) })
+    const node = new Client({ url, token: value })
     await waitUntilTokenIsKnown(node)
     return await ask(node)
   } finally {
-    await primary.json('DELETE', `/api/v1/auth/tokens/${encodeURIComponent(String(id))}`)
+    await primary.call('DELETE /auth/tokens/{id}', { id })
   }
 }
 
@@ -27,7 +27,7 @@ async function waitUntilTokenIsKnown(client: Client): Promise<void> {
   const late = deadline(KNOWN_MS)
   for (;;) {
     try {
-      await client.json('GET', '/api/v1/auth/me')
+      await client.call('GET /auth/me')
       return
     } catch (error) {
       if (!(error instanceof RegistryError) || error.kind !== 'unauthenticated' || late.aborted) throw error

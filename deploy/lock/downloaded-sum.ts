@@ -6,17 +6,16 @@ import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import type { ProvedFile } from '../../protocol/contract/log/proof.js'
 import type { FileSum } from '../../protocol/format/lock-file.js'
-import { encodePath } from '../../protocol/http/path.js'
 import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Client } from '../client.js'
+import { restPath } from '../rest-path.js'
 import { getStream } from '../transfer/get.js'
 
 interface SumSource {
   client: Client
-  /** The repository's path in the REST API. */
-  path: string
+  repository: string
   format: string
 }
 
@@ -24,7 +23,7 @@ const UNPACKING_MS = 3_600_000
 
 /** undefined: the format cannot compute one. Throws `corrupt` if the registry sends other bytes than the log names. */
 export async function downloadedSum(
-  { client, path, format }: SumSource,
+  { client, repository, format }: SumSource,
   file: ProvedFile,
 ): Promise<FileSum | undefined> {
   const lock = formats.find(({ name }) => name === format)?.lock
@@ -34,7 +33,8 @@ export async function downloadedSum(
   const copy = join(folder, 'download')
   try {
     let size = 0
-    const { digest } = await getStream(client, `${path}/download/${encodePath(file.path)}`, (chunk) => {
+    const path = restPath('GET /repositories/{key}/download/{path*}', { key: repository, path: file.path })
+    const { digest } = await getStream(client, path, (chunk) => {
       size += chunk.length
       if (size > file.size) throw otherBytes()
       return appendFile(copy, chunk)

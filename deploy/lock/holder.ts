@@ -8,7 +8,8 @@ import type {
   LockedVersionState,
 } from '../../protocol/registry/lock-files/holding.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { bodyBytes, type Client, printable, record } from '../client.js'
+import { bodyBytes, type Client, listOf, printable } from '../client.js'
+import type { ItemOf } from '../routes.js'
 
 /** Sent with each request, besides the versions. */
 export interface LockContext {
@@ -17,6 +18,9 @@ export interface LockContext {
   /** Id of the node that the primary is to ask. undefined: the registry itself answers. */
   node: string | undefined
 }
+
+/** The streams of a prefetch and of a survey have one of these on each line, too. */
+type ReportedVersion = ItemOf<'POST /repositories/{key}/ready'>
 
 const MAX_VERSIONS = 500
 const MAX_CHARACTERS = 700_000
@@ -41,8 +45,8 @@ export class Holder {
       return all
     }
     for (const page of pagesOf(locked)) {
-      const { items } = record(await this.#client.json('POST', this.#path('ready'), this.#body(page)))
-      all.push(...(Array.isArray(items) ? items.map(foundIn) : []))
+      const { items } = await this.#client.call('POST /repositories/{key}/ready', this.#request(page))
+      all.push(...listOf(items).map(foundIn))
     }
     return all
   }
@@ -50,35 +54,34 @@ export class Holder {
   /** Makes the registry fetch the files that it lacks. Yields each version when it is done. */
   async *prefetch(locked: readonly LockedVersion[]): AsyncGenerator<LockedVersionState, void, undefined> {
     if (this.#about.node !== undefined) yield* this.#survey(locked, true)
-    else for (const page of pagesOf(locked)) yield* this.#stream('prefetch', this.#body(page))
+    else
+      for (const page of pagesOf(locked))
+        yield* reportedIn(await this.#client.open('POST /repositories/{key}/prefetch', this.#request(page)))
   }
 
   async *#survey(
     locked: readonly LockedVersion[],
     fetch: boolean,
   ): AsyncGenerator<LockedVersionState, void, undefined> {
-    for (const page of pagesOf(locked, MAX_NAMED))
-      yield* this.#stream('lock-surveys/node', { ...this.#body(page), node: this.#about.node, fetch })
-  }
-
-  async *#stream(verb: string, body: object): AsyncGenerator<LockedVersionState, void, undefined> {
-    const headers = { 'content-type': 'application/json' }
-    const reply = await this.#client.raw('POST', this.#path(verb), { headers, body: JSON.stringify(body) })
-    for await (const line of linesOf(reply)) {
-      if (line === '') continue
-      const said = record(JSON.parse(line))
-      if (typeof said.problem === 'string') throw new RegistryError('unavailable', printable(said.problem))
-      yield foundIn(said)
+    for (const page of pagesOf(locked, MAX_NAMED)) {
+      const { key, body } = this.#request(page)
+      const request = { key, body: { ...body, node: this.#about.node, fetch } }
+      yield* reportedIn(await this.#client.open('POST /repositories/{key}/lock-surveys/node', request))
     }
   }
 
-  #path(verb: string): string {
-    return `/api/v1/repositories/${encodeURIComponent(this.#about.repository)}/${verb}`
+  #request(items: LockedVersion[]) {
+    const { repository, platform } = this.#about
+    return { key: repository, body: { items, platform } }
   }
+}
 
-  #body(items: LockedVersion[]): object {
-    const { platform } = this.#about
-    return { items, ...(platform === undefined ? {} : { platform }) }
+async function* reportedIn(reply: Response): AsyncGenerator<LockedVersionState, void, undefined> {
+  for await (const line of linesOf(reply)) {
+    if (line === '') continue
+    const said: ReportedVersion | { problem: string } = JSON.parse(line)
+    if ('problem' in said) throw new RegistryError('unavailable', printable(said.problem))
+    yield foundIn(said)
   }
 }
 
@@ -111,22 +114,20 @@ async function* linesOf(reply: Response): AsyncIterable<string> {
   yield rest
 }
 
-function foundIn(value: unknown): LockedVersionState {
-  const { package: name, version, files, reason } = record(value)
+function foundIn({ package: name, version, files, reason }: ReportedVersion): LockedVersionState {
   return {
-    package: String(name),
-    version: String(version),
-    files: (Array.isArray(files) ? files : []).map(fileIn),
+    package: name,
+    version,
+    files: listOf(files).map(fileIn),
     ...(typeof reason === 'string' ? { reason } : {}),
   }
 }
 
 const STATES: readonly FileAvailability[] = ['held', 'fetched', 'missing', 'differs']
 
-function fileIn(value: unknown): LockedFileState {
-  const { name, state, size, reason } = record(value)
+function fileIn({ name, state, size, reason }: ReportedVersion['files'][number]): LockedFileState {
   return {
-    name: String(name),
+    name,
     state: STATES.find((each) => each === state) ?? 'missing',
     ...(typeof size === 'number' ? { size } : {}),
     ...(typeof reason === 'string' ? { reason } : {}),

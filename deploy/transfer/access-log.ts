@@ -10,7 +10,7 @@ import { createGunzip } from 'node:zlib'
 import { REPLAY } from '../../protocol/rest/shapes/import-verification.js'
 import { Fingerprints } from '../../protocol/runtime/fingerprints.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
-import { record } from '../client.js'
+import { record } from '../json-record.js'
 
 export interface LogCounts {
   lines: number

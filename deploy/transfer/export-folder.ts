@@ -18,6 +18,7 @@ import {
   UNFINISHED,
 } from '../../protocol/stores/export/manifest.js'
 import type { Client } from '../client.js'
+import { restPath } from '../rest-path.js'
 import { getFile } from './get.js'
 
 /** A file of this size is downloaded once, however many paths it has. */
@@ -152,8 +153,8 @@ export class ExportFolder {
   }
 
   async #download(repository: string, file: Pick<ExportedFile, 'path' | 'sha256'>, staged: string): Promise<void> {
-    const path = file.path.split('/').map(encodeURIComponent).join('/')
-    const { digest } = await getFile(this.#client, `/api/v1/repositories/${repository}/download/${path}`, staged)
+    const path = restPath('GET /repositories/{key}/download/{path*}', { key: repository, path: file.path })
+    const { digest } = await getFile(this.#client, path, staged)
     if (digest !== file.sha256) throw new RegistryError('corrupt', 'The file has other bytes than the manifest says')
   }
 

@@ -3,7 +3,6 @@ import { writeFile } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseDocument } from 'yaml'
-import type { z } from 'zod'
 import {
   type ImportStatus,
   importList,
@@ -14,9 +13,11 @@ import {
 } from '../../protocol/rest/shapes/imports.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { plainYaml } from '../../protocol/runtime/pasted-yaml.js'
-import { type Client, printable, record } from '../client.js'
+import { type Client, printable } from '../client.js'
 import { readJsonObject, readTextFile } from '../commands/input-file.js'
 import { usageError } from '../exit-code.js'
+import { record } from '../json-record.js'
+import type { RequestBodyOf } from '../routes.js'
 import { ask, type ClientFlags, print, readLine, type Terminal, tableOf } from '../terminal.js'
 import { differencesText, progressLine, reportText, statusText, surveyText } from './import-text.js'
 
@@ -39,7 +40,6 @@ export interface ImportFlags extends ClientFlags {
   forceDeletions?: boolean
 }
 
-const IMPORTS = '/api/v1/imports'
 const LOOK_MS = 1000
 /** Where nobody watches, progress goes into a log, and is written less often. */
 const LOG_MS = 30_000
@@ -59,7 +59,7 @@ export class ImportConversation {
     const { name = nameFor(address), kind, option, requests, rate, yes, json } = this.#flags
     const source = { address, kind, options: option && optionsIn(option) }
     const limits = { requests, bytes_per_second: rate }
-    await this.#client.json('POST', IMPORTS, { name, source, limits, auth: await this.#auth() })
+    await this.#client.call('POST /imports', { body: { name, source, limits, auth: await this.#auth() } })
     const planned = await this.#awaitEnd(name)
     const file = await this.#save(name, planned.plan ?? '')
     if (!json || !yes) print(this.#terminal, this.#flags, planned, () => surveyText(planned, file))
@@ -72,22 +72,25 @@ export class ImportConversation {
     await this.#apply(await readTextFile(file, this.#terminal), await this.#auth())
   }
 
-  async round(name: string, options: object): Promise<void> {
-    await this.#client.json('POST', `${pathOf(name)}/rounds`, options)
+  async round(name: string, body: RequestBodyOf<'POST /imports/{name}/rounds'>): Promise<void> {
+    await this.#client.call('POST /imports/{name}/rounds', { name, body })
     await this.#follow(name)
   }
 
   async status(name: string | undefined): Promise<void> {
     if (name !== undefined && this.#flags.watch) return this.#follow(name)
     if (name !== undefined) return this.#show(await this.#get(name))
-    const { items } = importList.parse(await this.#client.json('GET', IMPORTS))
-    const columns = { NAME: 'name', SOURCE: 'address', STATE: 'state', BEGAN: 'began_at' }
+    const { items } = importList.decode(await this.#client.call('GET /imports'))
+    const columns = { NAME: 'name', SOURCE: 'address', STATE: 'state', BEGAN: 'began_at' } as const
     print(this.#terminal, this.#flags, items, () => (items.length > 0 ? tableOf(columns, items) : 'No imports'))
   }
 
   async report(name: string): Promise<void> {
     let ending: string | null = 'No file has failed or was marked, and no repository differs'
-    for await (const { items, incomplete } of this.#pages(`${pathOf(name)}/report`, importReport)) {
+    const pages = pagesOf(async (query) =>
+      importReport.decode(await this.#client.call('GET /imports/{name}/report', { name, query })),
+    )
+    for await (const { items, incomplete } of pages) {
       for (const line of items) print(this.#terminal, this.#flags, line, () => reportText(name, line))
       if (items.length > 0 || incomplete !== null) ending = incomplete
     }
@@ -96,14 +99,19 @@ export class ImportConversation {
 
   async accept(name: string, names: string[]): Promise<void> {
     const { undo } = this.#flags
-    const status = importShape.parse(await this.#client.json('POST', `${pathOf(name)}/accept`, { names, undo }))
+    const status = importShape.decode(
+      await this.#client.call('POST /imports/{name}/accept', { name, body: { names, undo } }),
+    )
     const lines = [`The plan ${undo ? 'no longer accepts' : 'accepts'} ${names.join(', ')}`, ...differencesText(status)]
     print(this.#terminal, this.#flags, status, () => lines.map(printable).join('\n'))
   }
 
   async since(name: string): Promise<void> {
     let exporting: string | null = null
-    for await (const page of this.#pages(`${pathOf(name)}/published-since`, publishedSince)) {
+    const pages = pagesOf(async (query) =>
+      publishedSince.decode(await this.#client.call('GET /imports/{name}/published-since', { name, query })),
+    )
+    for await (const page of pages) {
       exporting = page.export
       for (const file of page.items)
         print(this.#terminal, this.#flags, file, () => printable(`${file.at}  ${file.repository}  ${file.path}`))
@@ -112,12 +120,12 @@ export class ImportConversation {
   }
 
   async stop(name: string): Promise<void> {
-    await this.#client.json('POST', `${pathOf(name)}/stop`)
+    await this.#client.call('POST /imports/{name}/stop', { name })
     print(this.#terminal, this.#flags, { name }, () => `Stopped. To go on: cairn import round ${name}`)
   }
 
   async forget(name: string): Promise<void> {
-    await this.#client.json('DELETE', pathOf(name))
+    await this.#client.call('DELETE /imports/{name}', { name })
     print(this.#terminal, this.#flags, { name }, () => `Forgot ${name}`)
   }
 
@@ -127,7 +135,10 @@ export class ImportConversation {
     const name = document.get('name')
     const why = fault ? `it is not YAML (${fault.code} in line ${fault.linePos?.[0].line})` : 'it has no name'
     if (typeof name !== 'string') throw usageError(`The file is no plan: ${why}`)
-    await this.#client.json('POST', `${pathOf(name)}/apply`, { plan, auth, secrets: await this.#secrets(name) })
+    await this.#client.call('POST /imports/{name}/apply', {
+      name,
+      body: { plan, auth, secrets: await this.#secrets(name) },
+    })
     await this.#follow(name)
   }
 
@@ -136,7 +147,7 @@ export class ImportConversation {
     const { secrets: file } = this.#flags
     if (file !== undefined) return readJsonObject(file, this.#terminal)
     if (!this.#terminal.interactive) return undefined
-    const { items } = importList.parse(await this.#client.json('GET', IMPORTS))
+    const { items } = importList.decode(await this.#client.call('GET /imports'))
     const wanted = items.some((one) => one.name === name) ? (await this.#get(name)).secrets : []
     const secrets: Record<string, string> = {}
     for (const { key, upstream_url: url, username } of wanted) {
@@ -193,7 +204,7 @@ export class ImportConversation {
     const { err, watched } = this.#terminal
     let writtenMs = Date.now()
     for (let pauseMs = 20; ; pauseMs = Math.min(LOOK_MS, pauseMs * 1.5)) {
-      const summary = importSummary.parse(await this.#client.json('GET', `${pathOf(name)}/progress`))
+      const summary = importSummary.decode(await this.#client.call('GET /imports/{name}/progress', { name }))
       const isBusy = summary.state === 'planning' || summary.state === 'copying'
       if (watched) err.write(`\r\x1b[K${isBusy ? progressLine(summary) : ''}`)
       if (summary.state === 'failed') throw new RegistryError('upstream', printable(summary.error ?? 'It has failed'))
@@ -208,25 +219,23 @@ export class ImportConversation {
   }
 
   async #get(name: string): Promise<ImportStatus> {
-    return importShape.parse(await this.#client.json('GET', pathOf(name)))
+    return importShape.decode(await this.#client.call('GET /imports/{name}', { name }))
   }
 
   #show(status: ImportStatus): void {
     print(this.#terminal, this.#flags, status, () => statusText(status))
   }
-
-  async *#pages<T extends { next: string | null }>(path: string, shape: z.ZodType<T>): AsyncGenerator<T> {
-    for (let after = ''; ; ) {
-      const page = shape.parse(await this.#client.json('GET', `${path}?limit=1000${after}`))
-      yield page
-      if (page.next === null) return
-      after = `&after=${encodeURIComponent(page.next)}`
-    }
-  }
 }
 
-function pathOf(name: string): string {
-  return `${IMPORTS}/${encodeURIComponent(name)}`
+async function* pagesOf<Page extends { next: string | null }>(
+  read: (query: { limit: number; after: string | undefined }) => Promise<Page>,
+): AsyncGenerator<Page> {
+  for (let after: string | undefined; ; ) {
+    const page = await read({ limit: 1000, after })
+    yield page
+    if (page.next === null) return
+    after = page.next
+  }
 }
 
 function nameFor(address: string): string {

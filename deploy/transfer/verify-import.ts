@@ -7,6 +7,7 @@ import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { splitAt } from '../../protocol/runtime/split.js'
 import { bodyBytes } from '../client.js'
 import { usageError } from '../exit-code.js'
+import type { RequestBodyOf } from '../routes.js'
 import { type ClientFlags, connect, type Terminal } from '../terminal.js'
 import { AccessLogs } from './access-log.js'
 import { type VerifyOutcome, VerifyOutput } from './verify-output.js'
@@ -36,10 +37,12 @@ export async function verifyImport(name: string, flags: VerifyFlags, terminal: T
   const client = await connect(flags, terminal)
   const given = await usersOf(flags.user ?? [], flags.users, terminal)
   const output = new VerifyOutput(terminal, flags)
-  const ask = async (more: object): Promise<Extract<VerifyLine, { type: 'summary' }>> => {
-    const body = JSON.stringify({ address, repositories, sample, checksums, publish, ...more })
-    const headers = { 'content-type': 'application/json', 'accept-encoding': 'identity' }
-    const reply = await client.raw('POST', `/api/v1/imports/${encodeURIComponent(name)}/verify`, { headers, body })
+  const ask = async (
+    more: Pick<RequestBodyOf<'POST /imports/{name}/verify'>, 'users' | 'reads'>,
+  ): Promise<Extract<VerifyLine, { type: 'summary' }>> => {
+    const body = { address, repositories, sample, checksums, publish, ...more }
+    const headers = { 'accept-encoding': 'identity' }
+    const reply = await client.open('POST /imports/{name}/verify', { name, headers, body })
     let last: VerifyLine | undefined
     for await (const text of splitAt(bodyBytes(reply), '\n', LINE_BYTES)) {
       const line = verifyLine.safeParse(jsonIn(text)).data

@@ -1,7 +1,8 @@
 /** Finds the last message in the log of a part that has ended: a plain line, or the newest error among the JSON lines. */
 
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
-import { printable, record } from '../client.js'
+import { printable } from '../client.js'
+import { record } from '../json-record.js'
 
 const ERROR_LEVEL = 50
 

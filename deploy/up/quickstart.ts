@@ -6,7 +6,7 @@ import type { Format } from '../../protocol/format/format.js'
 import { snippetText } from '../../protocol/format/guide-text.js'
 import { IDENTITY_FILE, LOCAL_TOKEN_FILE } from '../../protocol/process/settings.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { Client, record } from '../client.js'
+import { Client } from '../client.js'
 import type { MachineUpstream } from './machine-upstreams.js'
 import type { PlannedPart } from './plan.js'
 
@@ -46,10 +46,10 @@ export async function hasJoined(node: PlannedPart): Promise<boolean> {
 
 /** Creates a join token for a node. With `keepsAll`, the node fetches everything as soon as it is published. */
 export async function joinToken(client: Client, node: PlannedPart, keepsAll: boolean): Promise<string> {
-  const reply = record(await client.json('POST', '/api/v1/edge-nodes', { name: node.name }))
+  const reply = await client.call('POST /edge-nodes', { body: { name: node.name } })
   if (typeof reply.join_token !== 'string') throw new RegistryError('upstream', 'The primary gave no join token')
   const everything = { repository: '*', mode: 'eager', include: [], exclude: [] }
-  if (keepsAll) await client.json('PATCH', `/api/v1/edge-nodes/${reply.id}`, { sync_policies: [everything] })
+  if (keepsAll) await client.call('PATCH /edge-nodes/{id}', { id: reply.id, body: { sync_policies: [everything] } })
   return reply.join_token
 }
 
@@ -62,8 +62,8 @@ export async function quickstartRepositories(
   primary: PlannedPart,
   upstreams: readonly MachineUpstream[],
 ): Promise<Quickstart[]> {
-  const present = new Set<unknown>()
-  for await (const repository of client.list('/api/v1/repositories?limit=1000')) present.add(repository.key)
+  const listed = await client.all('GET /repositories', { query: { limit: 1000 } })
+  const present = new Set(listed.map(({ key }) => key))
   const path = join(primary.data, CREATED_FILE)
   const created = new Set((await readFile(path, 'utf8').catch(() => '')).split('\n').filter(Boolean))
   await Promise.all(
@@ -110,7 +110,7 @@ function draftsFor({ name, title = name }: Format, upstreams: readonly MachineUp
 async function create(client: Client, { key, ...settings }: Draft & { format: string }): Promise<void> {
   const draft = { key, is_public: true, ...settings }
   try {
-    await client.json('POST', '/api/v1/repositories', draft)
+    await client.call('POST /repositories', { body: draft })
   } catch (error) {
     if (!(error instanceof RegistryError && error.kind === 'conflict')) throw error
   }
@@ -120,9 +120,9 @@ async function create(client: Client, { key, ...settings }: Draft & { format: st
 export async function isPassword(primary: PlannedPart, password: string): Promise<boolean> {
   const client = new Client({ url: primary.url, token: undefined })
   try {
-    const session = record(await client.json('POST', '/api/v1/auth/login', { username: 'admin', password }))
-    const signedIn = new Client({ url: primary.url, token: String(session.access_token) })
-    await signedIn.json('POST', '/api/v1/auth/logout', { refresh_token: session.refresh_token })
+    const session = await client.call('POST /auth/login', { body: { username: 'admin', password } })
+    const signedIn = new Client({ url: primary.url, token: session.access_token })
+    await signedIn.call('POST /auth/logout', { body: { refresh_token: session.refresh_token } })
     return true
   } catch (error) {
     if (error instanceof RegistryError && error.kind === 'unauthenticated') return false

@@ -72,8 +72,8 @@ it('the defaults of fields apply when a resource is created, and never when it i
 })
 
 it('the command that changes a resource has an option for each field, and one that empties it', () => {
-  const { request, summary, options = {} } = operation(shelves, 'update', 'update <shelf>')
-  assert.deepEqual([request, summary], ['PATCH /shelves/{shelf}', 'change a shelf; its files stay'])
+  const { route, summary, options = {} } = operation(shelves, 'update', 'update <shelf>')
+  assert.deepEqual([route, summary], ['PATCH /shelves/{name}', 'change a shelf; its files stay'])
   assert.deepEqual(Object.keys(options), ['--age <days>', '--open', '--no-age'])
 })
 

@@ -57,7 +57,7 @@ export interface RepositoryRestoreOptions extends RepositoryQuestion {
   onRefused: (sentence: string) => void
 }
 
-export interface RepositoryRestoreReport extends Record<string, unknown> {
+export type RepositoryRestoreReport = {
   repository: string
   backup: string
   /** Position of the log at which the repository was like that, and the time of that change. */

@@ -18,6 +18,8 @@ import { isWhole } from './whole.js'
 
 type MoveParts = Pick<PrimaryStorage, 'content' | 'pool' | 'state'>
 
+export type StorageMoveReport = { place: string; files: number; copied: number; copiedBytes: number }
+
 const MAX_URL = 2000
 /** Files that the error names. The job's log has the others. */
 const NAMED = 5
@@ -32,7 +34,7 @@ export function moveJob(storage: MoveParts, declared: DeclaredState): JobKind {
       to: z.string().max(MAX_URL).refine(isPlace, 'must be disk, or a bucket such as s3://bucket/prefix'),
       allow_missing: z.boolean().optional(),
     }),
-    run: async ({ to, allow_missing: allowsMissing }, job) => {
+    run: async ({ to, allow_missing: allowsMissing }, job): Promise<StorageMoveReport> => {
       const from = (await readPlace(pool))?.url ?? DISK
       // A repeated run finds its work done.
       if (from === to) return { place: to, files: 0, copied: 0, copiedBytes: 0 }

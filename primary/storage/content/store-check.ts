@@ -9,7 +9,7 @@ import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
 import { type PlacedBlob, type ScrubResult, scrub } from '../../../protocol/stores/scrub.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { KeepingMetadata } from '../../database/feature-state.js'
-import type { JobData, RunningJob } from '../../jobs/job.js'
+import type { RunningJob } from '../../jobs/job.js'
 import { recordedBlobs } from './recorded-blobs.js'
 import { type FaultyBlob, type RepairCounts, type RepairParts, Repairs } from './repairs.js'
 
@@ -22,6 +22,8 @@ export interface StoreCheckParts extends RepairParts {
   onBytes?: (bytes: number) => void
 }
 
+export type StoreCheckReport = Omit<ScrubResult & RepairCounts, 'missing' | 'unreadable'>
+
 /** Faulty blobs are repaired together, since a blob that no node has takes seconds. */
 const REPAIRED_AT_ONCE = 128
 /** The job's position does not move while faulty blobs wait, so they wait for at most this many others. */
@@ -33,7 +35,7 @@ export function isFinding(error: string | undefined): boolean {
 }
 
 /** Throws `corrupt` if a file is lost. */
-export async function checkStore(parts: StoreCheckParts, job: RunningJob): Promise<JobData> {
+export async function checkStore(parts: StoreCheckParts, job: RunningJob): Promise<StoreCheckReport> {
   const { alarm } = parts
   const lostBefore = [...alarm.lost]
   const { damaged, missing, unreadable, ...result } = await readAll(parts, job)
