@@ -98,7 +98,7 @@ export const cargo: Format = {
   bareFiles,
   imports: async () => (await import('./cargo/imported.js')).imports,
   clients,
-  setups: async () => (await import('./cargo/setup.js')).setups,
+  setups: async () => (await import('./cargo/sources.js')).setups,
   inventory: async () => (await import('./cargo/inventory.js')).inventory,
 }
 

@@ -68,5 +68,5 @@ export const go: Format = {
   bareFiles,
   imports: async () => (await import('./go/imported.js')).imports,
   clients,
-  setups: async () => (await import('./go/setup.js')).setups,
+  setups: async () => (await import('./go/sources.js')).setups,
 }

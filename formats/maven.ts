@@ -88,7 +88,7 @@ export const maven: Format = {
   imports: async () => (await import('./maven/imported.js')).imports,
   signatures: async () => (await import('./maven/signatures.js')).signatures,
   clients,
-  setups: async () => (await import('./maven/setup.js')).setups,
+  setups: async () => (await import('./maven/sources.js')).setups,
   layout,
 }
 

@@ -145,5 +145,5 @@ export const npm: Format = {
   imports: async () => (await import('./npm/imported.js')).imports,
   signatures: async () => (await import('./npm/signatures.js')).signatures,
   clients,
-  setups: async () => (await import('./npm/setup.js')).setups,
+  setups: async () => (await import('./npm/sources.js')).setups,
 }

@@ -103,7 +103,7 @@ export const oci: Format = {
   imports: async () => (await import('./oci/imported.js')).imports,
   signatures: async () => (await import('./oci/signatures.js')).signatures,
   clients,
-  setups: async () => (await import('./oci/setup.js')).setups,
+  setups: async () => (await import('./oci/sources.js')).setups,
   inventory: async () => (await import('./oci/inventory.js')).inventory,
   layout,
 }

@@ -107,6 +107,6 @@ export const pypi: Format = {
   imports: async () => (await import('./pypi/imported.js')).imports,
   signatures: async () => (await import('./pypi/signatures.js')).signatures,
   clients,
-  setups: async () => (await import('./pypi/setup.js')).setups,
+  setups: async () => (await import('./pypi/sources.js')).setups,
   inventory: async () => (await import('./pypi/inventory.js')).inventory,
 }
