@@ -7,7 +7,7 @@ import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
 import { advisories, purl } from './alpine/advisories.js'
 import { bareFiles } from './alpine/bare-file.js'
-import { clients } from './alpine/clients.js'
+import { packageClients } from './alpine/clients.js'
 import { firstFields } from './alpine/entry.js'
 import { facts } from './alpine/facts.js'
 import { indexSets } from './alpine/index-sets.js'
@@ -65,5 +65,5 @@ export const alpine: Format = {
   bareFiles,
   imports: async () => (await import('./alpine/imported.js')).imports,
   inventory: async () => (await import('./alpine/inventory.js')).inventory,
-  clients,
+  packageClients,
 }

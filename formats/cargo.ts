@@ -8,9 +8,8 @@ import { read, write } from '../protocol/format/route.js'
 import { json } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { bareFiles } from './cargo/bare-file.js'
-import { clients } from './cargo/clients.js'
+import { packageClients } from './cargo/clients.js'
 import { download } from './cargo/download.js'
-import { environment } from './cargo/environment.js'
 import { facts } from './cargo/facts.js'
 import { installed } from './cargo/installed.js'
 import { lock } from './cargo/lock.js'
@@ -94,11 +93,9 @@ export const cargo: Format = {
   lock,
   upstream,
 
-  environment,
   bareFiles,
   imports: async () => (await import('./cargo/imported.js')).imports,
-  clients,
-  setups: async () => (await import('./cargo/sources.js')).setups,
+  packageClients,
   inventory: async () => (await import('./cargo/inventory.js')).inventory,
 }
 

@@ -9,7 +9,7 @@ import { ask, read, write } from '../protocol/format/route.js'
 import { download, remove } from './composer/archives.js'
 import { audit } from './composer/audit.js'
 import { bareFiles } from './composer/bare-file.js'
-import { clients, environment } from './composer/clients.js'
+import { packageClients } from './composer/clients.js'
 import { admits, pinned } from './composer/constraint.js'
 import { layout } from './composer/export-layout.js'
 import { facts, licenceOf } from './composer/facts.js'
@@ -84,6 +84,5 @@ export const composer: Format = {
   layout,
   imports: async () => (await import('./composer/imported.js')).imports,
   inventory: async () => (await import('./composer/inventory.js')).inventory,
-  environment,
-  clients,
+  packageClients,
 }

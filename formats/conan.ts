@@ -10,9 +10,8 @@ import { contentTypeOf } from '../protocol/http/mime.js'
 import { text } from '../protocol/http/reply.js'
 import { bareFiles } from './conan/bare-file.js'
 import { readBinaryRevisions, readLatestBinary, searchBinaries } from './conan/binaries.js'
-import { clients } from './conan/clients.js'
+import { packageClients } from './conan/clients.js'
 import { JSON_TYPE } from './conan/document.js'
-import { environment } from './conan/environment.js'
 import { facts } from './conan/facts.js'
 import { readFile, readFiles } from './conan/files.js'
 import { lock } from './conan/lock.js'
@@ -123,8 +122,7 @@ export const conan: Format = {
   versionFolder,
   merging: { isTransient: ({ package: name }) => uploadedTo(name) !== undefined },
   lock,
-  environment,
-  clients,
+  packageClients,
   bareFiles,
   imports: async () => (await import('./conan/imported.js')).imports,
   inventory: async () => (await import('./conan/inventory.js')).inventory,

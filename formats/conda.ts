@@ -7,7 +7,7 @@ import { sendWhole } from '../protocol/format/bare-file.js'
 import type { Format } from '../protocol/format/format.js'
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
 import { pinnedVersion } from '../protocol/registry/rules/requirement.js'
-import { clients, environment } from './conda/clients.js'
+import { packageClients } from './conda/clients.js'
 import { facts, licenceOf, places } from './conda/facts.js'
 import { lock } from './conda/lock.js'
 import { channelPath, ownPath, parseFileName, SUBDIR } from './conda/name.js'
@@ -79,6 +79,5 @@ export const conda: Format = {
   layout: { place: channelPath },
   imports: async () => (await import('./conda/imported.js')).imports,
   inventory: async () => (await import('./conda/imported.js')).inventory,
-  environment,
-  clients,
+  packageClients,
 }

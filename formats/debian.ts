@@ -7,7 +7,7 @@ import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
 import { advisories } from './debian/advisories.js'
 import { bareFiles } from './debian/bare-file.js'
-import { clients } from './debian/clients.js'
+import { packageClients } from './debian/clients.js'
 import { places } from './debian/entry.js'
 import { facts } from './debian/facts.js'
 import { receive } from './debian/incoming.js'
@@ -81,6 +81,6 @@ export const debian: Format = {
   bareFiles,
   imports: async () => (await import('./debian/imported.js')).imports,
   signatures: async () => (await import('./debian/signatures.js')).signatures,
-  clients,
+  packageClients,
   inventory: async () => (await import('./debian/inventory.js')).inventory,
 }

@@ -3,7 +3,7 @@
 import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
 import { bareFiles } from './generic/bare-file.js'
-import { clients } from './generic/clients.js'
+import { packageClients } from './generic/clients.js'
 import { get } from './generic/get.js'
 import { installed } from './generic/installed.js'
 import { nexus } from './generic/nexus.js'
@@ -34,5 +34,5 @@ export const generic: Format = {
   grammar: { mentioned: filesBeside },
   bareFiles,
   imports: async () => (await import('./generic/imported.js')).imports,
-  clients,
+  packageClients,
 }

@@ -9,7 +9,7 @@ import { get } from './generic/get.js'
 import { remove } from './generic/remove.js'
 import { bareFiles } from './gitlfs/bare-file.js'
 import { answerBatch, isUpload } from './gitlfs/batch.js'
-import { clients } from './gitlfs/clients.js'
+import { packageClients } from './gitlfs/clients.js'
 import { fileLists } from './gitlfs/file-list.js'
 import { createLock, listLocks, unlock, verifyLocks } from './gitlfs/locks.js'
 import { getUnsized, putObject } from './gitlfs/objects.js'
@@ -52,5 +52,5 @@ export const gitlfs: Format = {
   lock: fileLists,
   bareFiles,
   imports: async () => (await import('./gitlfs/imported.js')).imports,
-  clients,
+  packageClients,
 }

@@ -10,7 +10,7 @@ import { text } from '../protocol/http/reply.js'
 import { MODULE } from './go/address.js'
 import { bareFiles } from './go/bare-file.js'
 import { retractions } from './go/choose.js'
-import { clients } from './go/clients.js'
+import { packageClients } from './go/clients.js'
 import { escapeCase } from './go/escape.js'
 import { facts } from './go/facts.js'
 import { readLatest, readList, readVersion } from './go/indexes.js'
@@ -64,9 +64,7 @@ export const go: Format = {
   purl: { type: 'golang' },
   lock,
 
-  environment: ({ base }) => ({ variables: { GOPROXY: base } }),
   bareFiles,
   imports: async () => (await import('./go/imported.js')).imports,
-  clients,
-  setups: async () => (await import('./go/sources.js')).setups,
+  packageClients,
 }

@@ -9,9 +9,8 @@ import { type RouteOptions, read, write } from '../protocol/format/route.js'
 import { json } from '../protocol/http/reply.js'
 import { describeChart, listCharts, listVersions } from './helm/api.js'
 import { bareFiles } from './helm/bare-file.js'
-import { clients } from './helm/clients.js'
+import { packageClients } from './helm/clients.js'
 import { chartIn } from './helm/entry.js'
-import { environment } from './helm/environment.js'
 import { facts, hasChart } from './helm/facts.js'
 import { indexSets } from './helm/index-set.js'
 import { lock } from './helm/lock.js'
@@ -105,11 +104,10 @@ export const helm: Format = {
     licence: (meta) => chartIn(meta)?.annotations?.['artifacthub.io/license'],
   },
 
-  environment,
   bareFiles,
   imports: async () => (await import('./helm/imported.js')).imports,
   signatures: async () => (await import('./helm/signatures.js')).signatures,
-  clients,
+  packageClients,
   layout: { place: layout.place },
   inventory: async () => (await import('./helm/inventory.js')).inventory,
 }

@@ -8,7 +8,7 @@ import type { Format } from '../protocol/format/format.js'
 import { ask, type RouteOptions, read, write } from '../protocol/format/route.js'
 import { checkAccess, whoAmI } from './huggingface/account.js'
 import { bareFiles } from './huggingface/bare-file.js'
-import { clients, environment } from './huggingface/clients.js'
+import { packageClients } from './huggingface/clients.js'
 import { postCommit, putFile } from './huggingface/commit.js'
 import { licenceOf } from './huggingface/entry.js'
 import { layout } from './huggingface/export-layout.js'
@@ -93,6 +93,5 @@ export const huggingface: Format = {
   bareFiles,
   imports: async () => (await import('./huggingface/imported.js')).imports,
   layout,
-  environment,
-  clients,
+  packageClients,
 }

@@ -7,7 +7,7 @@ import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
 import { problem } from '../protocol/http/status.js'
 import { bareFiles } from './maven/bare-file.js'
-import { clients } from './maven/clients.js'
+import { packageClients } from './maven/clients.js'
 import { isComplete, isPluginVersion } from './maven/entry.js'
 import { layout } from './maven/export-layout.js'
 import { facts } from './maven/facts.js'
@@ -80,24 +80,9 @@ export const maven: Format = {
   places,
   lock,
   // Maven reads MAVEN_ARGS since version 3.9.
-  environment: ({ base, key, token, folder }) => ({
-    variables: { MAVEN_ARGS: `-s ${folder}/settings.xml` },
-    files: { 'settings.xml': settingsXml(base, key, token) },
-  }),
   bareFiles,
   imports: async () => (await import('./maven/imported.js')).imports,
   signatures: async () => (await import('./maven/signatures.js')).signatures,
-  clients,
-  setups: async () => (await import('./maven/sources.js')).setups,
+  packageClients,
   layout,
-}
-
-/** Maven settings that declare one repository as the mirror of all others. */
-function settingsXml(base: string, key: string, token: string | undefined): string {
-  const server =
-    token === undefined
-      ? ''
-      : `<servers><server><id>${key}</id><username>token</username><password>${token}</password></server></servers>`
-  const mirror = `<mirrors><mirror><id>${key}</id><mirrorOf>*</mirrorOf><url>${base}</url></mirror></mirrors>`
-  return `<settings>${server}${mirror}</settings>\n`
 }

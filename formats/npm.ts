@@ -21,7 +21,7 @@ import {
 } from './npm/account.js'
 import { provenance } from './npm/attested.js'
 import { bareFiles } from './npm/bare-file.js'
-import { clients } from './npm/clients.js'
+import { packageClients } from './npm/clients.js'
 import { facts } from './npm/facts.js'
 import { grammar } from './npm/grammar.js'
 import { installed } from './npm/installed.js'
@@ -124,26 +124,8 @@ export const npm: Format = {
   provenance,
   lock,
 
-  environment: ({ base, token }) => ({
-    variables: {
-      npm_config_registry: `${base}/`,
-      // Without it npm follows the addresses in a lock file that was made with another registry or node.
-      npm_config_replace_registry_host: 'always',
-      YARN_NPM_REGISTRY_SERVER: base,
-      YARN_UNSAFE_HTTP_WHITELIST: new URL(base).hostname,
-      ...(token === undefined
-        ? {}
-        : {
-            [`npm_config_${base.replace(/^https?:/, '')}/:_authToken`]: token,
-            YARN_NPM_AUTH_TOKEN: token,
-            // Without it Yarn 4 sends the token only when it publishes.
-            YARN_NPM_ALWAYS_AUTH: 'true',
-          }),
-    },
-  }),
   bareFiles,
   imports: async () => (await import('./npm/imported.js')).imports,
   signatures: async () => (await import('./npm/signatures.js')).signatures,
-  clients,
-  setups: async () => (await import('./npm/sources.js')).setups,
+  packageClients,
 }

@@ -9,8 +9,7 @@ import { type FormatRoute, read, write } from '../protocol/format/route.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { TOKEN_PREFIX } from '../protocol/registry/access/token.js'
 import { bareFiles } from './nuget/bare-file.js'
-import { clients } from './nuget/clients.js'
-import { configuration } from './nuget/configuration.js'
+import { packageClients } from './nuget/clients.js'
 import { download, readFile, readPart, readVersions } from './nuget/content.js'
 import { licenceOf } from './nuget/entry.js'
 import { facts } from './nuget/facts.js'
@@ -120,13 +119,8 @@ export const nuget: Format = {
   restoredWith,
   lock,
 
-  // MSBuild takes properties from the environment, and this one names the only configuration that a restore reads.
-  environment: ({ base, key, token, folder }) => ({
-    variables: { RestoreConfigFile: `${folder}/nuget.config` },
-    files: { 'nuget.config': `${configuration({ base, key, token, isOnly: true }).join('\n')}\n` },
-  }),
   bareFiles,
   imports: async () => (await import('./nuget/imported.js')).imports,
-  clients,
+  packageClients,
   inventory: async () => (await import('./nuget/inventory.js')).inventory,
 }

@@ -11,7 +11,7 @@ import { bareFiles } from './oci/bare-file.js'
 import { getBlob, removeBlob } from './oci/blob.js'
 import { catalogOfAll, catalogOfOne } from './oci/catalog.js'
 import { TOKEN_PATH } from './oci/challenge.js'
-import { clients } from './oci/clients.js'
+import { packageClients } from './oci/clients.js'
 import { layout } from './oci/export-layout.js'
 import { facts, isChart } from './oci/facts.js'
 import { errorReply } from './oci/failure.js'
@@ -98,12 +98,10 @@ export const oci: Format = {
   settings: { ...SETTINGS, ...SHORT_NAMES },
   upkeep,
   lock,
-  environment: ({ base, key }) => ({ variables: { CAIRN_IMAGES: `${new URL(base).host}/${key}` } }),
   bareFiles,
   imports: async () => (await import('./oci/imported.js')).imports,
   signatures: async () => (await import('./oci/signatures.js')).signatures,
-  clients,
-  setups: async () => (await import('./oci/sources.js')).setups,
+  packageClients,
   inventory: async () => (await import('./oci/inventory.js')).inventory,
   layout,
 }

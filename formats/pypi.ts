@@ -11,7 +11,7 @@ import { mergedByFile } from './generic/version-files.js'
 import { readProvenance } from './pypi/attestations.js'
 import { provenance } from './pypi/attested.js'
 import { bareFiles } from './pypi/bare-file.js'
-import { clients } from './pypi/clients.js'
+import { packageClients } from './pypi/clients.js'
 import { places } from './pypi/entry.js'
 import { facts } from './pypi/facts.js'
 import { installed } from './pypi/installed.js'
@@ -97,16 +97,9 @@ export const pypi: Format = {
   lock,
   upstream,
 
-  environment: ({ base, token }) => {
-    const index = `${token === undefined ? base : base.replace('://', `://__token__:${token}@`)}/simple/`
-    return {
-      variables: { PIP_INDEX_URL: index, PIP_TRUSTED_HOST: new URL(base).host, UV_DEFAULT_INDEX: index },
-    }
-  },
   bareFiles,
   imports: async () => (await import('./pypi/imported.js')).imports,
   signatures: async () => (await import('./pypi/signatures.js')).signatures,
-  clients,
-  setups: async () => (await import('./pypi/sources.js')).setups,
+  packageClients,
   inventory: async () => (await import('./pypi/inventory.js')).inventory,
 }

@@ -8,7 +8,7 @@ import { read, write } from '../protocol/format/route.js'
 import { eachVersion } from '../protocol/registry/retention/retention.js'
 import { advisories } from './rpm/advisories.js'
 import { bareFiles } from './rpm/bare-file.js'
-import { clients } from './rpm/clients.js'
+import { packageClients } from './rpm/clients.js'
 import { firstFields } from './rpm/entry.js'
 import { putExtra, removeExtra } from './rpm/extras.js'
 import { facts } from './rpm/facts.js'
@@ -60,7 +60,7 @@ export const rpm: Format = {
   bareFiles,
   imports: async () => (await import('./rpm/imported.js')).imports,
   signatures: async () => (await import('./rpm/signatures.js')).signatures,
-  clients,
+  packageClients,
   facts,
   suits: suitsByPath(/\.(\w{1,32})\.rpm$/),
   dependencies: async () => (await import('./rpm/needs.js')).readDependencies,

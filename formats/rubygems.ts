@@ -8,7 +8,7 @@ import { rootRoute } from '../protocol/format/root-route.js'
 import { read, write } from '../protocol/format/route.js'
 import { said } from './rubygems/answer.js'
 import { bareFiles } from './rubygems/bare-file.js'
-import { clients } from './rubygems/clients.js'
+import { packageClients } from './rubygems/clients.js'
 import { readEntry } from './rubygems/entry.js'
 import { facts } from './rubygems/facts.js'
 import { readGem, readInfo, readSpecFile } from './rubygems/info.js'
@@ -97,22 +97,8 @@ export const rubygems: Format = {
     },
   },
 
-  environment: ({ base, token, folder }) => {
-    const source = new URL(`${base}/`)
-    if (token !== undefined) Object.assign(source, { username: '__token__', password: token })
-    return {
-      variables: {
-        // Bundler reads all sources of a Gemfile from here.
-        BUNDLE_MIRROR__ALL: source.href,
-        GEMRC: `${folder}/gemrc`,
-        RUBYGEMS_HOST: base,
-        ...(token === undefined ? {} : { GEM_HOST_API_KEY: token }),
-      },
-      files: { gemrc: `:sources:\n- ${source.href}\n` },
-    }
-  },
   bareFiles,
   imports: async () => (await import('./rubygems/imported.js')).imports,
-  clients,
+  packageClients,
   inventory: async () => (await import('./rubygems/inventory.js')).inventory,
 }

@@ -8,7 +8,7 @@ import type { Format } from '../protocol/format/format.js'
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
 import { json } from '../protocol/http/reply.js'
 import { bareFiles } from './terraform/bare-file.js'
-import { clients, environment } from './terraform/clients.js'
+import { packageClients } from './terraform/clients.js'
 import { DISCOVERY, ownPath, rootRoutes, servicesAt } from './terraform/discovery.js'
 import { facts, unreadDependencies } from './terraform/entry.js'
 import { lock } from './terraform/lock.js'
@@ -79,6 +79,5 @@ export const terraform: Format = {
   bareFiles,
   layout,
   imports: async () => (await import('./terraform/imported.js')).imports,
-  environment,
-  clients,
+  packageClients,
 }

@@ -13,6 +13,7 @@ import type { Format } from '../../protocol/format/format.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { recordStep } from '../builds/run-record.js'
 import { Client } from '../client.js'
+import { environmentOf, hasEnvironment } from '../client-variables.js'
 import { nodeSettings } from '../config/parts.js'
 import { credentialFor } from '../credentials.js'
 import { withTemporaryFolder } from '../ephemeral.js'
@@ -25,6 +26,7 @@ interface Found {
   key: string
   format: string
   type: string
+  isPublic: boolean
 }
 
 interface RunFlags {
@@ -120,7 +122,7 @@ async function untilSynced(url: string): Promise<void> {
 
 async function visibleRepositories(client: Client): Promise<Found[]> {
   const all = await client.all('GET /repositories', { query: { limit: 1000 } })
-  return all.map(({ key, format, repo_type: type }) => ({ key, format, type }))
+  return all.map(({ key, format, repo_type: type, is_public: isPublic }) => ({ key, format, type, isPublic }))
 }
 
 /** Chooses a repository for each format with clients to set up: the one that was named, else a virtual, remote or local one, in this order. Throws `missing`. */
@@ -130,8 +132,7 @@ function chooseRepositories(found: readonly Found[], named: readonly string[], f
     if (!repository) throw new RegistryError('missing', `There is no repository ${key} that you may see`)
     return repository
   })
-  return formats.flatMap(({ name, environment }) => {
-    if (!environment) return []
+  return formats.filter(hasEnvironment).flatMap(({ name }) => {
     const own = wanted.find(({ format }) => format === name)
     const others = found
       .filter(({ format }) => format === name)
@@ -161,13 +162,15 @@ async function clientVariables(
   formats: readonly Format[],
 ): Promise<Record<string, string>> {
   const all: Record<string, string> = {}
-  for (const { key, format } of repositories) {
+  for (const { key, format: name, type, isPublic } of repositories) {
     const own = join(folder, 'clients', key)
     const base = `${url}/repository/${key}`
-    const made = formats.find(({ name }) => name === format)?.environment?.({ base, key, token, folder: own })
+    const format = formats.find((one) => one.name === name)
+    const kind = { isPublic, isLocal: type === 'local', isRemote: type === 'remote' }
+    const made = format && environmentOf(format, { base, key, token, folder: own, ...kind })
     Object.assign(all, made?.variables)
-    for (const [name, text] of Object.entries(made?.files ?? {})) {
-      const path = join(own, name)
+    for (const [file, text] of Object.entries(made?.files ?? {})) {
+      const path = join(own, file)
       await mkdir(dirname(path), { recursive: true })
       await writeFile(path, text, { mode: 0o600 })
     }

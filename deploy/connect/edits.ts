@@ -37,8 +37,9 @@ export function edited(before: string | undefined, syntax: SyntaxName, wanted: r
   const { find, insert } = SYNTAXES[syntax]
   const entries: FileEdit['entries'] = []
   let text = before ?? ''
-  for (const { key, text: written, isSection = false } of wanted) {
+  for (const { key, text: written, isSection = false, ifPresent } of wanted) {
     const span = find(text, key)
+    if (ifPresent && !span) continue
     const present = span && text.slice(span.start, span.end)
     const entry = (typeof written === 'string' ? written : written(present)).replace(/\r?\n/g, lineEndOf(text))
     if (present === entry || (span && isSection)) continue

@@ -10,6 +10,7 @@ import { withTemporaryFolder } from '../ephemeral.js'
 import { usageError } from '../exit-code.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import type { Terminal } from '../terminal.js'
+import { setupsOf } from './setups.js'
 
 export interface MachineClient {
   name: string
@@ -31,7 +32,7 @@ export async function machineClients(
   const folders = (terminal.environment.PATH ?? '').split(delimiter).filter(isAbsolute)
   const all: MachineClient[] = []
   for (const format of formats)
-    for (const setup of (await format.setups?.()) ?? []) {
+    for (const setup of await setupsOf(format)) {
       const path = setup.programs.flatMap((name) => folders.map((folder) => join(folder, name))).find(isProgram)
       all.push({ name: setup.programs[0], format: format.name, setup, path })
     }

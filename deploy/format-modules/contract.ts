@@ -91,6 +91,7 @@ const FIELDS = {
   lock: having({ files: listOf(having({ read: callable })), names: text, find: callable }).optional(),
   bareFiles: having({ endings: listOf(text), requests: callable }).optional(),
   imports: callable.optional(),
+  packageClients: callable.optional(),
   setups: callable.optional(),
   environment: callable.optional(),
   clients: callable.optional(),

@@ -10,6 +10,7 @@
  *   learn. `changePackage` decides again if another writer was faster.
  * - `call.send` serves a file, unless rules refuse it.
  * - `indexSets` builds indexes over a whole repository. Send them by routes with `whole`, or clients see packages that are hidden from them.
+ * - `packageClients` describes each client once, as the head of protocol/format/package-client.ts explains. `command` quotes names in lines.
  * - Comments in the types explain the other fields, such as `upstream` for remote repositories or `lock` for lock files.
  * - The readers of archives refuse whatever two programs could understand differently.
  */
@@ -72,6 +73,13 @@ export type {
   UpstreamIndexSupport,
 } from '../../protocol/format/index-set.js'
 export type { LockSupport } from '../../protocol/format/lock-file.js'
+export {
+  type ClientFile,
+  type ClientRepository,
+  type ClientSetting,
+  only,
+  type PackageClient,
+} from '../../protocol/format/package-client.js'
 export type { ProvenanceSupport } from '../../protocol/format/provenance.js'
 export type { Repository } from '../../protocol/format/repository.js'
 export { type RootRoute, rootRoute } from '../../protocol/format/root-route.js'
@@ -84,4 +92,5 @@ export type { Bytes } from '../../protocol/runtime/bytes.js'
 export { type ErrorDetails, type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
 export { Budget } from '../../protocol/runtime/reading/budget.js'
 export { pace } from '../../protocol/runtime/reading/pace.js'
+export { command } from '../../protocol/runtime/shell-command.js'
 export type { PublishTarget } from '../../protocol/stores/publish-target.js'

@@ -9,16 +9,13 @@ import {
   empty,
   factsOf,
   fieldsIn,
-  linesOf,
   linksOf,
   RegistryError,
   read,
   sendWhole,
   shell,
-  TOKEN,
   textOr,
   watchTgz,
-  withCredentials,
   write,
 } from 'cairn/format'
 
@@ -77,12 +74,12 @@ export const cran = {
       yield sendWhole('PUT', `/${FOLDER}${encodeURIComponent(file.name)}`, file)
     },
   },
-  clients: ({ base, user, isPublic, package: { name } = ANY_PACKAGE }) => [
+  packageClients: ({ base, token, authorized, package: { name } = ANY_PACKAGE }) => [
     {
-      client: 'R',
-      configure: linesOf('~/.Rprofile', `options(repos = "${isPublic ? base : withCredentials(base, user)}")`),
+      name: 'R',
+      settings: [{ file: { name: '~/.Rprofile' }, value: `options(repos = "${authorized(base)}")` }],
       install: shell(`Rscript -e 'install.packages("${name}")'`),
-      publish: shell(`curl --fail-with-body -H "Authorization: Bearer ${TOKEN}" -T NAME_1.0.tar.gz ${base}/${FOLDER}`),
+      publish: shell(`curl --fail-with-body -H "Authorization: Bearer ${token}" -T NAME_1.0.tar.gz ${base}/${FOLDER}`),
     },
   ],
 }

@@ -1,43 +1,80 @@
+/** For Cargo, the repository becomes a registry of its name. `cairn connect` also lets it replace the default source, unless it is local. */
+import { exactly, shell } from '../../protocol/format/client-guide.js'
 import {
-  type ClientGuide,
-  exactly,
-  type GuideTarget,
-  linesOf,
-  shell,
-  TOKEN,
-} from '../../protocol/format/client-guide.js'
+  type ClientFile,
+  type ClientRepository,
+  only,
+  type PackageClient,
+  type ValueSetting,
+} from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
-import { variableOf } from './environment.js'
+import { DEFAULT_SOURCE, registryName } from './registry-name.js'
 
 const ANY_CRATE = { name: 'your-crate', version: '' }
+const PROVIDER = 'cargo:token'
+const CONFIG: ClientFile = { ...inCargoHome('config'), name: '~/.cargo/config.toml' }
+const CREDENTIALS = inCargoHome('credentials')
 
-export function clients({ base, key, package: asked = ANY_CRATE }: GuideTarget): ClientGuide[] {
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { base, key, token, isLocal, package: asked = ANY_CRATE } = repository
+  const name = registryName(key)
+  const table = `registries.${name}`
+  const ofRegistry = (field: string, value: string, file = CONFIG): ValueSetting => ({
+    value,
+    file,
+    key: [table, field],
+    variable: `CARGO_${table}_${field}`.toUpperCase().replaceAll(/[.-]/g, '_'),
+  })
   const index = `sparse+${base}/`
-  const registry = `[registries.${key}]\\nindex = "${index}"\\n`
-  const add = command`cargo add ${exactly(asked, '@')} --registry ${key}`
+  const add = command`cargo add ${exactly(asked, '@')} --registry ${name}`
   return [
     {
-      client: 'cargo',
-      configure: linesOf(
-        '~/.cargo/config.toml',
-        '[registry]',
-        'global-credential-providers = ["cargo:token"]',
-        `[registries.${key}]`,
-        `index = "${index}"`,
-      ),
-      logIn: shell(`cargo login --registry ${key} ${TOKEN}`),
+      name: 'cargo',
+      settings: [
+        ...only('guide', { file: CONFIG, key: ['registry', 'global-credential-providers'], value: [PROVIDER] }),
+        ofRegistry('index', index),
+        // Cargo reads a private registry only if a provider is named. The commands leave the providers of other registries alone.
+        { ...ofRegistry('credential-provider', PROVIDER), isCredential: true, only: ['run', 'connect'] },
+        // The guide's lines name the registry instead.
+        ...only(
+          'connect',
+          !isLocal && { file: CONFIG, key: [`source.${DEFAULT_SOURCE}`, 'replace-with'], value: name },
+        ),
+        {
+          ...ofRegistry('token', token, CREDENTIALS),
+          command: `cargo login --registry ${name} ${token}`,
+          isCredential: true,
+          inCi: true,
+        },
+      ],
       install: shell(add),
-      publish: shell(`cargo publish --registry ${key}`),
-      ci: shell(`export ${variableOf(key, 'TOKEN')}=$CAIRN_TOKEN`),
+      publish: shell(`cargo publish --registry ${name}`),
       // Later builds need the address of the registry, too.
-      installOnce: shell(command`mkdir -p .cargo && printf ${registry} >> .cargo/config.toml`, add),
+      installOnce: shell(
+        command`mkdir -p .cargo && printf ${`[${table}]\\nindex = "${index}"\\n`} >> .cargo/config.toml`,
+        add,
+      ),
+      connect: {
+        programs: ['cargo'],
+        keepsOtherSources: true,
+        sources: async (ask) => (await import('./sources.js')).cargoSources(ask),
+      },
     },
     {
-      client: 'cargo install',
+      name: 'cargo install',
       install: shell(
         '# dependencies come from the address under which the crate was published',
         command`cargo install ${exactly(asked, '@')} --index ${index}`,
       ),
     },
   ]
+}
+
+/** Cargo prefers a file with the old name, which has no extension. */
+function inCargoHome(stem: string): ClientFile {
+  const places = ['$CARGO_HOME', '~/.cargo'].flatMap((home) => [
+    { path: `${home}/${stem}`, ifExists: true } as const,
+    `${home}/${stem}.toml`,
+  ])
+  return { syntax: 'toml', places }
 }

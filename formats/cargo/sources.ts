@@ -1,50 +1,14 @@
-/** Sets up Cargo: the repository becomes a registry of its name, and replaces the default source unless it is a local one. */
+/** Asks Cargo for its sources. */
 import { z } from 'zod'
-import {
-  type AskClient,
-  type ClientSetup,
-  type ClientSource,
-  type SettingsEntry,
-  type SettingsFile,
-  type SetupTarget,
-  section,
-  type UserMachine,
-} from '../../protocol/format/client-setup.js'
+import type { AskClient, ClientSource } from '../../protocol/format/client-setup.js'
+import { DEFAULT_SOURCE } from './registry-name.js'
 
-const DEFAULT_SOURCE = 'crates-io'
 const configSchema = z.object({
   source: z.record(z.string(), z.record(z.string(), z.string())).default({}),
   registries: z.record(z.string(), z.object({ index: z.string().optional() })).default({}),
 })
 
-export const setups: ClientSetup[] = [{ programs: ['cargo'], keepsOtherSources: true, files, sources }]
-
-function files({ base, key, token, isLocal }: SetupTarget, { home, environment, exists }: UserMachine): SettingsFile[] {
-  const folder = environment.CARGO_HOME || `${home}/.cargo`
-  const file = (stem: string, entries: SettingsEntry[]): SettingsFile => ({
-    // Cargo prefers a file with the old name, which has no extension.
-    path: exists(`${folder}/${stem}`) ? `${folder}/${stem}` : `${folder}/${stem}.toml`,
-    syntax: 'toml',
-    entries,
-  })
-  // Cargo reserves the name of its default source, and accepts neither dots nor a leading digit.
-  const name = key === DEFAULT_SOURCE ? `cairn-${key}` : key.replaceAll('.', '-').replace(/^\d/, '_$&')
-  const config = file('config', [
-    ...table(`registries.${name}`, {
-      index: `sparse+${base}/`,
-      ...(token && { 'credential-provider': 'cargo:token' }),
-    }),
-    ...(isLocal ? [] : table(`source.${DEFAULT_SOURCE}`, { 'replace-with': name })),
-  ])
-  return token ? [config, file('credentials', table(`registries.${name}`, { token }))] : [config]
-}
-
-function table(name: string, values: Record<string, string>): SettingsEntry[] {
-  const entries = Object.entries(values).map(([key, value]) => ({ key: [name, key], text: `${key} = "${value}"` }))
-  return [section([name], `[${name}]`), ...entries]
-}
-
-async function sources(ask: AskClient): Promise<ClientSource[]> {
+export async function cargoSources(ask: AskClient): Promise<ClientSource[]> {
   // `cargo config` is unstable, and the first variable makes a stable Cargo accept it.
   const variables = { RUSTC_BOOTSTRAP: '1', RUSTUP_AUTO_INSTALL: '0' }
   const get = async (...key: string[]): Promise<unknown> =>

@@ -1,56 +1,53 @@
 /** Credentials go by Basic or Bearer, since conda would cut a token in `/t/TOKEN/` at its underscore. */
-import type { ClientEnvironment, ClientTarget } from '../../protocol/format/client-environment.js'
-import {
-  ANY_PACKAGE,
-  type ClientGuide,
-  exactly,
-  type GuideTarget,
-  shell,
-  TOKEN,
-  withCredentials,
-} from '../../protocol/format/client-guide.js'
+import { ANY_PACKAGE, exactly, shell } from '../../protocol/format/client-guide.js'
+import type { ClientFile, ClientRepository, PackageClient } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
 const EXAMPLE = 'your-package-1.0-0.conda'
-const CREDENTIALS = 'rattler-credentials.json'
+const CREDENTIALS: ClientFile = {
+  syntax: 'json',
+  temporary: { name: 'rattler-credentials.json', variable: 'RATTLER_AUTH_FILE' },
+}
 
-export function clients({ base, key, user, isPublic, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { base, key, host, hostname, user, token, authorized, package: asked = ANY_PACKAGE } = repository
   const spec = command`${exactly(asked, '==')}`
-  const create = (client: string, channel: string): ClientGuide => ({
-    client,
-    install: shell(`${client} create --yes --name your-environment --override-channels --channel ${channel} ${spec}`),
-    publish: shell(`curl -f -u ${user}:${TOKEN} -T ${EXAMPLE} ${base}/`),
+  const creating = (name: string, channel: string): PackageClient => ({
+    name,
+    install: shell(`${name} create --yes --name your-environment --override-channels --channel ${channel} ${spec}`),
+    publish: shell(`curl -f -u ${user}:${token} -T ${EXAMPLE} ${base}/`),
   })
+  const channels = { variable: 'CONDA_CHANNELS', value: authorized(base) }
   // pixi joins the two. A repository on a host of its own has no path.
   const [server, folder] = base.endsWith(`/${key}`) ? [base.slice(0, -key.length), key] : [`${base}/`, '.']
   return [
-    create('conda', isPublic ? base : withCredentials(base, user)),
+    { ...creating('conda', channels.value), settings: [channels] },
     {
-      client: 'pixi',
-      logIn: shell(`pixi auth login ${new URL(base).hostname} --token ${TOKEN}`),
-      configure: shell(`pixi init --channel ${base}`),
+      name: 'pixi',
+      settings: [
+        // pixi takes its channels from the project, so `cairn run` gives it only the credentials.
+        { command: `pixi init --channel ${base}` },
+        {
+          file: CREDENTIALS,
+          key: hostname,
+          value: { BearerToken: token },
+          command: `pixi auth login ${hostname} --token ${token}`,
+          isCredential: true,
+        },
+      ],
       install: shell(`pixi add ${spec}`),
       publish: shell(`pixi upload artifactory --url ${server} --channel ${folder} ${EXAMPLE}`),
     },
     {
-      ...create('micromamba', base),
-      // micromamba otherwise keeps a sharded index for a day, whatever the server says.
-      configure: shell('micromamba config set repodata_shards_ttl 0'),
-      logIn: shell(`micromamba auth login ${new URL(base).host} --bearer ${TOKEN}`),
+      ...creating('micromamba', base),
+      settings: [
+        channels,
+        // micromamba otherwise keeps a sharded index for a day, whatever the server says.
+        { command: 'micromamba config set repodata_shards_ttl 0' },
+        { command: `micromamba auth login ${host} --bearer ${token}`, isCredential: true },
+        // With shards, micromamba 2.9 requests packages without the credentials of the channel's address.
+        { variable: 'MAMBA_USE_SHARDED_REPODATA', value: false, isCredential: true },
+      ],
     },
   ]
-}
-
-/** pixi takes its channels from the project, so it gets only the credentials. */
-export function environment({ base, token, folder }: ClientTarget): ClientEnvironment {
-  if (token === undefined) return { variables: { CONDA_CHANNELS: base } }
-  return {
-    variables: {
-      CONDA_CHANNELS: base.replace('://', `://token:${token}@`),
-      // With shards, micromamba 2.9 requests packages without the credentials of the channel's address.
-      MAMBA_USE_SHARDED_REPODATA: 'false',
-      RATTLER_AUTH_FILE: `${folder}/${CREDENTIALS}`,
-    },
-    files: { [CREDENTIALS]: JSON.stringify({ [new URL(base).hostname]: { BearerToken: token } }) },
-  }
 }

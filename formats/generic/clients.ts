@@ -1,28 +1,35 @@
-import { type ClientGuide, fileAddress, type GuideTarget, shell, TOKEN } from '../../protocol/format/client-guide.js'
+/** Any HTTP client can download and upload plain files. Only `cairn` has settings. */
+import { fileAddress, shell } from '../../protocol/format/client-guide.js'
+import { type ClientRepository, only, type PackageClient } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
 const ANY_FILE = { name: 'folder/file.bin', version: '', files: ['folder/file.bin'] }
 
-export function clients({ base, key, user, isPublic, package: asked = ANY_FILE }: GuideTarget): ClientGuide[] {
-  const credentials = `-u ${user}:${TOKEN} `
-  const reading = isPublic ? '' : credentials
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { base, key, site, user, token, sendsToken, package: asked = ANY_FILE } = repository
+  const credentials = `-u ${user}:${token} `
+  const reading = sendsToken ? credentials : ''
   const address = fileAddress(base, asked)
-  const wget = isPublic ? '' : `--auth-no-challenge --user ${user} --password ${TOKEN} `
+  const wget = sendsToken ? `--auth-no-challenge --user ${user} --password ${token} ` : ''
   const download = (code: string) => ({ code, title: 'Download' })
   return [
     {
-      client: 'curl',
+      name: 'curl',
       install: download(`curl ${reading}${command`-O ${address} --fail`}`),
       publish: shell(
         `curl ${credentials}-T file.bin ${base}/folder/file.bin`,
         `curl ${reading}${base}/folder/   # lists it`,
       ),
     },
-    { client: 'wget', install: download(`wget ${wget}${command`${address}`}`) },
+    { name: 'wget', install: download(`wget ${wget}${command`${address}`}`) },
     {
-      client: 'cairn',
-      configure: shell(`export CAIRN_URL=${base.replace(/\/repository\/.*/s, '')}`),
-      logIn: shell(`export CAIRN_TOKEN=${TOKEN}`),
+      name: 'cairn',
+      // `cairn run` names its node to every command, whichever repositories there are.
+      settings: only(
+        'guide',
+        { variable: 'CAIRN_URL', value: site, isExported: true },
+        { variable: 'CAIRN_TOKEN', value: token, isExported: true, isCredential: true },
+      ),
       install: download(command`cairn get ${`${key}/${asked.files?.[0]}`}`),
       publish: shell(`cairn put file.bin ${key}/folder/file.bin   # goes on after an interruption`),
     },

@@ -1,32 +1,23 @@
-import {
-  ANY_PACKAGE,
-  type ClientGuide,
-  fileAddress,
-  type GuideTarget,
-  shell,
-  TOKEN,
-  withCredentials,
-} from '../../protocol/format/client-guide.js'
+/** The address of a hosted repository is committed with the project. That of a remote one is a setting of each clone. */
+import { ANY_PACKAGE, fileAddress, shell, withCredentials } from '../../protocol/format/client-guide.js'
+import type { ClientRepository, PackageClient } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
-export function clients({ base, user, isPublic, isRemote, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { base, user, token, sendsToken, isRemote, package: asked = ANY_PACKAGE } = repository
   const { origin } = new URL(base)
-  const address = isRemote
-    ? [
-        `git config lfs.url ${base}`,
-        '# To push large files, also set lfs.pushurl to the LFS endpoint of your Git server.',
-      ]
-    : [`git config -f .lfsconfig lfs.url ${base}`]
   return [
     {
-      client: 'git-lfs',
-      configure: shell('git lfs install', ...address),
-      logIn: shell(
-        `git config --global credential.${origin}.helper store`,
+      name: 'git-lfs',
+      settings: [
+        { command: 'git lfs install' },
+        { command: `git config ${isRemote ? '' : '-f .lfsconfig '}lfs.url ${base}` },
+        isRemote && { command: '# To push large files, also set lfs.pushurl to the LFS endpoint of your Git server.' },
+        { command: `git config --global credential.${origin}.helper store`, isCredential: true },
         // Nothing else makes the client log in to a public virtual repository that has private members.
-        `git config --global lfs.${base}.access basic`,
-        `echo "url=${withCredentials(origin, user)}" | git credential approve`,
-      ),
+        { command: `git config --global lfs.${base}.access basic`, isCredential: true },
+        { command: `echo "url=${withCredentials(origin, user)}" | git credential approve`, isCredential: true },
+      ],
       publish: shell(
         // With this setting, every push fails if the repository takes no writes.
         'git config -f .lfsconfig lfs.locksverify true',
@@ -38,7 +29,7 @@ export function clients({ base, user, isPublic, isRemote, package: asked = ANY_P
       install: { code: 'git lfs pull', title: 'Download' },
       // git-lfs fetches only what a commit points to.
       installOnce: shell(
-        `curl ${isPublic ? '' : `-u ${user}:${TOKEN} `}${command`-O ${fileAddress(base, asked)} --fail`}`,
+        `curl ${sendsToken ? `-u ${user}:${token} ` : ''}${command`-O ${fileAddress(base, asked)} --fail`}`,
       ),
     },
   ]

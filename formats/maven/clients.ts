@@ -1,65 +1,110 @@
-import { type ClientGuide, type GuideTarget, linesOf, shell, TOKEN } from '../../protocol/format/client-guide.js'
+/**
+ * The guide adds the repository to a project. `cairn run` and `cairn connect` leave projects alone, so they give Maven mirrors, and Gradle
+ * gets an init script. Neither changes where a build publishes.
+ */
+import { linesOf, shell } from '../../protocol/format/client-guide.js'
+import {
+  type ClientFile,
+  type ClientRepository,
+  type ClientSetting,
+  only,
+  type PackageClient,
+} from '../../protocol/format/package-client.js'
+import { gradleScript } from './gradle-script.js'
 
 const ANY_ARTIFACT = { name: 'com.example:your-library', version: '1.0.0' }
+const SETTINGS_PATH = '~/.m2/settings.xml'
+const RUN_SETTINGS = 'settings.xml'
+const SETTINGS: ClientFile = {
+  syntax: 'xml',
+  name: SETTINGS_PATH,
+  places: [SETTINGS_PATH],
+  temporary: { name: RUN_SETTINGS },
+}
+const INIT_SCRIPT = 'init.d/cairn-connect.gradle'
+/** Maven prefers a mirror that names a repository to any pattern, so the pattern alone would lose to an existing mirror of `central`. */
+const MIRRORS = { 'cairn-connect': 'external:*', 'cairn-connect-central': 'central' }
 
-export function clients({ base, key, user, isPublic, package: asked = ANY_ARTIFACT }: GuideTarget): ClientGuide[] {
-  const { protocol, hostname } = new URL(base)
-  const isPlain = protocol === 'http:'
-  const [group = '', artifact = ''] = asked.name.split(':')
-  const insecure = isPlain ? '; isAllowInsecureProtocol = true' : ''
-  const gradle = (credentials = '') => `  maven { url = uri("${base}")${insecure}${credentials} }`
-  const gradleLogIn = `; credentials { username = "${user}"; password = "${TOKEN}" }`
-  const resolver = `"${key}" at "${base}"`
-  const sbt = isPlain ? `(${resolver}).withAllowInsecureProtocol(true)` : resolver
-  const sbtLogIn = (password: string) =>
-    linesOf('build.sbt', `credentials += Credentials("Cairn", "${hostname}", "${user}", ${password})`)
-  return [
-    {
-      client: 'Maven',
-      configure: linesOf(
-        'pom.xml',
-        '<repositories>',
-        `  <repository><id>${key}</id><url>${base}</url></repository>`,
-        '</repositories>',
-      ),
-      logIn: linesOf(
-        '~/.m2/settings.xml',
-        '<settings><servers>',
-        `  <server><id>${key}</id><username>${user}</username><password>${TOKEN}</password></server>`,
-        '</servers></settings>',
-      ),
-      install: linesOf(
-        'pom.xml, under <dependencies>',
-        '<dependency>',
-        `  <groupId>${group}</groupId>`,
-        `  <artifactId>${artifact}</artifactId>`,
-        `  <version>${asked.version}</version>`,
-        '</dependency>',
-      ),
-      publish: shell(`mvn deploy -DaltDeploymentRepository=${key}::default::${base}`),
-      // biome-ignore lint/suspicious/noTemplateCurlyInString: Maven fills it in.
-      ciToken: '${env.CAIRN_TOKEN}',
-    },
-    {
-      client: 'Gradle',
-      configure: linesOf('build.gradle.kts', 'repositories {', gradle(isPublic ? '' : gradleLogIn), '}'),
-      install: linesOf('build.gradle.kts', `dependencies { implementation("${group}:${artifact}:${asked.version}") }`),
-      publish: linesOf(
-        'build.gradle.kts, for gradle publish',
-        'publishing { repositories {',
-        gradle(gradleLogIn),
-        '} }',
-      ),
-      // biome-ignore lint/suspicious/noTemplateCurlyInString: Kotlin fills it in.
-      ciToken: '${System.getenv("CAIRN_TOKEN")}',
-    },
-    {
-      client: 'sbt',
-      configure: linesOf('build.sbt', `resolvers += ${sbt}`),
-      logIn: sbtLogIn(`"${TOKEN}"`),
-      install: linesOf('build.sbt', `libraryDependencies += "${group}" % "${artifact}" % "${asked.version}"`),
-      publish: linesOf('build.sbt, for sbt publish', `publishTo := Some(${sbt})`, 'publishMavenStyle := true'),
-      ci: sbtLogIn('sys.env("CAIRN_TOKEN")'),
-    },
-  ]
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { name, version } = repository.package ?? ANY_ARTIFACT
+  const [group = '', artifact = ''] = name.split(':')
+  return [maven, gradle, sbt].map((client) => client(repository, { group, artifact, version }))
+}
+
+type WantedArtifact = Record<'group' | 'artifact' | 'version', string>
+
+function maven({ base, key, user, token, folder }: ClientRepository, wanted: WantedArtifact): PackageClient {
+  const server = (id: string): ClientSetting => ({
+    file: SETTINGS,
+    key: ['settings', 'servers', `server id=${id}`],
+    value: { username: user, password: token },
+    isCredential: true,
+  })
+  const mirror = (id: string, mirrorOf: string): ClientSetting => ({
+    file: SETTINGS,
+    key: ['settings', 'mirrors', `mirror id=${id}`],
+    value: { mirrorOf, url: base },
+  })
+  return {
+    name: 'Maven',
+    settings: [
+      { file: { syntax: 'xml', name: 'pom.xml' }, key: ['repositories', `repository id=${key}`], value: { url: base } },
+      { ...server(key), only: ['guide', 'run'] },
+      ...only('run', mirror(key, '*'), { variable: 'MAVEN_ARGS', value: `-s ${folder}/${RUN_SETTINGS}` }),
+      ...only('connect', ...Object.entries(MIRRORS).flatMap(([id, of]) => [mirror(id, of), server(id)])),
+    ],
+    install: linesOf(
+      'pom.xml, under <dependencies>',
+      '<dependency>',
+      `  <groupId>${wanted.group}</groupId>`,
+      `  <artifactId>${wanted.artifact}</artifactId>`,
+      `  <version>${wanted.version}</version>`,
+      '</dependency>',
+    ),
+    publish: shell(`mvn deploy -DaltDeploymentRepository=${key}::default::${base}`),
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: Maven fills it in.
+    ciToken: '${env.CAIRN_TOKEN}',
+    connect: { programs: ['mvn'], sources: async (ask) => (await import('./sources.js')).mavenSources(ask) },
+  }
+}
+
+function gradle(repository: ClientRepository, { group, artifact, version }: WantedArtifact): PackageClient {
+  const { base, user, token, isHttp, sendsToken } = repository
+  const build = 'build.gradle.kts'
+  const insecure = isHttp ? '; isAllowInsecureProtocol = true' : ''
+  const credentials = `; credentials { username = "${user}"; password = "${token}" }`
+  const source = (logsIn: boolean) => `  maven { url = uri("${base}")${insecure}${logsIn ? credentials : ''} }`
+  return {
+    name: 'Gradle',
+    settings: [
+      { file: { name: build }, value: `repositories {\n${source(sendsToken)}\n}` },
+      {
+        file: { places: [`$GRADLE_USER_HOME/${INIT_SCRIPT}`, `~/.gradle/${INIT_SCRIPT}`] },
+        value: gradleScript(repository),
+      },
+    ],
+    install: linesOf(build, `dependencies { implementation("${group}:${artifact}:${version}") }`),
+    publish: linesOf(`${build}, for gradle publish`, 'publishing { repositories {', source(true), '} }'),
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: Kotlin fills it in.
+    ciToken: '${System.getenv("CAIRN_TOKEN")}',
+    connect: { programs: ['gradle'], sources: async (ask) => (await import('./sources.js')).gradleSources(ask) },
+  }
+}
+
+function sbt(repository: ClientRepository, { group, artifact, version }: WantedArtifact): PackageClient {
+  const { base, key, hostname, user, token, isHttp } = repository
+  const file = { name: 'build.sbt' }
+  const named = `"${key}" at "${base}"`
+  const resolver = isHttp ? `(${named}).withAllowInsecureProtocol(true)` : named
+  const logIn = (password: string) => `credentials += Credentials("Cairn", "${hostname}", "${user}", ${password})`
+  return {
+    name: 'sbt',
+    settings: [
+      { file, value: `resolvers += ${resolver}` },
+      { file, value: logIn(`"${token}"`), isCredential: true },
+    ],
+    install: linesOf(file.name, `libraryDependencies += "${group}" % "${artifact}" % "${version}"`),
+    publish: linesOf(`${file.name}, for sbt publish`, `publishTo := Some(${resolver})`, 'publishMavenStyle := true'),
+    ci: linesOf(file.name, logIn('sys.env("CAIRN_TOKEN")')),
+  }
 }

@@ -1,79 +1,124 @@
+/** npm, pnpm, Yarn 1 and Bun share npm's settings. `cairn connect` always binds the token to the URL, since a project may choose another registry. */
+import { ANY_PACKAGE, exactly, shell } from '../../protocol/format/client-guide.js'
+import type { UserMachine } from '../../protocol/format/client-setup.js'
 import {
-  ANY_PACKAGE,
-  type ClientGuide,
-  exactly,
-  type GuideTarget,
-  linesOf,
-  shell,
-  TOKEN,
-} from '../../protocol/format/client-guide.js'
+  type ClientFile,
+  type ClientRepository,
+  type ClientSetting,
+  type ConnectSupport,
+  only,
+  type PackageClient,
+  type ValueSetting,
+} from '../../protocol/format/package-client.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
-export function clients({ base, isPublic, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
-  const { protocol, hostname } = new URL(base)
-  const isPlain = protocol === 'http:'
+const NPMRC: ClientFile = { syntax: 'ini', places: [movedNpmrc, '~/.npmrc'] }
+const PROJECT_NPMRC: ClientFile = { syntax: 'ini', name: '.npmrc, in the project' }
+const YARNRC: ClientFile = { syntax: 'words', places: ['~/.yarnrc'] }
+const YARNRC_YML: ClientFile = { syntax: 'yaml', places: ['~/.yarnrc.yml'] }
+
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { base, hostname, token, isHttp, isPublic, sendsToken, package: asked = ANY_PACKAGE } = repository
   const spec = exactly(asked, '@')
-  const registry = command` --registry=${base}/`
-  const token = `${base.slice(protocol.length)}/:_authToken`
-  const settings = {
-    configure: shell(`npm config set registry ${base}/`),
-    logIn: shell(`npm config set ${token} ${TOKEN}`),
-    ci: linesOf('.npmrc, in the project', `registry=${base}/`, `${token}=\${CAIRN_TOKEN}`),
-  }
+  const url = `${base}/`
+  const option = command` --registry=${base}/`
+  const ofUrl = url.replace(/^https?:/, '')
+  const registry = npmSetting('registry', url)
+  const logIn: ValueSetting = { ...npmSetting(`${ofUrl}:_authToken`, token), isCredential: true }
+  // Without it npm follows the addresses in a lock file that was made with another registry or node.
+  const npm = [registry, logIn, { variable: 'npm_config_replace_registry_host', value: 'always' }]
+  const alwaysAuth = `${ofUrl}:always-auth`
   // pnpm and Yarn 4 refuse versions that are less than a day old, except for packages that are listed in a setting.
   const recent = command`--json ${JSON.stringify([asked.name])}`
-  const whitelist = isPlain ? command`YARN_UNSAFE_HTTP_WHITELIST=${hostname} ` : ''
-  return [
+
+  const server = { ...yarnSetting('npmRegistryServer', base), file: YARNRC_YML }
+  const whitelist = { ...yarnSetting('unsafeHttpWhitelist', [hostname]), file: YARNRC_YML }
+  const yarn: (ClientSetting | false)[] = [
+    server,
+    { command: `yarn config set -H npmPreapprovedPackages ${recent}` },
+    isHttp && whitelist,
+    { ...yarnSetting('npmAuthToken', token), isCredential: true },
+    // Without it Yarn 4 sends the token only when it publishes.
+    sendsToken && { ...yarnSetting('npmAlwaysAuth', true), isCredential: true },
     {
-      client: 'npm',
-      ...settings,
-      install: shell(command`npm install ${spec}`),
-      publish: shell('npm publish'),
-      installOnce: shell(command`npm install ${spec}` + registry),
-    },
-    {
-      client: 'pnpm',
-      ...settings,
-      configure: shell(settings.configure.code, `pnpm config set minimumReleaseAgeExclude ${recent}`),
-      install: shell(command`pnpm add ${spec}`),
-      publish: shell('pnpm publish'),
-      installOnce: shell(`${command`pnpm add ${spec}`}${registry} --config.minimumReleaseAge=0`),
-    },
-    {
-      client: 'Yarn 4',
-      configure: shell(
-        `yarn config set -H npmRegistryServer ${base}`,
-        `yarn config set -H npmPreapprovedPackages ${recent}`,
-        ...(isPlain ? [`yarn config set -H unsafeHttpWhitelist --json '["${hostname}"]'`] : []),
-      ),
-      logIn: shell(
-        `yarn config set -H npmAuthToken ${TOKEN}`,
-        ...(isPublic ? [] : ['yarn config set -H npmAlwaysAuth true']),
-      ),
-      install: shell(command`yarn add ${spec}`),
-      publish: shell('yarn install && yarn npm publish'),
-      installOnce: shell(
-        whitelist + command`YARN_NPM_REGISTRY_SERVER=${base} YARN_NPM_MINIMAL_AGE_GATE=0 yarn add ${spec}`,
-      ),
-    },
-    {
-      client: 'Yarn 1',
-      ...settings,
-      configure: shell(`yarn config set registry ${base}/`),
-      logIn: shell(
-        settings.logIn.code,
-        ...(isPublic ? [] : [`echo '${base.slice(protocol.length)}/:always-auth=true' >> ~/.npmrc`]),
-      ),
-      install: shell(command`yarn add ${spec}`),
-      publish: shell('yarn publish'),
-      installOnce: shell(command`yarn add ${spec}` + registry),
-    },
-    {
-      client: 'Bun',
-      ...settings,
-      install: shell(command`bun add ${spec}`),
-      publish: shell('bun publish'),
-      installOnce: shell(command`bun add ${spec}` + registry),
+      file: YARNRC_YML,
+      key: ['npmRegistries', base],
+      value: { npmAlwaysAuth: true, npmAuthToken: token },
+      isCredential: true,
     },
   ]
+  const yarnOnce = `${isHttp ? command`${whitelist.variable}=${hostname} ` : ''}${command`${server.variable}=${base}`}`
+
+  const adding = (program: string, verb = 'add') => ({
+    install: shell(command`${program} ${verb} ${spec}`),
+    publish: shell(`${program} publish`),
+    installOnce: shell(command`${program} ${verb} ${spec}` + option),
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: The client fills it in.
+    ciToken: '${CAIRN_TOKEN}',
+  })
+  const sources: ConnectSupport['sources'] = async (ask) => (await import('./sources.js')).npmSources(ask)
+  return [
+    { name: 'npm', settings: npm, ...adding('npm', 'install'), connect: { programs: ['npm'], sources } },
+    {
+      name: 'pnpm',
+      settings: [...npm, { command: `pnpm config set minimumReleaseAgeExclude ${recent}` }],
+      ...adding('pnpm'),
+      installOnce: shell(`${command`pnpm add ${spec}`}${option} --config.minimumReleaseAge=0`),
+      connect: { programs: ['pnpm'], sources },
+    },
+    {
+      name: 'Yarn 4',
+      settings: yarn,
+      install: shell(command`yarn add ${spec}`),
+      publish: shell('yarn install && yarn npm publish'),
+      installOnce: shell(yarnOnce + command` YARN_NPM_MINIMAL_AGE_GATE=0 yarn add ${spec}`),
+    },
+    {
+      name: 'Yarn 1',
+      settings: [
+        { ...registry, command: `yarn config set registry ${url}` },
+        logIn,
+        // Without it Yarn 1 sends the token only for packages with a scope.
+        !isPublic && {
+          file: NPMRC,
+          key: alwaysAuth,
+          value: true,
+          command: `echo '${alwaysAuth}=true' >> ~/.npmrc`,
+          inCi: PROJECT_NPMRC,
+          isCredential: true,
+        },
+        { file: YARNRC, key: 'registry', value: url },
+        // Each project chooses its generation of Yarn, so both are set up.
+        ...only('connect', ...yarn),
+      ],
+      ...adding('yarn'),
+      connect: { programs: ['yarn'], sources: async (ask) => (await import('./sources.js')).yarnSources(ask) },
+    },
+    {
+      name: 'Bun',
+      settings: npm,
+      ...adding('bun'),
+      connect: {
+        programs: ['bun'],
+        sources: () => Promise.reject(new RegistryError('unsupported', 'Bun has no command that shows its registry')),
+      },
+    },
+  ]
+}
+
+function npmSetting(key: string, value: string): ValueSetting {
+  const variable = `npm_config_${key}`
+  return { key, value, variable, file: NPMRC, inCi: PROJECT_NPMRC, command: `npm config set ${key} ${value}` }
+}
+
+function yarnSetting(key: string, value: string | boolean | string[]): ValueSetting & { variable: string } {
+  const variable = `YARN_${key.replaceAll(/[A-Z]/g, '_$&').toUpperCase()}`
+  const written = Array.isArray(value) ? command`--json ${JSON.stringify(value)}` : value
+  return { key, value, variable, command: `yarn config set -H ${key} ${written}` }
+}
+
+/** npm takes the variable in both cases of letters, and expands a tilde in it. */
+function movedNpmrc({ environment, home }: UserMachine): string | undefined {
+  return (environment.NPM_CONFIG_USERCONFIG || environment.npm_config_userconfig)?.replace(/^~(?=\/)/, () => home)
 }

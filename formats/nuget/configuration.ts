@@ -10,6 +10,10 @@ interface PackageSource {
   isOnly?: boolean
 }
 
+export function serviceIndexOf(base: string): string {
+  return `${base}/v3/index.json`
+}
+
 /** Over plain http, clients from .NET 9 on need permission. Older ones ignore the attribute. */
 export function configuration({ base, key, token, isOnly = false }: PackageSource): string[] {
   const permission = base.startsWith('http:') ? ' allowInsecureConnections="true"' : ''
@@ -29,7 +33,7 @@ export function configuration({ base, key, token, isOnly = false }: PackageSourc
     '<configuration>',
     '  <packageSources>',
     ...(isOnly ? ['    <clear />'] : []),
-    `    <add key="${escapeXml(key)}" value="${escapeXml(base)}/v3/index.json"${permission} />`,
+    `    <add key="${escapeXml(key)}" value="${escapeXml(serviceIndexOf(base))}"${permission} />`,
     '  </packageSources>',
     ...credentials,
     '</configuration>',

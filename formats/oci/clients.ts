@@ -1,43 +1,100 @@
-import { type ClientGuide, type GuideTarget, linesOf, shell, TOKEN } from '../../protocol/format/client-guide.js'
+/** Engines are logged in at the host, and images name the repository. Buildah and skopeo read Podman's files. */
+
+import { z } from 'zod'
+import { linesOf, shell } from '../../protocol/format/client-guide.js'
+import type { UserMachine } from '../../protocol/format/client-setup.js'
+import type { ClientFile, ClientRepository, PackageClient, ValueSetting } from '../../protocol/format/package-client.js'
+import { pathOf } from '../../protocol/format/settings-place.js'
+import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { command } from '../../protocol/runtime/shell-command.js'
+import { podmanRegistries } from './podman-registries.js'
 
 const ANY_IMAGE = { name: 'image', version: 'latest' }
+const DOCKER_CONFIG: ClientFile = { syntax: 'json', places: ['$DOCKER_CONFIG/config.json', '~/.docker/config.json'] }
+const PODMAN_AUTH: ClientFile = {
+  syntax: 'json',
+  places: ['$REGISTRY_AUTH_FILE', '$XDG_CONFIG_HOME/containers/auth.json'],
+}
+/** The leading digits let the user's other files override this one. */
+const PODMAN_REGISTRIES: ClientFile = { places: ['~/.config/containers/registries.conf.d/00-cairn-connect.conf'] }
 
-export function clients({ base, key, user, package: asked = ANY_IMAGE }: GuideTarget): ClientGuide[] {
-  const { host, protocol } = new URL(base)
-  const isPlain = protocol === 'http:'
+const helpersSchema = z.object({
+  credsStore: z.string().optional(),
+  credHelpers: z.record(z.string(), z.string()).optional(),
+})
+
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { key, host, user, token, isHttp, sendsToken, package: asked = ANY_IMAGE } = repository
+  const images = `${host}/${key}`
   const reference = asked.version
-  const image = `${host}/${key}/${asked.name}${reference.includes(':') ? '@' : ':'}${reference}`
+  const image = `${images}/${asked.name}${reference.includes(':') ? '@' : ':'}${reference}`
   const file = asked.name.split('/').at(-1) ?? ''
-  const pushed = `${host}/${key}/image:latest`
-  const unverified = isPlain ? ' --tls-verify=false' : ''
-  const insecure = isPlain ? ' --insecure' : ''
-  const skopeo = (side: string) => (isPlain ? ` --${side}-tls-verify=false` : '')
+  const pushed = `${images}/image:latest`
+  const unverified = isHttp ? ' --tls-verify=false' : ''
+  const insecure = isHttp ? ' --insecure' : ''
+  const skopeo = (side: string) => (isHttp ? ` --${side}-tls-verify=false` : '')
+  const credentials = `-u ${user} -p ${token}`
   // buildah takes what follows an argument for another one, so options stand first.
-  const logIn = (program: string, option: string) => shell(`${program} login${option} -u ${user} -p ${TOKEN} ${host}`)
-  const pull = (...lines: string[]) => ({ ...shell(...lines), title: 'Pull' })
-  const engine = (client: string, option = ''): ClientGuide => ({
-    client,
-    logIn: logIn(client, option),
-    install: pull(`${client} pull${option}${command` ${image}`}`),
-    publish: shell(`${client} tag image:latest ${pushed}`, `${client} push${option} ${pushed}`),
+  const logIn = (program: string, option: string, authFile?: ClientFile): ValueSetting => ({
+    ...(authFile && { file: authFile, key: ['auths', host] }),
+    value: { auth: Buffer.from(`${user}:${token}`).toString('base64') },
+    command: `${program} login${option} ${credentials} ${host}`,
+    isCredential: true,
   })
+  const pull = (...lines: string[]) => ({ ...shell(...lines), title: 'Pull' })
+  const engine = (name: string, option = ''): PackageClient => ({
+    name,
+    install: pull(`${name} pull${option}${command` ${image}`}`),
+    publish: shell(`${name} tag image:latest ${pushed}`, `${name} push${option} ${pushed}`),
+  })
+  const note = `Name images ${images}/IMAGE. Mirrors and insecure registries are settings of Docker's daemon, which is left alone.`
   return [
-    { ...engine('docker'), logIn: shell(`docker login ${host} -u ${user} -p ${TOKEN}`) },
     {
-      client: 'skopeo',
-      logIn: logIn('skopeo', unverified),
+      ...engine('docker'),
+      settings: [
+        // No variable gives an engine a registry, so the build puts this prefix before its names.
+        { variable: 'CAIRN_IMAGES', value: images },
+        { ...logIn('docker', '', DOCKER_CONFIG), command: `docker login ${host} ${credentials}` },
+      ],
+      connect: {
+        programs: ['docker'],
+        keepsOtherSources: true,
+        note,
+        refusal: (machine) => (sendsToken ? helperRefusal(host, machine) : note),
+        sources: async (ask) => (await import('./sources.js')).dockerSources(ask),
+      },
+    },
+    {
+      name: 'skopeo',
+      settings: [logIn('skopeo', unverified)],
       install: pull(command`skopeo copy ${`docker://${image}`} ${`oci:${file}`}` + skopeo('src')),
       publish: shell(`skopeo copy oci:image docker://${pushed}${skopeo('dest')}`),
     },
-    engine('podman', unverified),
-    engine('buildah', unverified),
     {
-      client: 'crane',
-      logIn: logIn('crane auth', insecure),
+      ...engine('podman', unverified),
+      settings: [
+        { file: PODMAN_REGISTRIES, value: podmanRegistries(repository) },
+        logIn('podman', unverified, PODMAN_AUTH),
+      ],
+      connect: {
+        programs: ['podman', 'buildah', 'skopeo'],
+        keepsOtherSources: true,
+        sources: async (ask) => (await import('./sources.js')).podmanSources(ask),
+      },
+    },
+    { ...engine('buildah', unverified), settings: [logIn('buildah', unverified)] },
+    {
+      name: 'crane',
+      settings: [logIn('crane auth', insecure)],
       install: pull(command`crane pull ${image} ${`${file}.tar`}` + insecure),
       publish: shell(`crane push image.tar ${pushed}${insecure}`),
     },
-    { client: 'Kubernetes', install: { ...linesOf('a container', `image: ${image}`), title: 'Pull' } },
+    { name: 'Kubernetes', install: { ...linesOf('a container', `image: ${image}`), title: 'Pull' } },
   ]
+}
+
+function helperRefusal(host: string, machine: UserMachine): string | undefined {
+  const helpers = helpersSchema.safeParse(jsonIn(machine.read(pathOf(DOCKER_CONFIG, machine)))).data
+  const hasHelper = helpers?.credsStore || helpers?.credHelpers?.[host]
+  return hasHelper ? `Docker keeps its credentials in a helper, so run \`docker login ${host}\`` : undefined
 }

@@ -1,64 +1,98 @@
+/** Poetry and PDM take their sources from each project, so `cairn run` and `cairn connect` set up only pip and uv. */
+import { ANY_PACKAGE, exactly, shell } from '../../protocol/format/client-guide.js'
+import type { UserMachine } from '../../protocol/format/client-setup.js'
 import {
-  ANY_PACKAGE,
-  type ClientGuide,
-  exactly,
-  type GuideTarget,
-  shell,
-  TOKEN,
-  withCredentials,
-} from '../../protocol/format/client-guide.js'
+  type ClientFile,
+  type ClientRepository,
+  type ClientSetting,
+  only,
+  type PackageClient,
+  type ValueSetting,
+} from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
 /** PyPI's clients send this name with a token. */
 const USER = '__token__'
+const PIP_CONF: ClientFile = {
+  syntax: 'python-ini',
+  places: [{ path: '$PIP_CONFIG_FILE', ifExists: true }, ownPipConf],
+}
+const UV_TOML: ClientFile = { syntax: 'toml', places: ['$UV_CONFIG_FILE', '$XDG_CONFIG_HOME/uv/uv.toml'] }
 
-export function clients({ base, isPublic, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { base, host, hostname, token, isHttp, authorized, package: asked = ANY_PACKAGE } = repository
   const simple = `${base}/simple/`
-  const index = isPublic ? simple : withCredentials(simple, USER)
-  const secret = withCredentials(simple, USER).replace(TOKEN, '$CAIRN_TOKEN')
+  const index = authorized(simple, USER)
   const legacy = `${base}/legacy/`
-  const { protocol, hostname } = new URL(base)
   // pip ignores an index over plain http unless the index is on the same machine or listed as a trusted host.
-  const isTrusted = protocol === 'https:' || /^(?:localhost|127\.[\d.]+|\[::1\])$/.test(hostname)
-  const trust = isTrusted ? '' : ` --trusted-host ${hostname}`
-  const spec = exactly(asked, '==')
+  const needsTrust = isHttp && !/^(?:localhost|127\.[\d.]+|\[::1\])$/.test(hostname)
+  const pipIndex = (section: string): ValueSetting => ({ file: PIP_CONF, key: [section, 'index-url'], value: index })
+  const logIn = (line: string): ClientSetting => ({ command: line, isCredential: true })
+  const spec = command`${exactly(asked, '==')}`
   return [
     {
-      client: 'pip',
-      install: shell(`pip install --index-url ${index}${trust} ${command`${spec}`}`),
-      publish: shell(`twine upload --repository-url ${legacy} -u ${USER} -p ${TOKEN} dist/*`),
-      ci: shell(`export PIP_INDEX_URL=${secret}`),
+      name: 'pip',
+      settings: [
+        { ...pipIndex('global'), variable: 'PIP_INDEX_URL', inCi: true },
+        // pip caches over plain http only from a trusted host, so the commands list this machine, too.
+        isHttp && {
+          file: PIP_CONF,
+          key: ['global', 'trusted-host'],
+          value: [host],
+          variable: 'PIP_TRUSTED_HOST',
+          ...(needsTrust && { inCi: true }),
+        },
+        // The section of a command overrides the global one.
+        ...['install', 'download', 'wheel'].map((name): ValueSetting => ({ ...pipIndex(name), ifPresent: true })),
+      ],
+      install: shell(`pip install --index-url ${index}${needsTrust ? ` --trusted-host ${host}` : ''} ${spec}`),
+      publish: shell(`twine upload --repository-url ${legacy} -u ${USER} -p ${token} dist/*`),
+      connect: { programs: ['pip', 'pip3'], sources: async (ask) => (await import('./sources.js')).pipSources(ask) },
     },
     {
-      client: 'uv',
-      install: shell(`uv pip install --default-index ${index} ${command`${spec}`}`),
-      publish: shell(`uv publish --publish-url ${legacy} --token ${TOKEN}`),
-      ci: shell(`export UV_DEFAULT_INDEX=${secret} UV_PUBLISH_TOKEN=$CAIRN_TOKEN`),
+      name: 'uv',
+      settings: [
+        { file: UV_TOML, key: ['index default=true', 'url'], value: index, variable: 'UV_DEFAULT_INDEX', inCi: true },
+        // Under `cairn run`, uv would send this token to wherever a build publishes.
+        ...only('guide', { variable: 'UV_PUBLISH_TOKEN', value: token, isCredential: true, inCi: true }),
+      ],
+      install: shell(`uv pip install --default-index ${index} ${spec}`),
+      publish: shell(`uv publish --publish-url ${legacy} --token ${token}`),
+      connect: { programs: ['uv'], sources: async (ask) => (await import('./sources.js')).uvSources(ask) },
     },
     {
-      client: 'Poetry',
-      configure: shell(`poetry source add cairn ${simple}`, `poetry config repositories.cairn-upload ${legacy}`),
-      logIn: shell(
-        `poetry config http-basic.cairn ${USER} ${TOKEN}`,
-        `poetry config http-basic.cairn-upload ${USER} ${TOKEN}`,
-      ),
-      install: shell(command`poetry add --source cairn ${spec}`),
+      name: 'Poetry',
+      settings: [
+        { command: `poetry source add cairn ${simple}` },
+        { command: `poetry config repositories.cairn-upload ${legacy}` },
+        ...['cairn', 'cairn-upload'].map((name) => logIn(`poetry config http-basic.${name} ${USER} ${token}`)),
+      ],
+      install: shell(`poetry add --source cairn ${spec}`),
       publish: shell('poetry publish --build --repository cairn-upload'),
     },
     {
-      client: 'PDM',
-      configure: shell(`pdm config pypi.url ${simple}`, `pdm config repository.cairn.url ${legacy}`),
-      logIn: shell(
-        `pdm config pypi.username ${USER} && pdm config pypi.password ${TOKEN}`,
-        `pdm config repository.cairn.username ${USER} && pdm config repository.cairn.password ${TOKEN}`,
-      ),
-      install: shell(command`pdm add ${spec}`),
+      name: 'PDM',
+      settings: [
+        { command: `pdm config pypi.url ${simple}` },
+        { command: `pdm config repository.cairn.url ${legacy}` },
+        ...['pypi', 'repository.cairn'].map((name) =>
+          logIn(`pdm config ${name}.username ${USER} && pdm config ${name}.password ${token}`),
+        ),
+      ],
+      install: shell(`pdm add ${spec}`),
       publish: shell('pdm publish --repository cairn'),
     },
-    { client: 'Hatch', publish: shell(`hatch publish --repo ${legacy} --user ${USER} --auth ${TOKEN}`) },
+    { name: 'Hatch', publish: shell(`hatch publish --repo ${legacy} --user ${USER} --auth ${token}`) },
     {
-      client: 'Flit',
-      publish: shell(`FLIT_INDEX_URL=${legacy} FLIT_USERNAME=${USER} FLIT_PASSWORD=${TOKEN} flit publish`),
+      name: 'Flit',
+      publish: shell(`FLIT_INDEX_URL=${legacy} FLIT_USERNAME=${USER} FLIT_PASSWORD=${token} flit publish`),
     },
   ]
+}
+
+/** A new file would hide the settings of the one that pip reads now. On macOS, pip uses the system's folder only if that exists. */
+function ownPipConf({ home, configHome, exists }: UserMachine): string {
+  const onMac = `${home}/Library/Application Support/pip`
+  const usual = `${exists(onMac) ? onMac : `${configHome}/pip`}/pip.conf`
+  return [usual, `${home}/.pip/pip.conf`].find((path) => exists(path)) ?? usual
 }

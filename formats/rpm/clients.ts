@@ -1,42 +1,36 @@
-import {
-  ANY_PACKAGE,
-  type ClientGuide,
-  fileAddress,
-  type GuideTarget,
-  linesOf,
-  shell,
-  TOKEN,
-  withCredentials,
-} from '../../protocol/format/client-guide.js'
+/** The settings of dnf and zypper belong to root, so only the guide has them. */
+import { ANY_PACKAGE, fileAddress, shell } from '../../protocol/format/client-guide.js'
+import type { ClientFile, ClientRepository, PackageClient } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
-export function clients({ base, key, user, isPublic, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
-  const address = isPublic ? base : withCredentials(base, user)
-  const file = command`${fileAddress(address, asked)}`
-  const publish = shell(`curl -u ${user}:${TOKEN} -T your-package.rpm ${base}/upload`)
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { base, key, user, token, sendsToken, authorized, package: asked = ANY_PACKAGE } = repository
+  const address = authorized(base)
+  const download = command`${fileAddress(address, asked)}`
+  const publish = shell(`curl -u ${user}:${token} -T your-package.rpm ${base}/upload`)
+  const file: ClientFile = { syntax: 'ini', name: `/etc/yum.repos.d/${key}.repo` }
+  const fields = {
+    name: key,
+    baseurl: base,
+    gpgcheck: '0',
+    repo_gpgcheck: '1',
+    gpgkey: `${base}/repodata/repomd.xml.key`,
+    ...(sendsToken && { username: user, password: token }),
+  }
   return [
     {
-      client: 'dnf, yum',
-      configure: linesOf(
-        `/etc/yum.repos.d/${key}.repo`,
-        `[${key}]`,
-        `name=${key}`,
-        `baseurl=${base}`,
-        'gpgcheck=0',
-        'repo_gpgcheck=1',
-        `gpgkey=${base}/repodata/repomd.xml.key`,
-        ...(isPublic ? [] : [`username=${user}`, `password=${TOKEN}`]),
-      ),
+      name: 'dnf, yum',
+      settings: Object.entries(fields).map(([name, value]) => ({ file, key: [key, name], value })),
       install: shell(command`sudo dnf install ${asked.name}`),
       publish,
-      installOnce: shell(`sudo dnf install ${file}`),
+      installOnce: shell(`sudo dnf install ${download}`),
     },
     {
-      client: 'zypper',
-      configure: shell(`sudo zypper addrepo ${address} ${key}`),
+      name: 'zypper',
+      settings: [{ command: `sudo zypper addrepo ${address} ${key}` }],
       install: shell(command`sudo zypper install ${asked.name}`),
       publish,
-      installOnce: shell(`sudo zypper install ${file}`),
+      installOnce: shell(`sudo zypper install ${download}`),
     },
   ]
 }

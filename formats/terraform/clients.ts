@@ -2,52 +2,51 @@
  * Both clients read the same configuration. Its `host` block replaces discovery, so source addresses need not name the repository, and it
  * also works over plain HTTP and below a path. Clients accept a network mirror only over HTTPS.
  */
-import type { ClientEnvironment, ClientTarget } from '../../protocol/format/client-environment.js'
+import { type InstalledPackage, linesOf, SHELL_TOKEN, shell } from '../../protocol/format/client-guide.js'
 import {
-  type ClientGuide,
-  type GuideTarget,
-  type InstalledPackage,
-  linesOf,
-  shell,
-  TOKEN,
-} from '../../protocol/format/client-guide.js'
+  type ClientFile,
+  type ClientRepository,
+  type ClientSetting,
+  only,
+  type PackageClient,
+} from '../../protocol/format/package-client.js'
 import { servicesAt } from './discovery.js'
 import { kindOf } from './name.js'
 
 const ANY_MODULE: InstalledPackage = { name: 'your-team/network/aws', version: '1.0.0' }
-const SETTINGS = '~/.terraformrc'
+const SETTINGS: ClientFile = {
+  name: '~/.terraformrc',
+  temporary: { name: 'cairn.tfrc', variable: 'TF_CLI_CONFIG_FILE' },
+}
 
-export function clients({ base, user, isPublic, package: asked = ANY_MODULE }: GuideTarget): ClientGuide[] {
-  const upload = `curl -f -u ${user}:${TOKEN} -T`
+export function packageClients(repository: ClientRepository): PackageClient[] {
+  const { base, host, user, token, isHttp, sendsToken, package: asked = ANY_MODULE } = repository
+  const upload = `curl -f -u ${user}:${token} -T`
+  const source = sourceHost(base)
+  const logIn = (at: string): ClientSetting => ({ file: SETTINGS, value: credentials(at, token), isCredential: true })
   return [
     {
-      client: 'terraform, tofu',
-      configure: linesOf(SETTINGS, ...hostBlock(base)),
-      ...(!isPublic && {
-        logIn: linesOf(SETTINGS, credentials(sourceHost(base), TOKEN)),
-        ci: shell(`printf '${credentials(sourceHost(base), '%s')}\\n' "$CAIRN_TOKEN" >> ${SETTINGS}`),
+      name: 'terraform, tofu',
+      settings: [
+        { file: SETTINGS, value: hostBlock(base).join('\n') },
+        sendsToken && logIn(source),
+        // A network mirror gets the credentials of its own host, which cannot be an IPv6 address.
+        ...only('run', !host.startsWith('[') && logIn(host)),
+      ],
+      ...(sendsToken && {
+        ci: shell(`printf '${credentials(source, '%s')}\\n' "${SHELL_TOKEN}" >> ${SETTINGS.name}`),
       }),
       publish: shell(
         'tar -czf module.tar.gz --exclude=.git --exclude=.terraform --exclude="*.tfstate*" -C network .',
         `${upload} module.tar.gz ${base}/${ANY_MODULE.name}/${ANY_MODULE.version}.tar.gz`,
         `${upload} terraform-provider-widget_1.0.0_linux_amd64.zip ${base}/your-team/widget/1.0.0/`,
       ),
-      install: linesOf('main.tf', ...usage(sourceHost(base), asked)),
+      install: linesOf('main.tf', ...usage(source, asked)),
     },
-    ...(base.startsWith('https:')
-      ? [{ client: 'network mirror', configure: linesOf(SETTINGS, ...mirrorBlock(base)) }]
-      : []),
+    ...(isHttp
+      ? []
+      : [{ name: 'network mirror', settings: [{ file: SETTINGS, value: mirrorBlock(base).join('\n') }] }]),
   ]
-}
-
-export function environment({ base, token, folder }: ClientTarget): ClientEnvironment {
-  const hosts = [...new Set([sourceHost(base), new URL(base).host])].filter((host) => !host.startsWith('['))
-  const lines = [
-    ...hostBlock(base),
-    ...(base.startsWith('https:') ? mirrorBlock(base) : []),
-    ...(token === undefined ? [] : hosts.map((host) => credentials(host, token))),
-  ]
-  return { variables: { TF_CLI_CONFIG_FILE: `${folder}/cairn.tfrc` }, files: { 'cairn.tfrc': `${lines.join('\n')}\n` } }
 }
 
 /** The host in a module's address must contain a dot. With a `host` block, clients never look it up. */

@@ -1,4 +1,7 @@
-/** Variables and files that point an ecosystem's clients at a repository for the length of one command. */
+/**
+ * Variables and files that point an ecosystem's clients at a repository for the length of one command. They are derived from the clients'
+ * descriptions (package-client.ts).
+ */
 
 /** A repository as a client on this machine reaches it. */
 export interface ClientTarget {

@@ -1,6 +1,6 @@
 /**
- * How an ecosystem's clients are used with a repository, in one description per client. All texts that tell users about a client are made
- * from it: snippets, the page that connects clients, the install commands of a version, and the screens of the manual.
+ * The lines with which a client uses a repository, step by step. They are derived from the client's description (package-client.ts). All
+ * texts that tell users about a client are made from them: snippets, the tab Connect, the install commands of a version, and the manual.
  */
 
 /** Commands for a POSIX shell, or the lines of a file. */
@@ -19,7 +19,7 @@ export interface ClientGuide {
   logIn?: ClientLines
   install?: ClientLines
   publish?: ClientLines
-  /** Default: the first of these steps that contains the token, with the variable CAIRN_TOKEN instead. */
+  /** Default: the settings that are `inCi`, or else the first step that contains the token, with the variable CAIRN_TOKEN instead. */
   ci?: ClientLines
   /** How the client's files name the variable CAIRN_TOKEN. Default: as shells do. */
   ciToken?: string
@@ -38,6 +38,7 @@ export interface GuideTarget {
   isPublic: boolean
   /** It is a remote repository, or a snapshot of one. */
   isRemote?: boolean
+  isVirtual?: boolean
   /** What to install. Default: an example. */
   package?: InstalledPackage
 }
@@ -52,6 +53,8 @@ export interface InstalledPackage {
 
 /** Placeholder for the reader's token in all lines. Tokens have no characters that need escaping. */
 export const TOKEN = 'YOUR-TOKEN'
+/** The token in the lines for CI, as a shell names it. */
+export const SHELL_TOKEN = '$CAIRN_TOKEN'
 export const ANY_PACKAGE: InstalledPackage = { name: 'your-package', version: '' }
 
 export function shell(...lines: string[]): ClientLines {

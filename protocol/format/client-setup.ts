@@ -1,6 +1,7 @@
 /**
  * What `cairn connect` needs to know about a client: the entries of its settings files that point it at a repository, and how to ask it
- * which address it uses. A format only describes these. The command edits the files and runs the programs.
+ * which address it uses. The entries are derived from the client's description (package-client.ts). The command edits the files and runs
+ * the programs.
  */
 
 export interface ClientSetup {
@@ -61,6 +62,8 @@ export interface SettingsEntry {
   text: string | ((present: string | undefined) => string)
   /** The text is an empty section, which is written only if the section is missing. */
   isSection?: true
+  /** The entry is only replaced, and not added. */
+  ifPresent?: true
 }
 
 export function section(key: string[], text: string): SettingsEntry {

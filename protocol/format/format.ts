@@ -32,6 +32,7 @@ import type { ExportLayout } from './layout.js'
 import type { LockSupport } from './lock-file.js'
 import type { NextRequestReader } from './next-requests.js'
 import type { NexusNaming } from './nexus-naming.js'
+import type { ClientRepository, PackageClient } from './package-client.js'
 import type { WantedPlatform } from './platform.js'
 import type { PromotionSupport } from './promotion.js'
 import type { ProvenanceSupport } from './provenance.js'
@@ -206,11 +207,15 @@ export interface Format {
   readonly layout?: ExportLayout
   /** Loads what the format knows about files from other registries. Default: they are published as bare files. */
   imports?(): Promise<ImportSupport>
-  /** Points the ecosystem's clients at a repository without changing their configuration. Default: not possible. */
+  /** The ecosystem's clients, the most used ones first. The tab Connect, the manual, `cairn run` and `cairn connect` follow from them. */
+  packageClients?(repository: ClientRepository): PackageClient[]
+
+  // Modules from before `packageClients` describe each use by itself. Such a member takes precedence for its use.
+  /** The variables and files for `cairn run`. */
   environment?(repository: ClientTarget): ClientEnvironment
-  /** Loads the descriptions of the clients that `cairn connect` sets up. Default: it leaves them alone. */
+  /** Loads the clients that `cairn connect` sets up. */
   setups?(): Promise<readonly ClientSetup[]>
-  /** How each of the ecosystem's clients is used with a repository. */
+  /** The lines of the tab Connect. */
   clients?(repository: GuideTarget): ClientGuide[]
 }
 

@@ -1,6 +1,14 @@
 /** The texts that are made from the descriptions of clients: steps to follow, install commands, and the lines of a format at a glance. */
 
-import { type ClientGuide, type ClientLines, type GuideTarget, type InstalledPackage, TOKEN } from './client-guide.js'
+import {
+  type ClientGuide,
+  type ClientLines,
+  type GuideTarget,
+  type InstalledPackage,
+  SHELL_TOKEN,
+  TOKEN,
+} from './client-guide.js'
+import { guidesOf } from './client-lines.js'
 import type { Format } from './format.js'
 
 const TITLES = { configure: 'Set up', logIn: 'Log in', publish: 'Publish', install: 'Install', ci: 'In CI' } as const
@@ -30,7 +38,7 @@ export function stepsOf({ publish, ...guide }: ClientGuide, publishes: boolean):
 
 /** Lines that install one version with each client. They work as pasted, without any settings made before. */
 export function installsOf(format: Format, target: GuideTarget & { package: InstalledPackage }) {
-  return (format.clients?.(target) ?? []).flatMap((guide) => {
+  return guidesOf(format, target).flatMap((guide) => {
     const { client, configure, logIn, install, installOnce } = guide
     if (install === undefined) return []
     const steps = [target.isPublic ? undefined : logIn, ...(installOnce ? [installOnce] : [configure, install])]
@@ -39,8 +47,8 @@ export function installsOf(format: Format, target: GuideTarget & { package: Inst
 }
 
 /** The lines of a format's main clients for a public repository. They can be pasted one after the other. */
-export function snippetText(format: Format, target: Pick<GuideTarget, 'base' | 'key' | 'isRemote'>): string {
-  const guides = format.clients?.({ ...target, user: 'YOU', isPublic: true }) ?? []
+export function snippetText(format: Format, target: Omit<GuideTarget, 'user' | 'isPublic'>): string {
+  const guides = guidesOf(format, { ...target, user: 'YOU', isPublic: true })
   const blocks = blocksOf(guides.slice(0, IN_SNIPPET).map(({ ci: _, ...guide }) => guide))
   // Programs that read the snippets know these words for credentials.
   return blocks.map(({ text }) => text.replaceAll(`YOU:${TOKEN}`, 'USER:TOKEN')).join('\n\n')
@@ -81,7 +89,7 @@ function withVariable({
   logIn,
   publish,
   install,
-  ciToken = '$CAIRN_TOKEN',
+  ciToken = SHELL_TOKEN,
 }: ClientGuide): ClientLines | undefined {
   const lines = [configure, logIn, publish, install].find((step) => step?.code.includes(TOKEN))
   return lines && { ...lines, title: TITLES.ci, code: lines.code.replaceAll(TOKEN, ciToken) }

@@ -8,8 +8,9 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { gunzipSync } from 'node:zlib'
-import { clients } from '../../formats/alpine/clients.js'
+import { alpine } from '../../formats/alpine.js'
 import { type ClientGuide, TOKEN } from '../../protocol/format/client-guide.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import { affected, imported, osv } from '../advisories/osv.js'
 import { apkIndex, apkOf, apkStanza, listedApks } from '../support/apk-package.js'
 import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
@@ -34,7 +35,7 @@ describe('Alpine repositories with real tools', { skip }, () => {
   const base = (key: string, site = fleet.nodeUrls[0]) => `${site}/repository/${key}`
   const get = (url: string) => fetch(url, { headers: { authorization: `Bearer ${token}` } })
   const guides = (url: string, name = 'leaf'): ClientGuide[] =>
-    clients({ base: url, key: '', user: 'admin', isPublic: false, package: { name, version: '' } })
+    guidesOf(alpine, { base: url, key: '', user: 'admin', isPublic: false, package: { name, version: '' } })
   const create = (key: string, more: object = {}) =>
     fleet.api('POST', '/api/v1/repositories', { key, format: 'alpine', ...more })
 

@@ -6,8 +6,10 @@ import assert from 'node:assert/strict'
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { clients, environment } from '../../formats/composer/clients.js'
+import { environmentOf } from '../../deploy/client-variables.js'
+import { composer } from '../../formats/composer.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
 import { cairn } from '../deploy/scripted.js'
 import { type ComposerUpstream, composerUpstream, composerZip } from '../support/composer-package.js'
@@ -26,7 +28,8 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
   let token: string
   const projects = new Map<Client, RunOptions>()
   const base = (key: string) => `${fleet.nodeUrls[0]}/repository/${key}`
-  const guide = (key: string) => clients({ base: base(key), key, user: 'admin', isPublic: false })[0] ?? assert.fail()
+  const guide = (key: string) =>
+    guidesOf(composer, { base: base(key), key, user: 'admin', isPublic: false })[0] ?? assert.fail()
   const textOf = ({ cwd }: RunOptions, path: string) => readFile(join(cwd, path), 'utf8')
   const ask = async (path: string, init?: RequestInit) =>
     (await fetch(base(path), { ...init, headers: { authorization: fleet.admin } })).text()
@@ -43,7 +46,9 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
     const cwd = join(home, 'project')
     await mkdir(cwd)
     if (manifest) await writeFile(join(cwd, 'composer.json'), JSON.stringify(manifest))
-    const { files = {}, variables = {} } = key ? environment({ base: base(key), key, token, folder: home }) : {}
+    const { files = {}, variables = {} } = key
+      ? (environmentOf(composer, { base: base(key), key, token, folder: home }) ?? assert.fail())
+      : {}
     for (const [name, text] of Object.entries(files)) await writeFile(join(home, name), text)
     const quiet = { COMPOSER_NO_INTERACTION: '1', COMPOSER_ALLOW_SUPERUSER: '1', COMPOSER_ROOT_VERSION: '1.0.0' }
     return {

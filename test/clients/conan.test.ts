@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { environmentOf } from '../../deploy/client-variables.js'
 import { conan } from '../../formats/conan.js'
 import { snippetText } from '../../protocol/format/guide-text.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
@@ -107,7 +108,7 @@ describe('conan', () => {
       it(`installs from node 2 with an empty cache, ${key}`, only, async () => {
         const folder = await mkdtemp(join(fleet.dir, 'conan-'))
         const home = await newHome(fleet.dir)
-        const made = conan.environment?.({ base: url(1, key), key: 'cairn', token, folder })
+        const made = environmentOf(conan, { base: url(1, key), key: 'cairn', token, folder })
         for (const [name, text] of Object.entries(made?.files ?? {})) {
           await mkdir(dirname(join(folder, name)), { recursive: true })
           await writeFile(join(folder, name), text)

@@ -3,8 +3,10 @@ import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { clients, environment } from '../../formats/conda/clients.js'
+import { environmentOf } from '../../deploy/client-variables.js'
+import { conda } from '../../formats/conda.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import { condaOf, repodataOf } from '../support/conda-package.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
@@ -34,7 +36,7 @@ describe('conda, micromamba and pixi', { skip: CLIENTS.map((one) => missing(one)
       isPublic: false,
       package: { name, version: '' },
     }
-    const guide = clients(target).find((one) => one.client === client)
+    const guide = guidesOf(conda, target).find((one) => one.client === client)
     return steps.map((step) => guide?.[step]?.code.replaceAll(TOKEN, token) ?? '').join('\n')
   }
 
@@ -113,7 +115,8 @@ describe('conda, micromamba and pixi', { skip: CLIENTS.map((one) => missing(one)
   })
 
   it('micromamba installs from a mirror by the variables of `cairn run`, and its explicit list can be prefetched', async () => {
-    const { variables } = environment({ base: atNode('far'), key: 'far', token, folder: fleet.dir })
+    const { variables } =
+      environmentOf(conda, { base: atNode('far'), key: 'far', token, folder: fleet.dir }) ?? assert.fail()
     const lines =
       'micromamba create -y -n your-environment moss\nmicromamba env export -n your-environment --explicit --md5 >explicit.txt'
     const folder = await run(lines, {}, variables)

@@ -8,8 +8,9 @@ import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
-import { clients } from '../../formats/nuget/clients.js'
+import { nuget } from '../../formats/nuget.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import { stepsOf } from '../../protocol/format/guide-text.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { type Client, newHome, program, type RunOptions, succeeds } from './client.js'
@@ -63,7 +64,9 @@ describe('dotnet and PowerShell', { skip }, () => {
   /** The lines of a client as the page that connects it shows them. */
   function lines(client: string, at: 'primary' | 'node', name: string, ...titles: string[]): string[] {
     const base = `${at === 'primary' ? fleet.primaryUrl : fleet.nodeUrls[0]}/repository/closed`
-    const guide = clients({ base, key: 'closed', user: 'admin', isPublic: false }).find((one) => one.client === client)
+    const guide = guidesOf(nuget, { base, key: 'closed', user: 'admin', isPublic: false }).find(
+      (one) => one.client === client,
+    )
     const steps = guide ? stepsOf(guide, true) : []
     return titles.map((title) =>
       (steps.find((step) => step.title === title) ?? assert.fail(title)).code

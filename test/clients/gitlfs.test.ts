@@ -4,8 +4,9 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { clients } from '../../formats/gitlfs/clients.js'
+import { gitlfs } from '../../formats/gitlfs.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import { cairn } from '../import/command.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { lfsPath, pointerOf } from '../support/lfs-object.js'
@@ -21,7 +22,7 @@ describe('git-lfs', missing(GIT_LFS), () => {
   type Person = keyof typeof homes
   const server = (key: string) => `${fleet.nodeUrls[0]}/repository/${key}`
   const guide = (user: Person) =>
-    clients({ base: server('all'), key: 'all', user, isPublic: false })[0] ?? assert.fail()
+    guidesOf(gitlfs, { base: server('all'), key: 'all', user, isPublic: false })[0] ?? assert.fail()
   /** Runs lines in somebody's home, and returns both streams. */
   const shell = (person: Person, lines: (string | undefined)[], expected = succeeds) => {
     const PATH = dirname(GIT_LFS.command?.[0] ?? '') + delimiter + process.env.PATH

@@ -6,7 +6,8 @@ import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, readFile, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { clients } from '../../formats/go/clients.js'
+import { go } from '../../formats/go.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { moduleUrl } from '../support/go-module.js'
 import { missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
@@ -185,7 +186,7 @@ describe('a module published from git with the snippet', () => {
 
   /** The lines that publish a module, as a user would paste them. */
   async function publish(repository: string, tag: string, module: string, version: string): Promise<void> {
-    const [guide] = clients({ base, key: 'go-git', user: 'YOU', isPublic: true })
+    const [guide] = guidesOf(go, { base, key: 'go-git', user: 'YOU', isPublic: true })
     const script = (guide?.publish?.code ?? '')
       .replaceAll('example.com/your/module', module)
       .replace(/ v1\.0\.0$/m, ` ${tag}`)

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, readFile, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { environment } from '../../formats/helm/environment.js'
+import { environmentOf } from '../../deploy/client-variables.js'
+import { helm as format } from '../../formats/helm.js'
 import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { built, type Client, fails, missing, newHome, program, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
@@ -148,7 +149,7 @@ for (const helm of HELMS)
       await upload('closed', await packed('run', '1.0.0'))
       const folder = await mkdtemp(join(home, 'run-'))
       const target = { base: url('closed'), key: 'closed', token, folder }
-      const { variables, files } = environment(target)
+      const { variables, files } = environmentOf(format, target) ?? assert.fail()
       for (const [name, text] of Object.entries(files ?? {})) await writeFile(join(folder, name), text)
       const options = { cwd: folder, home: await newHome(fleet.dir), variables }
       await untilDespiteErrors(async () => {

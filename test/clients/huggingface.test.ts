@@ -4,8 +4,9 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { address } from '../../admin/pages/address.js'
-import { clients } from '../../formats/huggingface/clients.js'
+import { huggingface } from '../../formats/huggingface.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { hashOf, offer } from '../support/hub.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
@@ -34,7 +35,8 @@ describe('Hugging Face clients', missing(HF), () => {
   let hub: ScriptedUpstream
   let token: string
   const guideOf = (key: string) =>
-    clients({ base: `${fleet.nodeUrls[0]}/repository/${key}`, key, user: 'admin', isPublic: false })[0] ?? assert.fail()
+    guidesOf(huggingface, { base: `${fleet.nodeUrls[0]}/repository/${key}`, key, user: 'admin', isPublic: false })[0] ??
+    assert.fail()
 
   /** Runs commands in a new home, after the guide's lines for setting up and logging in. */
   async function shell(key: string, commands: string): Promise<string> {

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { environmentOf } from '../../deploy/client-variables.js'
 import { npm as format } from '../../formats/npm.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { packed, publishDocument } from '../support/npm-package.js'
@@ -242,7 +243,7 @@ describe('npm commands', () => {
         await writeFile(join(cwd, '.yarnrc.yml'), settings)
         const base = `${fleet.primaryUrl}/repository/${key}`
         const target = { key, base, folder: cwd, token: await newToken() }
-        const variables = format.environment?.(target).variables ?? {}
+        const variables = environmentOf(format, target)?.variables ?? {}
         await succeeds(client, install, { cwd, home: await newHome(fleet.dir), variables })
         assert.ok((await readdir(join(cwd, 'node_modules'))).includes('larch'))
         // The lock file of another office leads to the same node.

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { environmentOf } from '../../deploy/client-variables.js'
 import { rubygems } from '../../formats/rubygems.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { type GemDraft, gemOf } from '../support/gem.js'
@@ -163,7 +164,7 @@ describe('RubyGems', () => {
       await publish('closed', { name: 'hidden', version: '1.0.0' })
       const project = await gemfile('primary', 'elsewhere', 'hidden')
       const target = { base: url(0, 'closed'), key: 'closed', token, folder: project.home }
-      const { variables, files = {} } = rubygems.environment?.(target) ?? { variables: {} }
+      const { variables, files = {} } = environmentOf(rubygems, target) ?? { variables: {} }
       for (const [name, text] of Object.entries(files)) await writeFile(join(project.home, name), text)
       const at = { ...project, variables: { ...project.variables, ...variables } }
       await succeeds(OLD.bundle, ['install'], at)

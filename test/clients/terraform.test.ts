@@ -4,8 +4,10 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { clients, environment } from '../../formats/terraform/clients.js'
+import { environmentOf } from '../../deploy/client-variables.js'
+import { terraform } from '../../formats/terraform.js'
 import { type ClientGuide, TOKEN } from '../../protocol/format/client-guide.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import { cairn } from '../deploy/scripted.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
@@ -30,7 +32,7 @@ describe('Terraform and OpenTofu', { skip: missing(TERRAFORM).skip || missing(TO
   const locks = new Map<Client, string>()
 
   const guides = (base: string, name = MODULE): ClientGuide[] =>
-    clients({ base, key: '', user: 'admin', isPublic: false, package: { name, version: '1.0.0' } })
+    guidesOf(terraform, { base, key: '', user: 'admin', isPublic: false, package: { name, version: '1.0.0' } })
   const usage = (base: string, name: string): string => guides(base, name)[0]?.install?.code ?? ''
   const settings = (base: string): string =>
     guides(base)
@@ -109,7 +111,10 @@ describe('Terraform and OpenTofu', { skip: missing(TERRAFORM).skip || missing(TO
     // A source address cannot have a host without a dot.
     const local = base.replace('127.0.0.1', 'localhost')
     const { output, lock } = await init(TERRAFORM, {
-      '.terraformrc': environment({ base: local, key: OWN, token, folder: home }).files?.['cairn.tfrc'] ?? '',
+      '.terraformrc':
+        (environmentOf(terraform, { base: local, key: OWN, token, folder: home }) ?? assert.fail()).files?.[
+          'cairn.tfrc'
+        ] ?? '',
       'main.tf': `${usage(local, PROVIDER)}\n${usage(local, MODULE)}`,
     })
     assert.ok(output.includes(keyId), output)

@@ -7,9 +7,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, it } from 'node:test'
 import { promisify } from 'node:util'
+import { environmentOf, hasEnvironment } from '../../deploy/client-variables.js'
+import { setupsOf } from '../../deploy/connect/setups.js'
 import { loadModules } from '../../deploy/format-modules/load.js'
 import { built } from '../../deploy/root.js'
 import { formats, isBuiltIn } from '../../formats/index.js'
+import { canConnect, clientNamesOf, guidesOf, installLineOf } from '../../protocol/format/client-lines.js'
+import { stepsOf } from '../../protocol/format/guide-text.js'
+import { setupTarget, userMachine } from './connect/laptop.js'
 import { cairn, scripted } from './scripted.js'
 
 const builtIn = [...formats]
@@ -76,6 +81,44 @@ it('a module keeps a name that a built-in format has got later', async () => {
     const titles = formats.filter((format) => format.name === name).map(({ title }) => title)
     assert.deepEqual([titles, isBuiltIn(name)], [['Ours'], false])
   }
+})
+
+it('a module that describes the guide, cairn run and cairn connect one by one still has all three', async () => {
+  const file = join(folder, 'earlier.js')
+  const members = `name: 'earlier',
+    clients: ({ base, user, package: asked = ANY_PACKAGE }) => [{
+      client: 'old',
+      configure: linesOf('~/.oldrc', withCredentials(base, user)),
+      install: shell('old add ' + exactly(asked, '@')),
+    }],
+    environment: ({ base, token }) => ({ variables: { OLD_URL: base, OLD_TOKEN: token } }),
+    async setups() {
+      const files = ({ base }, { home }) =>
+        [{ path: home + '/.oldrc', syntax: 'ini', entries: [{ key: ['url'], text: this.name + '=' + base }] }]
+      return [{ programs: ['old'], files, sources: async () => [] }]
+    }`
+  const names = 'ANY_PACKAGE, exactly, linesOf, shell, withCredentials'
+  await writeFile(file, `import { ${names} } from 'cairn/format'\n${exporting(members)}`)
+  await loadModules([file])
+  const format = formats.find(({ name }) => name === 'earlier') ?? assert.fail()
+  const target = { base: 'https://cairn.example/r', key: 'r', user: 'ann', isPublic: false, token: 't', folder }
+
+  const [guide = assert.fail()] = guidesOf(format, target)
+  assert.deepEqual(
+    stepsOf(guide, true).map(({ title, code }) => `${title}: ${code}`),
+    [
+      'Set up: https://ann:YOUR-TOKEN@cairn.example/r',
+      'Install: old add your-package',
+      'In CI: https://ann:$CAIRN_TOKEN@cairn.example/r',
+    ],
+  )
+  assert.equal(installLineOf(format, { ...target, package: { name: 'a', version: '1' } }), 'old add a@1')
+  assert.deepEqual([clientNamesOf(format), hasEnvironment(format), canConnect(format)], [['old'], true, true])
+  assert.deepEqual(environmentOf(format, target), { variables: { OLD_URL: target.base, OLD_TOKEN: 't' } })
+  const [setup] = await setupsOf(format)
+  assert.deepEqual(setup?.files(setupTarget(target), userMachine()), [
+    { path: '/home/ann/.oldrc', syntax: 'ini', entries: [{ key: ['url'], text: `earlier=${target.base}` }] },
+  ])
 })
 
 it('a client command loads the modules of the environment, and none that a file in its folder names', async (t) => {

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import type { Format } from '../../protocol/format/format.js'
 import { installsOf, snippetText, stepsOf } from '../../protocol/format/guide-text.js'
 import { command } from '../../protocol/runtime/shell-command.js'
@@ -84,8 +85,9 @@ it('snippets contain the lines that the first version printed', () => {
 })
 
 it('every client that needs a token says how it gets one in CI, and lines for CI contain no token', () => {
-  for (const { name, clients } of formats)
-    for (const guide of clients?.({ ...TARGET, isPublic: false }) ?? []) {
+  for (const format of formats)
+    for (const guide of guidesOf(format, { ...TARGET, isPublic: false })) {
+      const { name } = format
       const steps = stepsOf(guide, true)
       const ci = steps.find(({ title }) => title === 'In CI')
       const needsToken = steps.some(({ code }) => code.includes(TOKEN))

@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url'
 import { KEYS, SETTINGS, type SettingDefinition, type SettingKey, variableOf } from '../../deploy/config/table.js'
 import { packageRoot } from '../../deploy/root.js'
 import { formats } from '../../formats/index.js'
+import { guidesOf } from '../../protocol/format/client-lines.js'
 import type { Format } from '../../protocol/format/format.js'
 import { blocksOf } from '../../protocol/format/guide-text.js'
 
@@ -40,10 +41,10 @@ function pageWith(path: string, mark: string, lines: string): ManualScreen {
   return { path, text: `${page.slice(0, start)}\n${lines}\n${page.slice(end)}` }
 }
 
-function clientLines({ name, clients }: Format): string {
-  const key = `${name}-local`
+function clientLines(format: Format): string {
+  const key = `${format.name}-local`
   const target = { base: `https://cairn.example/repository/${key}`, key, user: 'YOU', isPublic: true }
-  const [first, ...others] = clients?.(target) ?? []
+  const [first, ...others] = guidesOf(format, target)
   const blocks = blocksOf(first ? [first] : []).map(({ language, text }) => `\`\`\`${language}\n${text}\n\`\`\`\n`)
   const rest = others.map(({ client }) => client).join(', ')
   return [...blocks, ...(rest === '' ? [] : [`[Other clients](overview.md#other-clients): ${rest}\n`])].join('\n')

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type GuideTarget, TOKEN } from '../../format/client-guide.js'
+import { canConnect, clientNamesOf, guideKindOf, guidesOf } from '../../format/client-lines.js'
 import type { Format } from '../../format/format.js'
 import { stepsOf } from '../../format/guide-text.js'
 import { hasTagsForVersions } from '../../format/tagged.js'
@@ -36,14 +37,14 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
       const { endings, fields = [] } = (takesFiles && format?.bareFiles) || {}
       return {
         token_placeholder: TOKEN,
-        clients: (format?.clients?.(target) ?? []).map((guide) => ({
+        clients: (format ? guidesOf(format, target) : []).map((guide) => ({
           client: guide.client,
           steps: stepsOf(guide, receiver.type === 'local' && !receiver.snapshot).map(({ file = null, ...step }) => ({
             ...step,
             file,
           })),
         })),
-        has_setup: format?.setups !== undefined,
+        has_setup: format !== undefined && canConnect(format),
         part_of: virtualOnes(parts, repository, principal).map(({ key }) => key),
         upload: endings ? { endings: [...endings], fields: [...fields] } : null,
       }
@@ -59,12 +60,11 @@ export function targetOf(repository: RepositoryRecord, principal: Principal, req
     key: repository.key,
     user: principal.user?.name ?? 'YOU',
     isPublic: repository.public,
-    isRemote: repository.type === 'remote',
+    ...guideKindOf(repository),
   }
 }
 
 export function formatsEndpoint({ formats }: { formats: readonly Format[] }) {
-  const example: GuideTarget = { base: 'https://registry.example', key: 'example', user: 'YOU', isPublic: true }
   return endpoint({
     name: 'formats.list',
     method: 'GET',
@@ -73,15 +73,16 @@ export function formatsEndpoint({ formats }: { formats: readonly Format[] }) {
     access: 'anyone',
     reply: formatList,
     handle: async () => ({
-      items: formats.map(({ name, title = name, clients, upstream, ...format }) => ({
-        name,
+      items: formats.map((format) => ({
+        name: format.name,
         alias: format.alias,
-        title,
+        title: format.title ?? format.name,
         versioning: versioningOf(format),
-        clients: clients?.(example).map(({ client }) => client) ?? [],
-        has_remote: upstream !== undefined,
-        has_signed_upstreams: (upstream?.indexSets?.signed ?? upstream?.indexSets?.pemSigned) !== undefined,
-        upstream_hint: upstream?.whereToFind ?? null,
+        clients: clientNamesOf(format),
+        has_remote: format.upstream !== undefined,
+        has_signed_upstreams:
+          (format.upstream?.indexSets?.signed ?? format.upstream?.indexSets?.pemSigned) !== undefined,
+        upstream_hint: format.upstream?.whereToFind ?? null,
       })),
     }),
   })

@@ -7,6 +7,7 @@ import { z } from 'zod'
 import type { Principal } from '../../contract/records/principal.js'
 import { readProperties } from '../../contract/records/properties.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import { guideKindOf } from '../../format/client-lines.js'
 import type { Format } from '../../format/format.js'
 import { snippetText } from '../../format/guide-text.js'
 import { ownFormatName } from '../../format/own-name.js'
@@ -258,7 +259,7 @@ export function snippetOf(record: RepositoryRecord, formats: readonly Format[], 
     key: record.key,
     format: record.format,
     url,
-    snippet: format ? snippetText(format, { base: url, key: record.key, isRemote: record.type === 'remote' }) : '',
+    snippet: format ? snippetText(format, { base: url, key: record.key, ...guideKindOf(record) }) : '',
   }
 }
 

@@ -3,6 +3,7 @@
 import type { FileRecord, VersionRecord } from '../../contract/records/packages.js'
 import type { Principal } from '../../contract/records/principal.js'
 import type { GuideTarget } from '../../format/client-guide.js'
+import { installLineOf } from '../../format/client-lines.js'
 import { holderOf } from '../../registry/catalogue/holder.js'
 import type { ShownVersion } from '../../registry/catalogue/reader.js'
 import { type CatalogueView, ignoreRefusal } from '../../registry/catalogue/view.js'
@@ -56,13 +57,12 @@ export async function versionDetails(
     const assessment = assessments && (assessments[assessed.indexOf(version)] ?? NOT_ASSESSED)
     const { record, label, refusal } = version
     const files = seen(record.files)
-    const [guide] =
-      view.format?.clients?.({ ...target, package: { name: record.package, version: label, files } }) ?? []
+    const asked = { ...target, package: { name: record.package, version: label, files } }
     details.push({
       published_by: (await publisherOf(reads, view, record)).published_by,
       // One installation may fetch several files of a version, so the most wanted file counts.
       downloads: counts ? Math.max(0, ...countedOf(version).map((path) => counts.get(path) ?? 0)) : null,
-      install: (!refusal && guide?.install?.code) || null,
+      install: (!refusal && view.format && installLineOf(view.format, asked)) || null,
       ...(assessment && { assessment }),
     })
   }

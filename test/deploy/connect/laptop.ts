@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { runProgram } from '../../../deploy/program.js'
+import type { SetupTarget, UserMachine } from '../../../protocol/format/client-setup.js'
 
 export interface LaptopOptions {
   environment?: Record<string, string | undefined>
@@ -42,4 +43,14 @@ export async function writeFiles(folder: string, files: Record<string, string | 
     await mkdir(dirname(join(folder, name)), { recursive: true })
     await writeFile(join(folder, name), content)
   }
+}
+
+/** A Linux machine without any files or variables, for tests that only plan the settings. */
+export function userMachine(more: Partial<UserMachine> = {}): UserMachine {
+  const folders = { home: '/home/ann', configHome: '/home/ann/.config' }
+  return { ...folders, platform: 'linux', environment: {}, exists: () => false, read: () => '', ...more }
+}
+
+export function setupTarget(target: Pick<SetupTarget, 'base' | 'key' | 'isPublic' | 'token'>): SetupTarget {
+  return { isLocal: false, site: new URL(target.base).origin, otherSites: [], mirrors: [], ...target }
 }

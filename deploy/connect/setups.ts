@@ -1,0 +1,88 @@
+/**
+ * Derives the entries that `cairn connect` writes from the descriptions of a format's clients (protocol/format/package-client.ts). A module
+ * may still write them in `Format.setups`.
+ */
+import { parse as parseToml } from 'smol-toml'
+import { parse as parseYaml } from 'yaml'
+import { z } from 'zod'
+import { ANY_REPOSITORY, byFile, clientsOf, settingsOf } from '../../protocol/format/client-settings.js'
+import {
+  type ClientSetup,
+  type SettingsEntry,
+  type SettingsFile,
+  type SyntaxName,
+  section,
+  type UserMachine,
+} from '../../protocol/format/client-setup.js'
+import type { Format } from '../../protocol/format/format.js'
+import type { PackageClient, SettingValue, ValueSetting } from '../../protocol/format/package-client.js'
+import { pathOf } from '../../protocol/format/settings-place.js'
+import { fileText, isList, keyOf, plainText, SPELLINGS } from '../../protocol/format/settings-text.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+
+const entrySchema = z.record(z.string(), z.unknown())
+
+export async function setupsOf(format: Format): Promise<readonly ClientSetup[]> {
+  if (format.setups) return format.setups()
+  return clientsOf(format, ANY_REPOSITORY).flatMap(({ name, connect }): ClientSetup | [] => {
+    if (!connect) return []
+    const { refusal: _refusal, note: _note, ...setup } = connect
+    return {
+      ...setup,
+      files: (target, machine) => {
+        const client = clientsOf(format, target).find((one) => one.name === name)
+        if (!client) throw new RegistryError('unsupported', `It cannot use the repository ${target.key}`)
+        return filesOf(client, target.token !== undefined, machine)
+      },
+    }
+  })
+}
+
+function filesOf(client: PackageClient, hasToken: boolean, machine: UserMachine): SettingsFile[] {
+  const refusal = client.connect?.refusal?.(machine)
+  if (refusal !== undefined) throw new RegistryError('unsupported', refusal)
+  const files = byFile(settingsOf(client, 'connect', hasToken)).flatMap(([file, own]): SettingsFile | [] => {
+    const { syntax = 'whole', places } = file
+    if (!places) return []
+    const path = pathOf(file, machine)
+    if (syntax === 'whole') return { path, syntax, entries: [{ key: [], text: `${fileText(file, own)}\n` }] }
+    return { path, syntax, entries: own.flatMap((setting) => entriesOf(syntax, setting)) }
+  })
+  const note = client.connect?.note
+  return files.map((file) => (note && file === files.at(-1) ? { ...file, note } : file))
+}
+
+/** The entry of a setting, after the sections that it needs. */
+function entriesOf(syntax: SyntaxName, setting: ValueSetting): SettingsEntry[] {
+  const { value, ifPresent } = setting
+  const key = keyOf(setting)
+  const spelled = (written: SettingValue): string => SPELLINGS[syntax].entry(key.at(-1) ?? '', written)
+  const text = isList(value) ? (present?: string) => extended(syntax, present, value, spelled) : spelled(value)
+  if (ifPresent) return [{ key, text, ifPresent }]
+  const sections = key.slice(0, -1).map((name, depth) => section(key.slice(0, depth + 1), empty(syntax, name, depth)))
+  return [...(syntax === 'json' ? [section([], '{}')] : []), ...sections, { key, text }]
+}
+
+/** An empty XML element gets a line for its end, so that its entries get lines of their own. */
+function empty(syntax: SyntaxName, name: string, depth: number): string {
+  return syntax === 'xml' ? `<${name}>\n${'  '.repeat(depth)}</${name}>` : SPELLINGS[syntax].section(name, [], [])
+}
+
+/** The entry of a list with the items that the user has, and with those that it lacks. */
+function extended(
+  syntax: SyntaxName,
+  present: string | undefined,
+  items: readonly SettingValue[],
+  spelled: (value: SettingValue) => string,
+): string {
+  if (present === undefined) return spelled(items)
+  if (syntax === 'ini' || syntax === 'python-ini')
+    return [present, ...items.map(plainText).filter((item) => !present.split(/[\s=]/).includes(item))].join(' ')
+  if (syntax !== 'toml' && syntax !== 'yaml' && syntax !== 'json') return spelled(items)
+  // YAML also reads an entry of JSON.
+  const entry = entrySchema.parse(syntax === 'toml' ? parseToml(present) : parseYaml(present))
+  const known = Object.values(entry)
+    .flat()
+    .filter((item) => item !== null) as SettingValue[]
+  return spelled([...new Set([...known, ...items])])
+}
