@@ -7,14 +7,14 @@ import { execFile } from 'node:child_process'
 import { lookup } from 'node:dns/promises'
 import { formats } from '../../formats/index.js'
 import { guard } from '../../primary/network/guard.js'
-import type { ClientQuestion } from '../../protocol/format/upstream.js'
+import type { UpstreamQuestion } from '../../protocol/format/upstream.js'
 
 export interface MachineUpstream {
   format: string
   url: string
 }
 
-interface Question extends ClientQuestion {
+interface Question extends UpstreamQuestion {
   format: string
 }
 

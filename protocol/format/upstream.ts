@@ -91,7 +91,7 @@ export interface UpstreamProtocol {
   /** Where administrators find the address of the registry that their clients use so far. */
   readonly whereToFind?: string
   /** How `cairn up` asks this machine's client for that address. Default: it creates no remote repository of the format. */
-  readonly askClient?: ClientQuestion
+  readonly askClient?: UpstreamQuestion
   /** What the check of an upstream reads. Default: nothing, and the check says that it cannot tell. */
   readonly probe?: UpstreamProbe
   /** The name of a document with which this ecosystem's users end an upstream's address. The address itself is the folder of it. */
@@ -139,7 +139,7 @@ export interface UpstreamProtocol {
 }
 
 /** A command that prints the address of the registry which a client is set to use. */
-export interface ClientQuestion {
+export interface UpstreamQuestion {
   command: string
   args: readonly string[]
   /** Finds the address in the output. */
