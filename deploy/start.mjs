@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // What `npm start` and `npm test` run: needs nothing but Node. Installs from the lock file when that changed, builds when a source
-// changed, then becomes the program `cairn` with the arguments that it was given; `test` becomes the runner of the tests. npm itself runs
-// `prepare`: after it has installed in a clone, and before it packs.
+// changed, then becomes the program `cairn` with the arguments that it was given; `test` becomes the runner of the tests, and `manual`
+// writes the generated parts of the manual. npm itself runs `prepare`: after it has installed in a clone, and before it packs.
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -28,6 +28,7 @@ else {
   await build()
   if (isLeft()) process.exit(1)
   if (process.argv[2] === 'test') await become('test/runner/run.js', process.argv.slice(3))
+  else if (process.argv[2] === 'manual') await become('test/support/manual-screens.js', [])
   else await become('deploy/cairn.js', process.argv.slice(2))
 }
 

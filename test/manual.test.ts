@@ -2,6 +2,7 @@
  * The manual, compared with the program: links, source files, commands and their options, settings with their defaults, metrics, REST paths
  * and the lines for clients. Needs no server.
  */
+
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, normalize, relative } from 'node:path'
@@ -12,9 +13,11 @@ import { published } from '../bench/report.js'
 import { KEYS, variableOf } from '../deploy/config/table.js'
 import { program } from '../deploy/program.js'
 import { packageRoot } from '../deploy/root.js'
+import { formats } from '../formats/index.js'
 import { RESOURCES } from '../protocol/rest/resources/audit.js'
 import { operationOf } from '../protocol/rest/resources/resource.js'
 import { PROMISES } from './simulation/promises.js'
+import { missingReferenceRows } from './support/manual-formats.js'
 import { manualScreens } from './support/manual-screens.js'
 
 const root = packageRoot()
@@ -148,9 +151,16 @@ describe('the manual', () => {
     assert.deepEqual(wrong, [])
   })
 
-  it('shows the lines for clients and the settings that the program has', () => {
-    for (const { path, text } of manualScreens())
-      assert.equal(pageAt(path).text, text, 'node dist/test/support/manual-screens.js writes them anew')
+  it('shows the lines for clients, the formats and the settings that the program has', async () => {
+    for (const { path, text } of await manualScreens())
+      assert.equal(pageAt(path).text, text, `${path} is outdated; npm run manual writes it anew`)
+  })
+
+  it("has a row in the reference of each format's page for every feature that the format supports", () => {
+    const missing = formats.flatMap((format) =>
+      missingReferenceRows(format).map((subject) => `admin/manual/clients/${format.name}.md: ${subject}`),
+    )
+    assert.deepEqual(missing, [])
   })
 
   it('gives the same headline figures as the results of the benches', () => {

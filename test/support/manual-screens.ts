@@ -1,7 +1,8 @@
 /**
- * The parts of the manual that are made from the program: the lines of one client in the page of each format, and the lists of settings.
- * Run as a program, it writes them anew: node dist/test/support/manual-screens.js
+ * The parts of the manual that are made from the program: the lines of one client in the page of each format, the comparison of the
+ * formats, their pages in the contents, and the lists of settings. `npm run manual` writes them anew.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -11,6 +12,7 @@ import { formats } from '../../formats/index.js'
 import { guidesOf } from '../../protocol/format/client-lines.js'
 import type { Format } from '../../protocol/format/format.js'
 import { blocksOf } from '../../protocol/format/guide-text.js'
+import { formatComparison, formatContents } from './manual-formats.js'
 
 /** The title of each list of settings, and the parts that have these settings. */
 const PARTS = {
@@ -26,19 +28,26 @@ export interface ManualScreen {
   text: string
 }
 
-export function manualScreens(): ManualScreen[] {
+export async function manualScreens(): Promise<ManualScreen[]> {
   return [
-    ...formats.map((format) => pageWith(`admin/manual/clients/${format.name}.md`, 'client', clientLines(format))),
-    pageWith('admin/manual/reference/settings.md', 'settings', settingLists()),
+    ...formats.map((format) => pageWith(`admin/manual/clients/${format.name}.md`, { client: clientLines(format) })),
+    pageWith('admin/manual/clients/formats.md', await formatComparison()),
+    pageWith('admin/manual/README.md', { formats: formatContents() }),
+    pageWith('admin/manual/reference/settings.md', { settings: settingLists() }),
   ]
 }
 
-function pageWith(path: string, mark: string, lines: string): ManualScreen {
-  const page = readFileSync(join(packageRoot(), path), 'utf8')
-  const [from, to] = [`<!-- ${mark} -->\n`, '<!-- end -->\n']
-  const [start, end] = [page.indexOf(from) + from.length, page.indexOf(to)]
-  if (start < from.length || end < start) throw new Error(`${path} lacks the marks ${from}${to}`)
-  return { path, text: `${page.slice(0, start)}\n${lines}\n${page.slice(end)}` }
+/** `parts`: the lines that belong behind each mark. */
+function pageWith(path: string, parts: Record<string, string>): ManualScreen {
+  let text = readFileSync(join(packageRoot(), path), 'utf8')
+  for (const [mark, lines] of Object.entries(parts)) {
+    const [from, to] = [`<!-- ${mark} -->\n`, '<!-- end -->\n']
+    const start = text.indexOf(from) + from.length
+    const end = text.indexOf(to, start)
+    if (start < from.length || end < 0) throw new Error(`${path} lacks the marks ${from}${to}`)
+    text = `${text.slice(0, start)}\n${lines}\n${text.slice(end)}`
+  }
+  return { path, text }
 }
 
 function clientLines(format: Format): string {
@@ -67,4 +76,4 @@ function settingLine(key: SettingKey): string {
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
-  for (const { path, text } of manualScreens()) writeFileSync(join(packageRoot(), path), text)
+  for (const { path, text } of await manualScreens()) writeFileSync(join(packageRoot(), path), text)
