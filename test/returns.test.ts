@@ -2,40 +2,39 @@
  * A removed version can be published again with the same bytes, is listed once, and rejects other bytes: in every format, at the primary
  * and through a node, removed by the format's own client request and by REST.
  */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../formats/index.js'
-import { type Request, type Returning, returning } from './formats/returns.js'
+import type { Returning } from './formats/kit-parts/publishing.js'
+import type { KitRequest } from './formats/kit-parts/request.js'
+import { kitOf } from './formats/kits.js'
 import { type TestFleet, testFleet } from './support/fleet.js'
 
 describe('a removed version', () => {
   let fleet: TestFleet
   before(async () => {
     fleet = await testFleet({ nodes: 1 })
-    for (const format of Object.keys(returning))
+    for (const { name: format } of formats)
       for (const side of ['primary', 'node'])
         await fleet.api('POST', '/api/v1/repositories', { key: `${format}-${side}`, format, repo_type: 'local' })
   })
   after(() => fleet.close())
 
-  it('every format is tested', () => {
-    assert.deepEqual(Object.keys(returning).sort(), formats.map(({ name }) => name).sort())
-  })
-
-  for (const [format, version] of Object.entries(returning))
+  for (const { name: format } of formats)
     for (const side of ['primary', 'node'] as const)
       it(`a removed version returns only with the same bytes: ${format}, ${side}`, () =>
-        returns(version, `${format}-${side}`, side))
+        returns(kitOf(format).publishing.returning(), `${format}-${side}`, side))
 
   async function returns(version: Returning, key: string, side: 'primary' | 'node'): Promise<void> {
     const url = `${side === 'primary' ? fleet.primaryUrl : fleet.nodeUrls[0]}/repository/${key}`
-    const send = ({ method, path, body, headers = {} }: Request) =>
+    const send = ({ method, path, body, headers = {} }: KitRequest) =>
       fetch(url + path, {
         method,
         headers: { authorization: fleet.admin, ...headers },
         ...(body === undefined ? {} : { body: new Uint8Array(Buffer.from(body)) }),
       })
-    const ask = async (request: Request) => {
+    const ask = async (request: KitRequest) => {
       const reply = await send(request)
       const text = await reply.text()
       assert.ok(reply.ok, `${request.method} ${request.path}: ${reply.status} ${text}`)

@@ -2,12 +2,14 @@
  * Publishes at the same moment all arrive, and the next read of any index lists them: in every format, at a real primary, through its nodes,
  * and under a lease. No read is repeated here. `CAIRN_TEST_JOBS=200` tries more publishes at once, which takes minutes.
  */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { formats } from '../formats/index.js'
-import { crowds, type ReadText } from './formats/crowds.js'
-import type { Request } from './formats/returns.js'
+import type { ReadText } from './formats/kit-parts/publishing.js'
+import type { KitRequest } from './formats/kit-parts/request.js'
+import { kitOf } from './formats/kits.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 
 const JOBS = Number(process.env.CAIRN_TEST_JOBS ?? 24)
@@ -23,7 +25,7 @@ describe('simultaneous publishes', () => {
 
   const node = (i: number) => fleet.nodeUrls[i % 2] ?? assert.fail()
   const health = async (url: string) => (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
-  const send = async (url: string, key: string, { method, path, body, headers }: Request) => {
+  const send = async (url: string, key: string, { method, path, body, headers }: KitRequest) => {
     const init = { method, body, headers: { ...headers, authorization: fleet.admin } }
     const reply = await fetch(`${url}/repository/${key}${path}`, init as RequestInit)
     const bytes = Buffer.from(await reply.arrayBuffer())
@@ -42,7 +44,7 @@ describe('simultaneous publishes', () => {
       body: JSON.stringify(repository),
     }).then(async (reply) => assert.equal(reply.status, 201, await reply.text()))
 
-  const crowdOf = (format: string) => crowds[format] ?? assert.fail(`no crowd for ${format}`)
+  const crowdOf = (format: string) => kitOf(format).publishing.crowd
   /** Job `i` sends its requests to `urlOf(i)`. */
   const publishAll = async (format: string, key: string, name: string, jobs: number, urlOf: (i: number) => string) => {
     const all = Array.from({ length: jobs }, (_, i) => crowdOf(format).publish(name, i))
@@ -71,7 +73,7 @@ describe('simultaneous publishes', () => {
 
   for (const { name: format } of formats)
     describe(format, () => {
-      const { isBuilt, builtFirst, publish, remove } = crowds[format] ?? {}
+      const { isBuilt, builtFirst, publish, remove } = crowdOf(format)
       it(`a new ${format} repository has its indexes at the first read`, async () => {
         for (const [key, url, more] of [
           [`${format}-own`, node(0), {}],
@@ -95,7 +97,7 @@ describe('simultaneous publishes', () => {
         await Promise.all([0, 1].map((i) => assertListed(format, node(i), 'fern', NODE_JOBS)))
       })
 
-      if (publish && remove)
+      if (remove)
         it(`the next read of the ${format} indexes shows a single upload, and then its removal`, async () => {
           for (const [name, url] of Object.entries({ reed: fleet.primaryUrl, sedge: node(1) })) {
             // The second read leaves a reply that can be repeated.

@@ -1,7 +1,9 @@
 /** What a virtual repository takes from its members and hands to them, in a whole fleet: REST, the console, the catalogue and admission. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { digestOf, layerOf, plant } from './access/flowers.js'
+import { plant } from './access/flowers.js'
+import { digestOf, layerOf } from './formats/oci/sample.js'
 import { consoleSession } from './support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/fleet.js'
 import type { Send } from './support/memory-fleet.js'

@@ -1,8 +1,10 @@
 /** Rights on paths of a member, as a virtual repository with an upstream shows them. paths.test.ts covers denies on single files. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import type { GrantRecord } from '../../protocol/contract/records/people.js'
+import { kitOf } from '../formats/kits.js'
 import { access, grant, MemoryFleet, user } from '../support/memory-fleet.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { plant } from './flowers.js'
@@ -12,7 +14,7 @@ for (const format of formats)
   describe(`paths of the members of a virtual ${format.name} repository`, () => {
     const reads = requestsFor(format).filter(({ method, writes }) => method === 'GET' && !writes)
     const folderOf = (name: string) =>
-      ['alpine', 'rpm'].includes(format.name) ? `*${name}` : `${below(format.name, name)}/`
+      kitOf(format.name).sample.sharesFolder ? `*${name}` : `${below(format.name, name)}/`
     const deny = (name: string): Partial<GrantRecord> => ({
       path: folderOf(name),
       effect: 'deny',

@@ -1,12 +1,14 @@
 /**
- * What is answered without asking the gate first, each with the reason. Whatever else comes has to be written down here. What it
+ * What is answered without asking the gate first, each with the reason. Whatever else comes has to be written down in the kit of its format. What it
  * shows of repositories is what the asker may see.
  */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { openConsoleSite } from '../../admin/site.js'
 import type { ConsoleSiteSource } from '../../admin/site-source.js'
 import { formats } from '../../formats/index.js'
+import { kits } from '../formats/kits.js'
 import { listRest } from '../support/list-rest.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 import { bodyOf, requestOf } from '../support/request.js'
@@ -17,54 +19,17 @@ import { over } from './over.js'
 import { below } from './routes.js'
 import { asking, told } from './told.js'
 
-const OPEN: Record<string, string> = {
-  'alpine PUT /:path*': 'the handler asks when the body has named the package',
-  'cargo PUT /api/v1/crates/new': 'the handler asks when the body has named the crate',
-  'composer PUT /': 'the handler asks when the archive has named the package',
-  'composer PUT /:archive*': 'the handler asks when the archive has named the package',
-  'conan GET /v2/users/authenticate': 'makes somebody known by credentials',
-  'conan POST /v2/users/authenticate': 'makes somebody known by credentials',
-  'debian PUT /pool/:suite/:component/upload': 'the handler asks when the body has named the package',
-  'debian POST /': 'the handler asks when the body has named the package',
-  'helm POST /api/charts': 'the handler asks when the archive has named the chart',
-  'helm POST /api/prov': 'the handler asks when the file has named the chart',
-  'huggingface DELETE /api/repos/delete': 'the handler asks when the body has named the model',
-  'huggingface POST /api/repos/create': 'the handler asks when the body has named the model',
-  'npm POST /-/npm/v1/oidc/token/exchange/package/:package*': 'makes a job known by its token',
-  'npm POST /-/v1/login': 'makes somebody known; refers to the password',
-  'npm PUT /-/user/:user': 'makes somebody known by a password',
-  'npm PUT /-/user/:user/-rev/:rev': 'makes somebody known by a password',
-  'nuget PUT /': 'the handler asks when the package has named itself',
-  'nuget PUT /:place': 'the handler asks when the package has named itself',
-  'oci GET /v2/': 'says that this is a registry, and asks for credentials',
-  'oci GET /v2': 'says that this is a registry, and asks for credentials',
-  'oci GET /v2/_catalog': 'names the images that the asker may read',
-  'oci GET /v2/_token': 'makes somebody known by credentials',
-  'oci POST /v2/_token': 'makes somebody known by credentials',
-  'oci GET /service/token': 'makes somebody known by credentials',
-  'oci POST /service/token': 'makes somebody known by credentials',
-  'pypi GET /_/oidc/audience': "says what a job's token is to be made for",
-  'pypi POST /_/oidc/mint-token': 'makes a job known by its token',
-  'pypi POST /': 'the handler asks when the form has named the project',
-  'pypi POST /legacy': 'the handler asks when the form has named the project',
-  'pypi POST /legacy/': 'the handler asks when the form has named the project',
-  'rpm POST /upload': 'the handler asks when the body has named the package',
-  'rpm PUT /upload': 'the handler asks when the body has named the package',
-  'rubygems DELETE /api/v1/gems/yank': 'the handler asks when the body has named the gem',
-  'rubygems POST /api/v1/api_key': 'makes somebody known by a password',
-  'rubygems POST /api/v1/gems': 'the handler asks when the gem has named itself',
-  'terraform GET /.well-known/terraform.json': 'says where the services of this host are',
-  'terraform GET /_terraform/v1/:kind/:namespace/:rest*': 'redirects by the address alone',
-}
-
 describe('what is answered without asking the gate', () => {
-  it('is what is written down here', () => {
+  it('is what the kits give a reason for', () => {
     const found = formats.flatMap(({ name, routes, rootRoutes = [], logins = [] }) =>
       [...routes.filter(({ checksAccess }) => checksAccess), ...rootRoutes, ...logins].map(
         ({ method, pattern }) => `${name} ${method} ${pattern}`,
       ),
     )
-    assert.deepEqual(found.toSorted(), Object.keys(OPEN).toSorted())
+    const explained = kits.flatMap(({ format, routes }) =>
+      Object.entries(routes.traits ?? {}).flatMap(([route, { open }]) => (open ? [`${format} ${route}`] : [])),
+    )
+    assert.deepEqual(found.toSorted(), explained.toSorted())
   })
 })
 

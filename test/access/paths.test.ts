@@ -2,6 +2,7 @@
  * REST judges the paths of stored files, while most routes of formats name a package. A grant for a package's folder, or a deny on its files,
  * must mean the same on both.
  */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
@@ -12,38 +13,21 @@ import { requireDownload } from '../../protocol/registry/access/visible-files.js
 import { serveApi } from '../../protocol/rest/api/serve.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
+import { kitOf } from '../formats/kits.js'
 import { access, grant, MemoryFleet, type Send, user } from '../support/memory-fleet.js'
 import { requestOf } from '../support/request.js'
-import { digestOf, layerOf, plant } from './flowers.js'
+import { plant } from './flowers.js'
 import { over } from './over.js'
 import { below, requestsFor } from './routes.js'
 
 /** The requests of routes.ts that change something are about this name. */
 const NAME = 'absent'
 const ALL: Action[] = ['read', 'write', 'delete']
-const IMAGE = 'application/vnd.oci.image.manifest.v1+json'
-const EMPTY_IMAGE = JSON.stringify({
-  schemaVersion: 2,
-  mediaType: IMAGE,
-  layers: [],
-  config: { mediaType: 'application/x-other', digest: digestOf(layerOf(NAME)), size: layerOf(NAME).length },
-})
-
-/** Requests that change a planted version or its tags, but none of its files. */
-const AMENDMENTS: Record<string, [method: string, path: string, body: string][]> = {
-  cargo: [['DELETE', `/api/v1/crates/${NAME}/1.0.0/yank`, '']],
-  npm: [['PUT', `/-/package/${NAME}/dist-tags/stable`, '"1.0.0"']],
-  nuget: [['DELETE', `/${NAME}/1.0.0`, '']],
-  oci: [
-    ['PUT', `/v2/${NAME}/manifests/latest`, EMPTY_IMAGE],
-    ['DELETE', `/v2/${NAME}/manifests/latest`, ''],
-  ],
-  pypi: [['PUT', `/pypi/${NAME}/1.0.0/yank`, '']],
-}
 
 for (const format of formats)
   describe(`grants for paths: ${format.name}`, () => {
-    const folder = ['alpine', 'rpm'].includes(format.name) ? below(format.name, '') : `${below(format.name, NAME)}/`
+    const { sample, routes } = kitOf(format.name)
+    const folder = sample.sharesFolder ? below(format.name, '') : `${below(format.name, NAME)}/`
     const requests = requestsFor(format)
     const reads = requests.filter(({ method, writes }) => method === 'GET' && !writes)
     let fleet: MemoryFleet
@@ -207,8 +191,7 @@ for (const format of formats)
         const left = await paths()
         const other = all.findLast((one) => one !== path && !left.includes(one))
         const as = async (action: Action) => userWith('rest', {}, deny(other ?? path, [action]))
-        // Conan's binaries go with their recipe, but return one by one.
-        if (format.name !== 'conan') assert.equal(await send(await as('write'), 'POST', `${path}/restore`), 'forbidden')
+        if (!sample.restoredApart) assert.equal(await send(await as('write'), 'POST', `${path}/restore`), 'forbidden')
         for (const one of [path, ...all.toSorted((a, b) => a.length - b.length)])
           await send(ann, 'POST', `${one}/restore`)
         assert.equal(await send(await as('delete'), 'DELETE', path), 'forbidden')
@@ -217,14 +200,13 @@ for (const format of formats)
       }
     })
 
-    for (const [method, path, body] of AMENDMENTS[format.name] ?? [])
-      it(`${method} ${path} is refused for a ${format.name} version whose files are all denied`, async () => {
+    for (const { path, ...request } of routes.amendments?.(NAME) ?? [])
+      it(`${request.method} ${path} is refused for a ${format.name} version whose files are all denied`, async () => {
         const key = `amended${users}`
         await fleet.repository(key, format.name, { public: false })
         await plant(fleet.client('primary', ann), `/repository/${key}`, format.name, NAME)
-        const headers = { 'content-type': format.name === 'oci' ? IMAGE : 'application/json' }
         const send = async (as: string) =>
-          (await fleet.client('primary', as)(`/repository/${key}${path}`, { method, body, headers })).status
+          (await fleet.client('primary', as)(`/repository/${key}${path}`, request)).status
         assert.equal(await send(await userWith(key, {}, ...files.map((file) => deny(file.path, ALL)))), 403)
         assert.ok((await send(await userWith(key, {}, deny(`${folder}other`, ALL)))) < 300)
       })

@@ -2,15 +2,17 @@
  * The access matrix of the paths to one object: different spellings, its digest, a mount, a search, a catalogue. Whoever may read the
  * object gets it on every path, and nobody else does.
  */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import type { Format } from '../../protocol/format/format.js'
 import type { Registry } from '../../protocol/registry/serving/registry.js'
 import { searchArtifacts } from '../../protocol/rest/api/search.js'
+import { kitOf } from '../formats/kits.js'
+import { digestOf, layerOf } from '../formats/oci/sample.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 import type { Visitor } from './askers.js'
-import { digestOf, layerOf } from './flowers.js'
 import { BUNCH, type Garden, grow, PLANTED, type Planted } from './garden.js'
 import { may, sees } from './model.js'
 import { type Asked, below, requestsFor } from './routes.js'
@@ -37,6 +39,7 @@ for (const format of formats)
     it(`no spelling of a ${format.name} path leads to a file that may not be read`, async () => {
       const got: string[] = []
       const found = new Set<string>()
+      const nothing = kitOf(format.name).routes.emptyReply?.(MINE.flower)
       const isAllowed = (visitor: Visitor) => may(garden.world, visitor, 'read', MINE, below(format.name, MINE.flower))
       const visitors = garden.everybody.filter(
         (one) => REPRESENTATIVES.includes(one.name) || (sees(garden.world, one, MINE) && !isAllowed(one)),
@@ -47,9 +50,10 @@ for (const format of formats)
             const { status, text } = await ask(fleet.primary, visitor, 'GET', `/repository/mine${path}`)
             const allowed = isAllowed(visitor)
             if (status < 300 && allowed) found.add(path)
-            // Another spelling names another folder of Git LFS, which has no locks.
-            const isOtherFolder = text.endsWith('{"locks":[]}') && !decodeURIComponent(path).includes(MINE.flower)
-            if (status < 300 && !allowed && !isOtherFolder) got.push(`${visitor.name}: ${path}: ${text.slice(0, 300)}`)
+            // Another spelling can name another package, which has nothing.
+            const isOtherPackage =
+              nothing !== undefined && text.endsWith(nothing) && !decodeURIComponent(path).includes(MINE.flower)
+            if (status < 300 && !allowed && !isOtherPackage) got.push(`${visitor.name}: ${path}: ${text.slice(0, 300)}`)
           }
       assert.deepEqual(got.slice(0, 12), [], `${got.length}`)
       assert.ok(found.size > 0, 'something is found')

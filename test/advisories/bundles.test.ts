@@ -1,129 +1,38 @@
 /** No format hides what is inside its versions: the same bundle with malware is planted in each, wherever the format keeps its bytes. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { gzipSync } from 'node:zlib'
 import { formats } from '../../formats/index.js'
 import { assessmentShape } from '../../protocol/rest/shapes/assessment.js'
 import { whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
-import { CONFIG, digestOf, imageOf } from '../formats/oci/images.js'
+import { conanUploads } from '../formats/conan/publishing.js'
+import { condaWith } from '../formats/conda/publishing.js'
+import { type KitRequest, put } from '../formats/kit-parts/request.js'
+import { kitOf } from '../formats/kits.js'
 import { StagedFleet } from '../releases/staged-fleet.js'
 import { apkOf } from '../support/apk-package.js'
-import { chart } from '../support/chart.js'
-import { type ConanRevision, conanBinary, conanRecipe } from '../support/conan-package.js'
-import { condaOf, condaZip } from '../support/conda-package.js'
-import { crateOf, publishBody } from '../support/crate.js'
-import { ar, controlOf, debOf, membersOf } from '../support/debian-package.js'
+import { conanBinary, conanRecipe } from '../support/conan-package.js'
+import { debOf } from '../support/debian-package.js'
 import { until } from '../support/fleet.js'
-import { gemOf } from '../support/gem.js'
 import { moduleUrl, moduleZip } from '../support/go-module.js'
-import { lfsPath } from '../support/lfs-object.js'
-import { packed, publishDocument } from '../support/npm-package.js'
-import { PUSH_TYPE, packageOf, pushForm } from '../support/nuget-package.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
-import { FORM_TYPE, metadataOf, uploadForm, wheel } from '../support/python-package.js'
+import { metadataOf, wheel } from '../support/python-package.js'
 import { rpmPackage } from '../support/rpm-package.js'
-import { type Entry, tar, tgz } from '../support/tar-writer.js'
-import { providerPath } from '../support/terraform.js'
+import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 import { currentAnswer } from './current.js'
 import { affected, archiveOf, imported, osv, wholeEcosystems } from './osv.js'
 
-type Upload = [method: string, path: string, body: string | Uint8Array, type?: string]
-
 /** A tar archive is plain text here, so that every builder of packages takes it. */
 const BUNDLE = String(tar([{ name: 'node_modules/bad/package.json', content: '{"name":"bad","version":"1.0.0"}' }]))
-const inside = (folder = '') => ({ name: `${folder}bundle.tar`, content: BUNDLE })
-const MOSS = { name: 'moss', version: '1.0.0' }
-
-const conanUploads = (...revisions: ConanRevision[]): Upload[] =>
-  revisions.flatMap(({ path, files }) =>
-    files.map(({ name, bytes }): Upload => ['PUT', `${path}/files/${name}`, bytes]),
-  )
-
-function condaWith(name: string, file: Entry): Upload {
-  const index = { name: 'info/index.json', content: JSON.stringify(condaOf({ name }).record) }
-  return ['PUT', `/noarch/${name}-1.0.0-0.conda`, condaZip(`${name}-1.0.0-0`, tar([index]), tar([file]))]
-}
-
-function cpioEntry(name: string, content: string): string {
-  const fields = [1, 0o100644, 0, 0, 1, 0, content.length, 0, 0, 0, 0, name.length + 1, 0]
-  const padded = (text: string) => text.padEnd(4 * Math.ceil(text.length / 4), '\0')
-  return padded(`070701${fields.map((one) => one.toString(16).padStart(8, '0')).join('')}${name}\0`) + padded(content)
-}
-
-/** For each format: the package and version as people name them, and the requests that publish it. */
-const PLANTED: Record<string, () => [name: string, version: string, ...Upload[]]> = {
-  alpine: () => ['moss', '1.0.0', ['PUT', '/edge/main', apkOf({ ...MOSS, content: BUNDLE })]],
-  cargo: () => {
-    const crate = { name: 'moss', vers: '1.0.0' }
-    return ['moss', '1.0.0', ['PUT', '/api/v1/crates/new', publishBody(crate, crateOf(crate, [inside('moss-1.0.0/')]))]]
-  },
-  composer: () => {
-    const manifest = { name: 'composer.json', content: '{"name":"acme/moss","version":"1.0.0"}' }
-    return ['acme/moss', '1.0.0', ['PUT', '/', zip([manifest, inside()])]]
-  },
-  conan: () => {
-    const recipe = conanRecipe('moss/1.0.0/_/_')
-    return ['moss', '1.0.0', ...conanUploads(recipe, conanBinary(recipe, {}, [inside()]))]
-  },
-  conda: () => ['moss', '1.0.0', condaWith('moss', inside())],
-  debian: () => {
-    const [version, control] = membersOf(tgz([{ name: './control', content: controlOf({ package: 'moss' }) }]))
-    const data = { name: 'data.tar.gz', content: gzipSync(tar([inside('./opt/')])) }
-    return ['moss', '1.0', ['PUT', '/pool/stable/main/upload', ar([version, control, data])]]
-  },
-  generic: () => ['bundle.tar', '', ['PUT', '/bundle.tar', BUNDLE]],
-  gitlfs: () => [lfsPath(BUNDLE), '', ['PUT', `/${lfsPath(BUNDLE)}`, BUNDLE]],
-  go: () => {
-    const [module, version] = ['example.com/moss', 'v1.0.0']
-    const bytes = moduleZip({ module, version, files: { 'bundle.tar': BUNDLE } })
-    return [module, version, ['PUT', moduleUrl(module, 'v1.0.0.zip'), bytes]]
-  },
-  helm: () => ['moss', '1.0.0', ['POST', '/api/charts', chart(MOSS, [inside('moss/')])]],
-  huggingface: () => ['acme/moss', 'main', ['PUT', '/acme/moss/resolve/main/tools/bundle.tar', BUNDLE]],
-  maven: () => ['com.example:moss', '1.0.0', ['PUT', '/com/example/moss/1.0.0/moss-1.0.0.zip', zip([inside()])]],
-  npm: () => {
-    const document = publishDocument(MOSS, { tarball: packed(MOSS, [inside('package/')]) })
-    return ['moss', '1.0.0', ['PUT', '/moss', JSON.stringify(document), 'application/json']]
-  },
-  nuget: () => {
-    const form = pushForm(packageOf({ id: 'moss', version: '1.0.0' }, [inside()]))
-    return ['moss', '1.0.0', ['PUT', '/v3/publish/', form, PUSH_TYPE]]
-  },
-  oci: () => [
-    'moss',
-    'latest',
-    ...[CONFIG, BUNDLE].map((blob): Upload => ['POST', `/v2/moss/blobs/uploads/?digest=${digestOf(blob)}`, blob]),
-    ['PUT', '/v2/moss/manifests/latest', imageOf([BUNDLE])],
-  ],
-  pypi: () => {
-    const about = [
-      { name: 'moss-1.0.0.dist-info/METADATA', content: metadataOf(MOSS) },
-      { name: 'moss-1.0.0.dist-info/WHEEL', content: 'Wheel-Version: 1.0\nTag: py3-none-any\n' },
-      { name: 'moss-1.0.0.dist-info/RECORD', content: '' },
-    ]
-    const form = uploadForm({ ...wheel(MOSS), bytes: zip([...about, inside()]) })
-    return ['moss', '1.0.0', ['POST', '/legacy/', form, FORM_TYPE]]
-  },
-  rpm: () => {
-    const payload = cpioEntry('./opt/bundle.tar', BUNDLE) + cpioEntry('TRAILER!!!', '')
-    return ['moss', '1.0-1.noarch', ['PUT', '/moss-1.0-1.noarch.rpm', rpmPackage({ name: 'moss', payload })]]
-  },
-  rubygems: () => ['moss', '1.0.0', ['POST', '/api/v1/gems', gemOf(MOSS, [inside()])]],
-  terraform: () => {
-    const program = { name: 'terraform-provider-moss', content: 'program', mode: 0o100755 }
-    return ['acme/moss', '1.0.0', ['PUT', providerPath('acme/moss'), zip([program, inside()])]]
-  },
-}
 
 describe('malware inside a version', () => {
   let database: TestDatabase
   let staged: StagedFleet
   const api = (method: string, path: string, body?: object) => staged.fleet.api(method, `/api/v1/${path}`, body)
-  const upload = async (key: string, ...uploads: Upload[]) => {
-    for (const [method, path, body, type] of uploads) {
-      const headers = { authorization: staged.fleet.admin, ...(type && { 'content-type': type }) }
-      const init = { method, headers, body: Buffer.from(body) }
+  const upload = async (key: string, ...uploads: KitRequest[]) => {
+    for (const { method, path, body = '', headers } of uploads) {
+      const init = { method, headers: { ...headers, authorization: staged.fleet.admin }, body: Buffer.from(body) }
       const reply = await fetch(`${staged.fleet.primaryUrl}/repository/${key}${path}`, init)
       assert.ok(reply.ok, `${key}${path}: ${await reply.text()}`)
     }
@@ -160,9 +69,8 @@ describe('malware inside a version', () => {
     staged = await StagedFleet.open({ primary })
     await api('PATCH', 'safeguards', { downloader_days: 30 })
     for (const { name } of formats) {
-      const [, , ...uploads] = PLANTED[name]?.() ?? []
       await api('POST', 'repositories', { key: `${name}-own`, format: name, is_public: true })
-      await upload(`${name}-own`, ...uploads)
+      await upload(`${name}-own`, ...kitOf(name).publishing.bundling(BUNDLE).publish)
     }
     const malware = [
       osv('MAL-2026-1', affected('npm', 'bad', 'introduced:0')),
@@ -179,7 +87,7 @@ describe('malware inside a version', () => {
 
   for (const { name: format } of formats)
     it(`the assessment and who-uses find a bundle in the format ${format}`, async () => {
-      const [name, version] = PLANTED[format]?.() ?? assert.fail('This format needs a row in PLANTED')
+      const { package: name, version } = kitOf(format).publishing.bundling(BUNDLE)
       assert.ok((await holders()).includes(`${format}-own ${name}`))
       assert.deepEqual(await foundIn(`${format}-own`, name, version), ['MAL-2026-1'])
     })
@@ -199,7 +107,10 @@ describe('malware inside a version', () => {
     await staged.admin.run('release promote harmless')
     assert.ok(!(await holders()).includes('conan-s1 fern'))
     assert.equal((await assessed('conan-s1', 'fern', '1.0')).outcome, 'clean')
-    await upload('conan-s1', ...conanUploads(conanBinary(recipe, { os: 'Macos' }, [inside()])))
+    await upload(
+      'conan-s1',
+      ...conanUploads(conanBinary(recipe, { os: 'Macos' }, [{ name: 'bundle.tar', content: BUNDLE }])),
+    )
     assert.ok((await holders()).includes('conan-s1 fern'))
     await staged.admin.run('release create grown conan-s1/fern@1.0')
     assert.match(await staged.admin.refused('release promote grown'), /bad@1\.0\.0 in fern@1\.0: MAL-2026-1/)
@@ -209,7 +120,7 @@ describe('malware inside a version', () => {
     const snake = { name: 'snake', version: '1.0.0' }
     const metadata = { name: 'site-packages/snake-1.0.0.dist-info/METADATA', content: metadataOf(snake) }
     await upload('conda-s1', condaWith('snake', metadata))
-    await upload('huggingface-s1', ['PUT', `/acme/fern/resolve/main/${wheel(snake).file}`, wheel(snake).bytes])
+    await upload('huggingface-s1', put(`/acme/fern/resolve/main/${wheel(snake).file}`, wheel(snake).bytes))
     for (const [release, version] of Object.entries({
       channel: 'conda-s1/snake@1.0.0',
       model: 'huggingface-s1/acme/fern@main',
@@ -221,8 +132,8 @@ describe('malware inside a version', () => {
 
   it('a mirrored Conan binary is read when it is cached, and its downloaders are listed', async () => {
     await mirror('conan-mirror', 'conan')
-    const [, , ...uploads] = PLANTED.conan?.() ?? []
-    for (const [, path] of uploads) assert.equal((await staged.get(`conan-mirror${path}`)).status, 200)
+    const uploads = kitOf('conan').publishing.bundling(BUNDLE).publish
+    for (const { path } of uploads) assert.equal((await staged.get(`conan-mirror${path}`)).status, 200)
     assert.ok((await holders()).includes('conan-mirror moss'))
     assert.deepEqual(await foundIn('conan-mirror', 'moss', '1.0.0'), ['MAL-2026-1'])
     const { downloaders } = await uses('moss@1.0.0&format=conan')
@@ -245,9 +156,9 @@ describe('malware inside a version', () => {
       <artifactId>${artifact}</artifactId><version>1</version>${more}</project>`
     await upload(
       'maven-own',
-      ['PUT', '/g/lib/1/lib-1.jar', zip([{ name: 'META-INF/maven/g/lib/pom.properties', content: 'version=1' }])],
-      ['PUT', '/g/lib/1/lib-1.pom', pomOf('lib')],
-      ['PUT', '/g/parent/1/parent-1.pom', pomOf('parent', '<packaging>pom</packaging>')],
+      put('/g/lib/1/lib-1.jar', zip([{ name: 'META-INF/maven/g/lib/pom.properties', content: 'version=1' }])),
+      put('/g/lib/1/lib-1.pom', pomOf('lib')),
+      put('/g/parent/1/parent-1.pom', pomOf('parent', '<packaging>pom</packaging>')),
     )
     for (const format of ['go', 'maven']) await mirror(`${format}-mirror`, format)
     const lacksCode = async (key: string, name: string, version: string, path: string) => {
@@ -267,7 +178,7 @@ describe('malware inside a version', () => {
     const [module, version] = ['example.com/wide', 'v1.0.0']
     const required = Array.from({ length: 1001 }, (_, i) => `require example.com/d${i} v1.0.0\n`)
     const goMod = `module ${module}\n${required.join('')}`
-    await upload('go-own', ['PUT', moduleUrl(module, 'v1.0.0.zip'), moduleZip({ module, version, goMod })])
+    await upload('go-own', put(moduleUrl(module, 'v1.0.0.zip'), moduleZip({ module, version, goMod })))
     const recipe = conanRecipe('sum/1.0/_/_', '    def requirements(self):\n        self.requires(f"zlib/{self.z}")\n')
     await upload('conan-s1', ...conanUploads(recipe))
     await uses()
@@ -286,7 +197,7 @@ describe('malware inside a version', () => {
       [1049, ['/usr/bin/tool', 'libz.so.1()(64bit)']],
       [1050, ['', '']],
     ] as const
-    await upload('rpm-own', ['PUT', '/reed-1.0-1.noarch.rpm', rpmPackage({ name: 'reed', tags })])
+    await upload('rpm-own', put('/reed-1.0-1.noarch.rpm', rpmPackage({ name: 'reed', tags })))
     const gaps = JSON.stringify((await uses('zlib&format=rpm')).gaps)
     assert.match(gaps, /needs \/usr\/bin\/tool, which is not stored here/)
     assert.match(gaps, /needs libz\.so\.1\(\)\(64bit\), which is not stored here/)
@@ -294,12 +205,11 @@ describe('malware inside a version', () => {
 
   it('a packed Composer package without a version is found in another package, and is not its own content', async () => {
     const dist = zip([{ name: 'acme-worm-0a1b2c3/composer.json', content: '{"name":"acme/worm"}' }])
-    await upload('generic-own', ['PUT', '/worm.zip', dist])
-    await upload('composer-own', [
-      'PUT',
-      '/?version=1.0.0',
-      zip([{ name: 'composer.json', content: '{"name":"acme/fern"}' }]),
-    ])
+    await upload('generic-own', put('/worm.zip', dist))
+    await upload(
+      'composer-own',
+      put('/?version=1.0.0', zip([{ name: 'composer.json', content: '{"name":"acme/fern"}' }])),
+    )
     await uses()
     assert.deepEqual(await foundIn('generic-own', 'worm.zip', ''), ['MAL-2026-3'])
     const own = await staged.admin.run('sbom get composer-own acme/fern 1.0.0')
@@ -312,8 +222,8 @@ describe('malware inside a version', () => {
     const variants = [{ dependencies: [{ group: 'g', module: 'native', version: { requires: '2' } }] }]
     await upload(
       'maven-own',
-      ['PUT', '/g/kmp/1/kmp-1.pom', pom],
-      ['PUT', '/g/kmp/1/kmp-1.module', JSON.stringify({ variants })],
+      put('/g/kmp/1/kmp-1.pom', pom),
+      put('/g/kmp/1/kmp-1.module', JSON.stringify({ variants })),
     )
     assert.deepEqual(
       (await uses('g:native@2')).dependents.map((one) => one.package),
@@ -323,24 +233,19 @@ describe('malware inside a version', () => {
 
   it('who-uses knows the dependencies of every architecture of a version', async () => {
     for (const [architecture, needs] of Object.entries({ amd64: 'soil', arm64: 'water' }))
-      await upload('debian-own', [
-        'PUT',
-        '/pool/stable/main/upload',
-        debOf({ package: 'fern', architecture, more: `Depends: ${needs}\n` }),
-      ])
+      await upload(
+        'debian-own',
+        put('/pool/stable/main/upload', debOf({ package: 'fern', architecture, more: `Depends: ${needs}\n` })),
+      )
     for (const [arch, needs] of Object.entries({ x86_64: 'soil', aarch64: 'water' }))
-      await upload('alpine-own', ['PUT', '/edge/main', apkOf({ name: 'fern', arch, lines: [`depend = ${needs}`] })])
+      await upload('alpine-own', put('/edge/main', apkOf({ name: 'fern', arch, lines: [`depend = ${needs}`] })))
     const { dependents } = await uses('water')
     assert.deepEqual(dependents.map(({ repository }) => repository).sort(), ['alpine-own', 'debian-own'])
   })
 
   it('who-uses finds the downloaders of a removed package by the name of its source package', async () => {
     const path = 'debian-own/pool/libreed1/1.0/libreed1_1.0_amd64.deb'
-    await upload('debian-own', [
-      'PUT',
-      '/pool/stable/main/upload',
-      debOf({ package: 'libreed1', more: 'Source: reed\n' }),
-    ])
+    await upload('debian-own', put('/pool/stable/main/upload', debOf({ package: 'libreed1', more: 'Source: reed\n' })))
     assert.equal((await staged.get(path)).status, 200)
     await staged.send('DELETE', path)
     const { downloaders } = await uses('reed&format=debian')

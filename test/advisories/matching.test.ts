@@ -1,4 +1,5 @@
 /** Which versions an OSV document affects, by the examples of the schema and by each ecosystem's own order; and how lists keep advisories. */
+
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { writeEntry } from '../../formats/debian/entry.js'
@@ -12,6 +13,7 @@ import { subjectOf, verdictOn } from '../../protocol/registry/advisories/affects
 import { AdvisoryLists } from '../../protocol/registry/advisories/lists.js'
 import { BUCKETS, bucketOf, rowOf } from '../../protocol/registry/advisories/table.js'
 import { repositoryRecord } from '../contracts/metadata.js'
+import { kits } from '../formats/kits.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 import { affected, osv, rated } from './osv.js'
 
@@ -20,69 +22,15 @@ const read = (document: object) => readOsv(document, formats) ?? assert.fail('it
 const verdict = (document: object, format: string, name: string, version: string, meta = '') =>
   verdictOn(read(document), formatOf(format), subjectOf(formatOf(format), { package: name, version, meta }))
 
-/** Format, ecosystem, events, affected versions, other versions. */
-const RANGES = [
-  ['npm', 'npm', 'introduced:0 fixed:1.0.2', '0.0.0-a 1.0.1 1.0.2-rc.1', '1.0.2 1.0.10'],
-  ['npm', 'npm', 'fixed:3.2.5 introduced:3.0.0 fixed:1.0.2 introduced:1.0.0', '1.0.0 3.1.0', '0.9.0 2.0.0 3.2.5'],
-  ['npm', 'npm', 'introduced:2.0.0 fixed:3.0.0 introduced:1.0.0 fixed:2.0.0', '1.0.0 2.0.0', '3.0.0'],
-  ['npm', 'npm', 'introduced:1.0.0 fixed:1.0.0', '', '1.0.0 2.0.0'],
-  ['npm', 'npm', 'last_affected:2.1.214 introduced:0', '2.1.214', '2.1.215-a'],
-  ['npm', 'npm', 'last_affected:1.0.0 introduced:1.0.0', '1.0.0', '0.9.0 1.0.1'],
-  ['npm', 'npm', 'introduced:1.0.0 limit:2.0.0 limit:3.0.0 introduced:4.0.0', '2.5.0', '3.0.0 4.0.0'],
-  ['npm', 'npm', 'introduced:1.0.0 limit:2.0.0 limit:*', '9.0.0', '0.1.0'],
-  ['pypi', 'PyPI', 'introduced:1.0 fixed:1.10', '1.0.0 1.9.post1 1.10rc1 1.10.dev0', '1.0a1 1.10.0 1!0.5'],
-  [
-    'maven',
-    'Maven:https://other.example',
-    'introduced:2.0-beta9 fixed:2.15.0',
-    '2.0-rc1 2.9 2.15.0-SNAPSHOT',
-    '2.0-alpha1 2.15',
-  ],
-  [
-    'go',
-    'Go',
-    'introduced:0.0.0-20200101000000-0123456789ab fixed:2.0.0+incompatible',
-    'v1.9.0',
-    'v2.0.0+incompatible v0.0.0-20190101000000-0123456789ab',
-  ],
-  ['cargo', 'crates.example', 'introduced:0.0.0-0 fixed:0.10.0', '0.9.9', '0.10.0'],
-  ['nuget', 'NuGet', 'introduced:1.0 fixed:1.0.0.5', '1.0.0.4', '1.0.0-beta 1.0.1'],
-  [
-    'rubygems',
-    'RubyGems',
-    'introduced:1.0.0.beta1 fixed:1.0.1',
-    '1.0.0.rc1 1.0.0-x86_64-linux',
-    '1.0.0.alpha 1.0.1-java',
-  ],
-  [
-    'composer',
-    'Packagist',
-    'introduced:v2.4-beta1 fixed:2.4-p2',
-    '2.4.0-RC1 2.4.0 2.4.0-patch1',
-    '2.4.0-alpha3 2.4.0-patch10',
-  ],
-  ['conan', 'ConanCenter', 'introduced:1.2 fixed:1.2.12', '1.2.9', '1.3'],
-  ['debian', 'Debian:12', 'introduced:0 fixed:1:2.0-1', '9.0-1 1:2.0~rc1-1', '1:2.0-1+b1'],
-  [
-    'rpm',
-    'AlmaLinux:9',
-    'introduced:0 fixed:0:3.0.7-24.el9',
-    '3.0.7-6.el9.x86_64',
-    '3.0.7-24.el9.x86_64 1:1.0-1.el9.noarch',
-  ],
-] as const
-
 describe('the versions that an advisory affects', () => {
-  for (const [format, ecosystem, events, inside, outside] of RANGES)
-    it(`${ecosystem}: ${events}`, () => {
-      const all = `${inside} ${outside}`.trim().split(' ')
-      const document = osv('TEST-1', affected(ecosystem, 'fern', events))
-      const verdicts = all.map((version) => verdict(document, format, 'fern', version))
-      assert.deepEqual(
-        verdicts,
-        all.map((version) => (inside.split(' ').includes(version) ? 'affected' : 'clear')),
-      )
-    })
+  for (const { format, advisoryRanges = [] } of kits)
+    for (const { ecosystem, events, ...versions } of advisoryRanges)
+      it(`${ecosystem}: ${events}`, () => {
+        const document = osv('TEST-1', affected(ecosystem, 'fern', events))
+        for (const expected of ['affected', 'clear'] as const)
+          for (const version of versions[expected])
+            assert.equal(verdict(document, format, 'fern', version), expected, version)
+      })
 
   it('compares listed versions and names as the ecosystem does, and keeps the case of npm names', () => {
     const listed = (ecosystem: string, name: string) =>

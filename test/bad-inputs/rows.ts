@@ -23,13 +23,27 @@ export interface Sent {
   headers?: Record<string, string>
 }
 
+/** The requests go to the public local repository `bad-FORMAT`, with an administrator's credentials. */
 export interface Table {
-  format: string
-  rows: Row[]
+  /** `tarballs` and `zips` below make the rows for malformed archives. */
+  rows(): Row[]
   /** Extracts the error message from the document that the format's clients read. */
   sentence(body: string): unknown
   /** Requests that must succeed before the rows. */
-  before?: Sent[]
+  before?(): Sent[]
+  /** The path of an index over the whole repository, relative to the server's root. The rows start when it is recorded. */
+  index?: string
+  /** Paths of searches and lists, relative to the server's root. Special characters take the place of the `*`, and must be taken literally. */
+  queries?: string[]
+  /** For formats in which a version cannot be replaced: of many simultaneous publishes with different contents, exactly one must win. */
+  race?: PublishRace
+}
+
+export interface PublishRace {
+  /** The request that publishes one fixed version of the package `name` with this content, and the file that it carries. */
+  send(name: string, content: string): { sent: Sent; file: Buffer }
+  /** The path, relative to the server's root, of a reply that contains the file's SHA-256, or is the file itself. */
+  page(name: string): string
 }
 
 const ZIP_ENTRIES = 66_000

@@ -2,16 +2,16 @@
  * A package whose name rules block. Every read route of every format is asked for it, and every file that belongs to it, in its repository
  * and in a virtual one, at the primary, at a node, and at a node that is cut off. Nothing of the package may come back.
  */
+
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { plant } from '../access/flowers.js'
 import { requestsFor } from '../access/routes.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
+import { kitOf } from './kits.js'
 
 const NAME = 'violet'
-/** The list of tags of a blocked image. */
-const NOTHING = JSON.stringify({ name: NAME, tags: [] })
 
 describe('a blocked package has no way out', () => {
   for (const format of formats)
@@ -36,6 +36,7 @@ describe('a blocked package has no way out', () => {
         const routes = requestsFor(format).flatMap(({ method, writes, path }) =>
           method === 'GET' && !writes ? [path(NAME)] : [],
         )
+        const nothing = kitOf(format.name).routes.emptyReply?.(NAME)
         const found: string[] = []
         for (const side of ['primary', 'node', 'cut off'] as const) {
           fleet.cutOff = side === 'cut off'
@@ -46,7 +47,7 @@ describe('a blocked package has no way out', () => {
                 const reply = await client(`/repository/${key}${path}`, more)
                 const text = Buffer.from(await reply.arrayBuffer()).toString('latin1')
                 const isFile = files.some((file) => `/${file.path}` === path)
-                if (reply.ok && (isFile || (text.includes(NAME) && text !== NOTHING)))
+                if (reply.ok && (isFile || (text.includes(NAME) && text !== nothing)))
                   found.push(`${side} ${key} ${path} ${reply.status} ${text.slice(0, 80)}`)
               }
         }

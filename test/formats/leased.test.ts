@@ -32,8 +32,6 @@ const CASES = scripts.flatMap((script) => [
 ])
 
 const ANN = `Basic ${Buffer.from('ann:x').toString('base64')}`
-/** Steps about accounts, which are changed at the primary only. */
-const OF_ACCOUNTS = /log-in|tokens? |version check/
 
 describe('publishing under a lease', () => {
   let folder: string
@@ -112,7 +110,7 @@ describe('publishing under a lease', () => {
 
   for (const { script, what, names, cutOff } of CASES)
     describe(what, () => {
-      const isPossible = ({ name, isIndexed }: Step) => !isIndexed && !OF_ACCOUNTS.test(name)
+      const isPossible = ({ isIndexed, isAboutAccounts }: Step) => !isIndexed && !isAboutAccounts
       const [reads, writes] = [script.reads.filter(isPossible), script.writes.filter(isPossible)]
       let world: World
       before(async () => {

@@ -1,11 +1,14 @@
 /** An acknowledgement means that the bytes are there, also when a client sends a package again whose bytes the content store has lost. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, it, type TestContext } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { isIndexSet } from '../../protocol/contract/records/packages.js'
-import { conanOf, digestOf, layerOf, plant } from '../access/flowers.js'
+import { plant } from '../access/flowers.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
+import { conanOf } from './conan/sample.js'
+import { digestOf, layerOf } from './oci/sample.js'
 
 const BASE = '/repository/garden'
 

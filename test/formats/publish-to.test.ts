@@ -1,13 +1,15 @@
 /** Publishing at the address of a virtual repository, in every format: where the package lands, and whose rights and rules decide. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type { GrantRecord } from '../../protocol/contract/records/people.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { NO_RULES } from '../../protocol/contract/records/repositories.js'
-import { digestOf, layerOf, plant } from '../access/flowers.js'
+import { plant } from '../access/flowers.js'
 import { access, grant, MemoryFleet, PASSWORD, user } from '../support/memory-fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { ORIGIN } from '../support/request.js'
+import { digestOf, layerOf } from './oci/sample.js'
 import { scripts } from './scripts.js'
 
 const FRONT = `${ORIGIN}/repository/front`

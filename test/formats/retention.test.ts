@@ -1,4 +1,5 @@
 /** In every format, what retention rules remove is gone as a whole, harms nothing else, and comes back as it was. */
+
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
@@ -7,6 +8,7 @@ import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import { retainable } from '../../protocol/registry/retention/retention.js'
 import { plant } from '../access/flowers.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
+import { kitOf } from './kits.js'
 
 describe('retention', () => {
   for (const format of formats.filter(({ isPermanent }) => !isPermanent))
@@ -42,9 +44,8 @@ describe('retention', () => {
       const parts = { pool, metadata: state, formats, restoreDays: 30, nowMs: () => Date.parse(fleet.now()) }
       await restoreVersion(parts, repository, removed[0] ?? '', principal)
       const after = await files()
-      // A Conan recipe returns without its binaries, which are restored one by one.
-      const isBack = (file: string) =>
-        format.name !== 'conan' || !file.includes('violet') || !file.includes('/packages/')
+      const { restoredApart } = kitOf(format.name).sample
+      const isBack = (file: string) => !file.includes('violet') || !restoredApart?.test(file)
       assert.deepEqual(after, before.filter(isBack))
       await fleet.close()
     })

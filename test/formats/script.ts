@@ -31,15 +31,18 @@ export interface Step {
   hosted?: true
   /** The step reads indexes over the whole repository, which only the primary builds. It does not run at a node that publishes alone. */
   isIndexed?: true
+  /** The step logs in or handles tokens, which only the primary can do. It does not run under a lease. */
+  isAboutAccounts?: true
   run(place: Place): Promise<void>
 }
 
 /** The steps run in order, and later ones depend on the results of earlier ones. */
 export interface Script {
+  /** The `name` of the format. */
   format: string
   /**
-   * The path to append to a local repository's URL to use it as the upstream of a remote one. Formats without it have no remote
-   * repositories.
+   * The path to append to a local repository's URL to use it as the upstream of a remote one, usually ''. Required if the format has
+   * `upstream`.
    */
   upstream?: string
   /** All changes, each checked where it was written. They need the primary. */
@@ -48,6 +51,8 @@ export interface Script {
   reads: Step[]
   /** Requests that a node must refuse while it is cut off, with 503, Retry-After and a message, and without any change. */
   refusals: Step[]
+  /** Matches the paths of the files that the primary makes from these writes. Every other stored file must be part of a request. */
+  madeFiles?: RegExp
 }
 
 /** A GET by the user with all rights. */

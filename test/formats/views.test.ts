@@ -2,6 +2,7 @@
  * Everything in which a format shows a version: indexes, documents, files, lists and searches. All of them are read after every change to the
  * repository, so that a publish or removal in several steps cannot leave a version half-visible.
  */
+
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
@@ -9,8 +10,9 @@ import type { Step } from '../../protocol/contract/records/changes.js'
 import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import { plant } from '../access/flowers.js'
-import { type Asked, requestsFor } from '../access/routes.js'
+import { type Asked, requestsFor, routeOf } from '../access/routes.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
+import { kitOf } from './kits.js'
 
 const NAME = 'violet'
 const SIDES = ['primary', 'node'] as const
@@ -22,7 +24,8 @@ describe('a version is visible in all its views or in none', () => {
       t.after(() => fleet.close())
       const { scope } = await fleet.repository('garden', format.name)
       const authorization = `Bearer ${await fleet.token('ann')}`
-      const views = requestsFor(format).filter(isView)
+      const { notViews } = kitOf(format.name).routes
+      const views = requestsFor(format).filter((asked) => isView(asked) && !notViews?.test(routeOf(asked)))
 
       const look = async (): Promise<string> => {
         const { number } = fleet.ledger.state.head
@@ -66,22 +69,18 @@ describe('a version is visible in all its views or in none', () => {
     })
 })
 
-/** Lists, and routes that name the version or its package. The blobs of an image are uploaded before it, and are no view of it. */
-function isView({ name, method, need, path, writes, empty }: Asked): boolean {
-  if (method !== 'GET' || writes || empty || name.endsWith('/ping')) return false
-  // Conan's binaries are versions of their own, published after their recipe.
-  if (name.includes('/blobs/') || name.includes(':recipe/packages')) return false
+/** Lists, and routes that name the version or its package. */
+function isView({ method, need, path, writes, empty }: Asked): boolean {
+  if (method !== 'GET' || writes || empty) return false
   return need === 'list' || (need === 'read' && path(NAME).includes(NAME))
 }
 
-/** What a reply contains if it shows the version; '' if its status tells that. An image without versions still has a list of tags. */
-function markOf({ name, need }: Asked): string {
-  if (name.endsWith('/tags/list')) return '"latest"'
-  return need === 'list' ? NAME : ''
+/** What a reply contains if it shows the version; '' if its status tells that. */
+function markOf({ traits, need }: Asked): string {
+  return traits.shows ?? (need === 'list' ? NAME : '')
 }
 
-/** Searches need a term: `q` for cargo, `text` for npm, a quoted `id` for version 2 of NuGet. */
-function queryOf({ name, need }: Asked): string {
-  if (name.endsWith('FindPackagesById()')) return `?id='${NAME}'`
-  return need === 'list' ? `?q=${NAME}&text=${NAME}` : ''
+/** Searches need a term, which most formats call `q` or `text`. */
+function queryOf({ traits, need }: Asked): string {
+  return traits.query?.(NAME) ?? (need === 'list' ? `?q=${NAME}&text=${NAME}` : '')
 }

@@ -2,21 +2,22 @@
  * Every reader that this project wrote gets damaged copies of valid inputs. It returns or throws a `RegistryError`; it never throws anything
  * else, overflows the stack or hangs.
  */
+
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { kits } from '../formats/kits.js'
 import { Random } from '../support/random.js'
 import { ARCHIVES } from './archives.js'
 import { DOCUMENTS } from './documents.js'
 import { EVIDENCE } from './evidence.js'
 import { GIT } from './git.js'
 import { INSTALLED } from './installed.js'
-import { LOCK_FILES } from './lock-files.js'
+import { lockFileTargets } from './lock-files.js'
 import { MESSAGES } from './messages.js'
 import { mutated } from './mutations.js'
 import { ROUNDS, SEED } from './rounds.js'
 import { drain } from './target.js'
-import { UPSTREAMS } from './upstreams.js'
 
 const REPEATS = 20_000
 
@@ -24,12 +25,11 @@ describe(`damaged input (CAIRN_SEED=${SEED})`, () => {
   for (const target of [
     ...ARCHIVES,
     ...DOCUMENTS,
-    ...UPSTREAMS,
-    ...LOCK_FILES,
     ...INSTALLED,
     ...MESSAGES,
     ...EVIDENCE,
     ...GIT,
+    ...kits.flatMap((kit) => [...(kit.readers?.() ?? []), ...lockFileTargets(kit)]),
   ])
     it(`the reader of ${target.name} returns, or refuses with a clear error`, {
       skip: target.skip ?? false,

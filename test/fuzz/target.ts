@@ -1,6 +1,8 @@
 /** A reader with inputs that it accepts, and the ways in which readers take their input. */
 export interface FuzzTarget {
   name: string
+  /** The member of `Format` that it tries, where a kit must have a target for that member. */
+  member?: 'upstream.listing' | 'installed'
   samples: readonly (string | Uint8Array)[]
   /** A promise is awaited, and a generator is read to its end. */
   read(input: Buffer): unknown

@@ -18,10 +18,6 @@ import { scripts } from '../formats/scripts.js'
 import { clientOf, MemoryFleet, PASSWORD } from '../support/memory-fleet.js'
 import { ORIGIN } from '../support/request.js'
 
-/** What the primary makes from a push. No request contains these files. The last are the images of Helm charts. */
-const MADE =
-  /\.(?:metadata|provenance|nuspec|mod|gemspec\.rz)$|_packed\.|\/-\/commits\/|^matrix-\w+\/(?:blobs|manifests)\//
-
 async function office(t: TestContext, options: Partial<PushesOptions> = {}, limit = 1024 ** 3) {
   const fleet = await MemoryFleet.open()
   const data = await mkdtemp(join(tmpdir(), 'cairn-pushes-'))
@@ -70,7 +66,7 @@ async function office(t: TestContext, options: Partial<PushesOptions> = {}, limi
 }
 
 describe('what the clients of a format push stays at the node', () => {
-  for (const { format, writes } of scripts)
+  for (const { format, writes, madeFiles } of scripts)
     it(format, async (t) => {
       const { fleet, cache, pushes, fetched } = await office(t)
       const { scope } = await fleet.repository('hosted', format)
@@ -92,7 +88,7 @@ describe('what the clients of a format push stays at the node', () => {
       const files = all.filter(({ path }) => !path.startsWith('matrix-gone/'))
       const missing = files.filter((file) => file.size > 0 && !isIndexSet(file.package) && !cache.has(file.digest))
       assert.ok(cache.blobs > 0)
-      const lost = missing.filter(({ path, digest }) => !(MADE.test(path) && fetched.includes(digest)))
+      const lost = missing.filter(({ path, digest }) => !(madeFiles?.test(path) && fetched.includes(digest)))
       assert.deepEqual(
         lost.map(({ path }) => path),
         [],

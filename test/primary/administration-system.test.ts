@@ -1,13 +1,15 @@
 /** The administration pages about the system, at a running primary: repositories, nodes, leases, identity providers, the audit trail. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { CHAIN_START } from '../../primary/people/accounts/audit-chain.js'
 import { AuditCheck } from '../../primary/people/accounts/audit-check.js'
-import { digestOf, plant } from '../access/flowers.js'
+import { plant } from '../access/flowers.js'
+import { kitOf } from '../formats/kits.js'
+import { digestOf } from '../formats/oci/sample.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
-import { lfsPath } from '../support/lfs-object.js'
 import type { Send } from '../support/memory-fleet.js'
 import { CLIENT, testProvider } from '../support/openid-provider.js'
 
@@ -159,26 +161,11 @@ describe('the system administration pages', () => {
       const { items } = (await fleet.api('GET', `/api/v1/admin/audit?${query}`)) as { items: { sentence: string }[] }
       return items.map(({ sentence }) => sentence).reverse()
     }
-    const version: Record<string, string> = {
-      go: 'v1.0.0',
-      debian: '1.0',
-      rpm: '1.0-1.noarch',
-      oci: 'latest',
-      huggingface: 'COMMIT',
-    }
-    const name: Record<string, string> = {
-      composer: 'acme/violet',
-      go: 'example.com/violet',
-      huggingface: 'acme/violet',
-      maven: 'com.example:violet',
-      terraform: 'acme/violet',
-    }
-    const file: Record<string, string> = { generic: 'violet/file.txt', gitlfs: `violet/${lfsPath('a violet')}` }
     for (const { name: format } of formats) {
       const key = `trail-${format}`
       await fleet.api('POST', '/api/v1/repositories', { key, format })
       await plant(client, `/repository/${key}`, format, 'violet')
-      const what = file[format] ?? `${name[format] ?? 'violet'} ${version[format] ?? '1.0.0'}`
+      const what = kitOf(format).sample.label('violet')
       const sentences = (await trailOf(`repository=${key}`)).map((one) => one.replace(/ [0-9a-f]{40} /, ' COMMIT '))
       assert.deepEqual(sentences, [`ann published ${what} to ${key}`])
     }

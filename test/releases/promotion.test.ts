@@ -1,11 +1,13 @@
 /** Releases as people use them: what moves, what stops them, what a rollback returns, and who may do and see what. */
+
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { conanOf, plant, publishable } from '../access/flowers.js'
+import { plant, publishable } from '../access/flowers.js'
 import { affected, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
+import { conanOf } from '../formats/conan/sample.js'
 import { about, digestOf, imageOf, indexOf } from '../formats/oci/images.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'

@@ -93,3 +93,10 @@ const LEAD = Buffer.concat([
 function sha256(bytes: Buffer): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
+
+/** A file in the payload of a package. The last entry must have the name TRAILER!!!. */
+export function cpioEntry(name: string, content: string): string {
+  const padded = (text: string) => text.padEnd(Math.ceil(text.length / 4) * 4, '\0')
+  const fields = [1, 0o100644, 0, 0, 1, 0, content.length, 0, 0, 0, 0, name.length + 1, 0]
+  return padded(`070701${fields.map((one) => one.toString(16).padStart(8, '0')).join('')}${name}\0`) + padded(content)
+}

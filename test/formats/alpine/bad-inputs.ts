@@ -11,9 +11,8 @@ const sent = (what: string, make: () => Buffer, folder = 'edge/main'): Row => ({
 const withLine = (line: string): Row => sent(`the line ${shown(line)}`, () => apkOf({ name: 'any', lines: [line] }))
 
 export const alpineRows: Table = {
-  format: 'alpine',
   sentence: (body) => (JSON.parse(body) as { detail: string }).detail,
-  rows: [
+  rows: () => [
     sent('nothing', () => Buffer.alloc(0)),
     sent('a package of apk mkpkg', () => Buffer.from('ADBd')),
     sent('I16 a package without its last byte', () => own.subarray(0, -1)),
@@ -46,4 +45,5 @@ export const alpineRows: Table = {
       (folder) => sent(`the address ${folder}`, () => own, folder),
     ),
   ],
+  index: '/repository/bad-alpine/keys.txt',
 }

@@ -4,7 +4,7 @@ import type { Entry } from '../../support/tar-writer.js'
 
 const PATH = '/repository/bad-cargo/api/v1/crates/new'
 const draft = (name: string): CrateDraft => ({ name, vers: '1.0.0' })
-export const publishing = (body: Uint8Array): Sent => ({ method: 'PUT', path: PATH, body })
+const publishing = (body: Uint8Array): Sent => ({ method: 'PUT', path: PATH, body })
 
 const files: [Entry, Entry] = [
   { name: 'any-1.0.0/Cargo.toml', content: manifestOf('any', '1.0.0') },
@@ -33,9 +33,8 @@ const versions = ['01.0.0', '1.0.0 ', ' 1.0.0', '1.0', 'v1.0.0', `1.0.0-${'x'.re
 const names = ['..', 'a/b', 'a b', '1a', 'раypal', 'a\u200bb', 'nul', 'x'.repeat(65), 'x'.repeat(100_000), '']
 
 export const cargoRows: Table = {
-  format: 'cargo',
   sentence: (body) => (JSON.parse(body) as { errors: { detail: string }[] }).errors[0]?.detail,
-  rows: [
+  rows: () => [
     ...archives,
     { what: 'I07 another name inside', send: (name) => publishing(publishBody(draft(name), crateOf(draft('other')))) },
     {
@@ -61,4 +60,12 @@ export const cargoRows: Table = {
     })),
     ...names.map((name) => ({ what: `O07 the name ${shown(name)}`, send: () => publishing(publishBody(draft(name))) })),
   ],
+  queries: ['/repository/bad-cargo/api/v1/crates?q=*', '/repository/bad-cargo/ra/ce/*'],
+  race: {
+    send: (name, content) => {
+      const file = crateOf({ name, vers: '1.0.0' }, [{ name: `${name}-1.0.0/x`, content }])
+      return { sent: publishing(publishBody({ name, vers: '1.0.0' }, file)), file }
+    },
+    page: (name) => `/repository/bad-cargo/ra/ce/${name}`,
+  },
 }

@@ -100,6 +100,7 @@ export const cargoScript: Script = {
     },
     {
       name: 'accepts a token without a scheme, as cargo sends it',
+      isAboutAccounts: true,
       run: async (place) => {
         const authorization = place.authorization.replace('Bearer ', '')
         const me = await place.send(`${place.writeTo}/api/v1/me`, { headers: { authorization } })

@@ -21,9 +21,8 @@ const FIELDS = [
 ]
 
 export const composerRows: Table = {
-  format: 'composer',
   sentence: (body) => JSON.parse(body).warning,
-  rows: [
+  rows: () => [
     ...zips('', [manifest]).map(([what, bytes]) => row(what, bytes)),
     row('a folder with composer.json beside a file', () =>
       zip([{ ...manifest, name: 'a/composer.json' }, { name: 'b' }]),
@@ -39,4 +38,5 @@ export const composerRows: Table = {
       'packages/upload/acme/other/1.0',
     ].map((path) => row(`the address /${path}`, any, path)),
   ],
+  queries: ['/repository/bad-composer/search.json?q=*'],
 }

@@ -65,9 +65,8 @@ const references = [
 ]
 
 export const conanRows: Table = {
-  format: 'conan',
   sentence: (body) => body,
-  rows: [
+  rows: () => [
     ...archives,
     ...repacked,
     { what: 'I01 zeros, as .tzst', send: () => putting('conan_sources.tzst', zstd(Buffer.alloc(50 * 1024 * 1024))) },
@@ -92,4 +91,5 @@ export const conanRows: Table = {
       statuses: [400, 404, 405],
     })),
   ],
+  queries: ['/repository/bad-conan/v2/conans/search?q=*'],
 }

@@ -99,6 +99,7 @@ export const conanScript: Script = {
     },
     {
       name: 'log-in: exchanges a password or a token for a token',
+      isAboutAccounts: true,
       run: async (place) => {
         const { name, password } = place.user
         const authenticate = async (secret: string) => {
@@ -120,6 +121,7 @@ export const conanScript: Script = {
   reads: [
     {
       name: 'the version check names the capabilities without which the client refuses a server',
+      isAboutAccounts: true,
       run: async (place) => {
         const reply = await read(place, '/v1/ping')
         assert.equal(reply.status, 200)
@@ -251,6 +253,7 @@ export const conanScript: Script = {
     },
     {
       name: 'accepts a token at log-in, and no password',
+      isAboutAccounts: true,
       run: async (place) => {
         const own = place.authorization.replace('Bearer ', '')
         const login = (secret: string) => {

@@ -20,9 +20,8 @@ const packages: Record<string, () => Buffer> = {
 }
 
 export const condaRows: Table = {
-  format: 'conda',
   sentence: (body) => (JSON.parse(body) as { detail: string }).detail,
-  rows: [
+  rows: () => [
     ...Object.entries(packages).map(([what, body]) => putting(what, 'noarch/any-1.0.0-0.conda', body)),
     putting('a zip archive as .tar.bz2', 'noarch/any-1.0.0-0.tar.bz2', withFields({})),
     putting('a name without a version', 'any.conda', withFields({})),

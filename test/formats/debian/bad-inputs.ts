@@ -42,9 +42,8 @@ const versions = ['', 'latest', '1.0/../2', '1;id', '1 0', '1:', '-1', `1.${'0.'
 const changes = [...uploadOf('any')].at(-1) ?? ['', Buffer.alloc(0)]
 
 export const debianRows: Table = {
-  format: 'debian',
   sentence: (body) => (JSON.parse(body) as { detail: string }).detail,
-  rows: [
+  rows: () => [
     ...archives,
     ...broken.map(([what, drafts]) => uploaded(what, () => ar(drafts))),
     ...lines.map(([what, more]) => uploaded(`a control file with ${what}`, () => debOf({ ...any, more }))),
@@ -58,6 +57,7 @@ export const debianRows: Table = {
     { what: 'a .changes file without its files', send: () => putting(changes[1], `incoming/${changes[0]}`) },
     { what: 'a .changes file that is none', send: () => putting(Buffer.from('x'), 'incoming/any_1.0_amd64.changes') },
   ],
+  index: '/repository/bad-debian/dists/stable/InRelease',
 }
 
 /** A zstd frame of blocks that repeat one byte (RFC 8878, section 3.1.1.2). */

@@ -1,7 +1,18 @@
+/** What the shared tests need to know about generic files. */
+import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
+import { publishing } from './publishing.js'
+import { readers } from './readers.js'
+import { routes, sample } from './sample.js'
 import { genericScript } from './script.js'
 
 export const genericKit: FormatKit = {
   format: 'generic',
   script: genericScript,
+  sample,
+  routes,
+  publishing,
+  readers,
+  client: (url) => ({ client: program('curl'), runs: [['-fsSO', `${url}/moss/file.txt`]], leaves: 'file.txt' }),
+  upstream: {},
 }

@@ -33,9 +33,8 @@ const archives = zips(`${M}@v1.0.0/`, [{ name: `${M}@v1.0.0/go.mod`, content: `m
 )
 
 export const goRows: Table = {
-  format: 'go',
   sentence: (body) => body.trim(),
-  rows: [
+  rows: () => [
     ...archives.map(([what, bytes]) => ({ what, send: () => put(bytes()) })),
     module('I07 another module inside', { module: 'example.com/other' }),
     module('I07 another version inside', { version: 'v1.0.1' }),
@@ -56,4 +55,16 @@ export const goRows: Table = {
     at('a letter from elsewhere', '/example.com/%D0%B0ny/@v/v1.0.0.zip'),
     at('O07 a path of ten kilobytes', `/example.com/${'x'.repeat(10_000)}/@v/v1.0.0.zip`),
   ],
+  queries: ['/repository/bad-go/example.com/*/@v/list'],
+  race: {
+    send: (name, content) => {
+      const file = moduleZip({ module: `example.com/${name}`, version: 'v1.0.0', files: { x: content } })
+      return { sent: { method: 'PUT', path: zipOf(name), body: file }, file }
+    },
+    page: zipOf,
+  },
+}
+
+function zipOf(name: string): string {
+  return `/repository/bad-go${moduleUrl(`example.com/${name}`, 'v1.0.0.zip')}`
 }

@@ -20,6 +20,7 @@ const NAKED = 'example.com/matrix/naked'
 
 export const goScript: Script = {
   format: 'go',
+  madeFiles: /\.mod$/,
   upstream: '/',
   writes: [
     {

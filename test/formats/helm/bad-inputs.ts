@@ -4,7 +4,7 @@ import type { Entry } from '../../support/tar-writer.js'
 
 const PATH = '/repository/bad-helm/api/charts'
 const draft = (name: string, more = ''): ChartDraft => ({ name, version: '1.0.0', more })
-export const uploading = (body: Uint8Array): Sent => ({ method: 'POST', path: PATH, body })
+const uploading = (body: Uint8Array): Sent => ({ method: 'POST', path: PATH, body })
 
 const files: [Entry, Entry] = [
   { name: 'any/Chart.yaml', content: chartYaml(draft('any')) },
@@ -17,9 +17,8 @@ const versions = ['1.0.0-01', '"1.0.0 "', `1.0.0-${'x'.repeat(300)}`, 'latest', 
 const bomb = `a0: &a0 [x]\n${Array.from({ length: 9 }, (_, i) => `a${i + 1}: &a${i + 1} [${Array(9).fill(`*a${i}`).join()}]\n`).join('')}`
 
 export const helmRows: Table = {
-  format: 'helm',
   sentence: (body) => (JSON.parse(body) as { error?: string }).error,
-  rows: [
+  rows: () => [
     ...archives,
     ...names.map((name) => ({ what: `K06 the name ${shown(name)}`, send: () => uploading(chart(draft(name))) })),
     ...versions.map((version) => ({
@@ -49,4 +48,13 @@ export const helmRows: Table = {
       }),
     },
   ],
+  index: '/repository/bad-helm/index.yaml',
+  queries: ['/repository/bad-helm/api/charts/*'],
+  race: {
+    send: (name, content) => {
+      const file = chart({ name, version: '1.0.0' }, [{ name: `${name}/x`, content }])
+      return { sent: uploading(file), file }
+    },
+    page: (name) => `/repository/bad-helm/api/charts/${name}`,
+  },
 }

@@ -21,6 +21,8 @@ const LISTED = [app, older, dated, named, pushed, signed]
 
 export const helmScript: Script = {
   format: 'helm',
+  // Each chart is an image as well.
+  madeFiles: /^matrix-\w+\/(?:blobs|manifests)\//,
   upstream: '',
   writes: [
     {

@@ -8,9 +8,8 @@ const posting = (what: string, path: string, body: () => string): Row => ({
 const committing = (what: string, body: () => string): Row => posting(what, 'api/models/acme/any/commit/main', body)
 
 export const huggingfaceRows: Table = {
-  format: 'huggingface',
   sentence: (body) => JSON.parse(body).error,
-  rows: [
+  rows: () => [
     ...['../a', '/a', 'a//b', 'a\\b', 'a\0', '.git/config', 'n'.repeat(256)].map((path) =>
       committing(`a model's file at ${JSON.stringify(path.slice(0, 20))}`, () => commitBody({ [path]: 'a' })),
     ),
@@ -26,4 +25,5 @@ export const huggingfaceRows: Table = {
       JSON.stringify({ operation: 'upload', objects: [{ oid: 'a'.repeat(64), size: 51e9 }] }),
     ),
   ],
+  queries: ['/repository/bad-huggingface/api/models?search=*'],
 }

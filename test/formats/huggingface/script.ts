@@ -11,6 +11,7 @@ const HELLO = 'ce013625030ba8dba906f756967f9e9ca394464a'
 
 export const huggingfaceScript: Script = {
   format: 'huggingface',
+  madeFiles: /\/-\/commits\//,
   upstream: '',
   writes: [
     {

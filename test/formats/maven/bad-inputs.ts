@@ -60,13 +60,12 @@ const plugins: Row[] = jars.map(([what, bytes]) => ({
 }))
 
 export const mavenRows: Table = {
-  format: 'maven',
   sentence: (body) => (JSON.parse(body) as { detail: string }).detail,
-  before: [
+  before: () => [
     put(`${PLUGIN}/1.0/${PLUGIN}-1.0.pom`, pom(GROUP, PLUGIN, '1.0', '<packaging>maven-plugin</packaging>')),
     put('kept/1.0/kept-1.0.jar', 'what is kept'),
   ],
-  rows: [
+  rows: () => [
     ...poms,
     ...plugins,
     { what: 'a wrong checksum', send: () => put('kept/1.0/kept-1.0.jar.sha1', '0'.repeat(40)) },
@@ -88,4 +87,16 @@ export const mavenRows: Table = {
       'app-1.0.jar',
     ].map((path) => ({ what: `B09 the path ${path}`, send: () => put(path, 'x'), statuses: [400, 404] })),
   ],
+  queries: ['/repository/bad-maven/org/*/maven-metadata.xml'],
+  race: {
+    send: (name, content) => ({
+      sent: { method: 'PUT', path: jarOf(name), body: content },
+      file: Buffer.from(content),
+    }),
+    page: jarOf,
+  },
+}
+
+function jarOf(name: string): string {
+  return `/repository/bad-maven/org/any/${name}/1.0/${name}-1.0.jar`
 }

@@ -172,6 +172,7 @@ export const npmScript: Script = {
     },
     {
       name: 'gives a token at log-in that works until log-out',
+      isAboutAccounts: true,
       run: async (place) => {
         const { name, password } = place.user
         const anonymous = { send: (url: string, init: SendOptions) => place.send(url, init) }
@@ -208,6 +209,7 @@ export const npmScript: Script = {
     },
     {
       name: 'restricts a token as requested, or refuses to create it',
+      isAboutAccounts: true,
       run: async (place) => {
         const create = (restriction: object) =>
           write(place, '/-/npm/v1/tokens', {
@@ -252,6 +254,7 @@ export const npmScript: Script = {
     },
     {
       name: 'creates, lists and revokes tokens of a user',
+      isAboutAccounts: true,
       run: async (place) => {
         const made = await write(place, '/-/npm/v1/tokens', {
           method: 'POST',

@@ -11,7 +11,7 @@ const sending = (body: Uint8Array, type = PUSH_TYPE): Sent => ({
   body,
   headers: { 'content-type': type },
 })
-export const pushingPackage = (bytes: Uint8Array): Sent => sending(pushForm(bytes))
+const pushingPackage = (bytes: Uint8Array): Sent => sending(pushForm(bytes))
 const described = (what: string, more: string, dependencies?: Record<string, string>): Row => ({
   what,
   send: (id) => pushingPackage(packageOf({ ...any, id, more, ...(dependencies && { dependencies }) })),
@@ -64,9 +64,8 @@ const versions = [
 const ids = ['..', 'a/b', 'a b', 'a..b', '-a', 'a.', 'раypal', 'a\u200bb', 'x'.repeat(101), 'x'.repeat(100_000), '']
 
 export const nugetRows: Table = {
-  format: 'nuget',
   sentence: (body) => (JSON.parse(body) as { detail: string }).detail,
-  rows: [
+  rows: () => [
     ...archives,
     { what: 'I01 a gigabyte of zeros', send: () => pushingPackage(bomb()) },
     {
@@ -103,6 +102,18 @@ export const nugetRows: Table = {
     { what: 'a form without an end', send: () => sending(pushForm(packageOf(any)).subarray(0, -9)) },
     { what: 'a form without a package', send: () => sending(Buffer.alloc(0)) },
   ],
+  queries: [
+    '/repository/bad-nuget/v3/search?q=*&prerelease=true',
+    '/repository/bad-nuget/v3/autocomplete?id=*',
+    "/repository/bad-nuget/v2/Search()?searchTerm='*'",
+  ],
+  race: {
+    send: (name, description) => {
+      const file = packageOf({ id: name, version: '1.0.0', description })
+      return { sent: pushingPackage(file), file }
+    },
+    page: (name) => `/repository/bad-nuget/v3/package/${name}/1.0.0/${name}.1.0.0.nupkg`,
+  },
 }
 
 /** An archive that says it would unpack to a gigabyte. */

@@ -34,6 +34,7 @@ const KEY = 'matrix.plain/1.0.0/matrix.plain.1.0.0'
 
 export const nugetScript: Script = {
   format: 'nuget',
+  madeFiles: /\.nuspec$/,
   upstream: '/v3/index.json',
   writes: [
     { name: 'publishes a package', run: (place) => pushed(place, first, ['1.0.0']) },
@@ -84,6 +85,7 @@ export const nugetScript: Script = {
     },
     {
       name: 'accepts a token as API key, and credentials beside a key that is none',
+      isAboutAccounts: true,
       run: async (place) => {
         const token = place.authorization.replace('Bearer ', '')
         const send = (headers: Record<string, string>) =>

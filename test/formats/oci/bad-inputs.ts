@@ -74,13 +74,12 @@ const names = [
 ]
 
 export const ociRows: Table = {
-  format: 'oci',
   sentence: (body) => {
     const [first] = (JSON.parse(body) as { errors: { code: string; message: string }[] }).errors
     return /^[A-Z_]+$/.test(first?.code ?? '') ? first?.message : undefined
   },
-  before: [blob(kept, digest(kept))],
-  rows: [
+  before: () => [blob(kept, digest(kept))],
+  rows: () => [
     ...manifests,
     { what: 'a blob with another digest', send: () => blob('other', digest(Buffer.from('bytes'))) },
     ...digests.map((named) => ({ what: `B07 a blob called ${shown(named)}`, send: () => blob('x', named) })),
@@ -100,4 +99,5 @@ export const ociRows: Table = {
       statuses: [404],
     },
   ],
+  queries: ['/v2/_catalog?last=*', '/v2/bad-oci/any/tags/list?last=*'],
 }

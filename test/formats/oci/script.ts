@@ -49,6 +49,7 @@ const early = about(
 
 export const ociScript: Script = {
   format: 'oci',
+  upstream: '',
   writes: [
     {
       name: 'receives a blob in one stream',
@@ -227,6 +228,7 @@ export const ociScript: Script = {
     },
     {
       name: 'refuses to write without credentials, and says where to get a token for it',
+      isAboutAccounts: true,
       run: async (place) => {
         const reply = await place.send(`${urlOf(place.writeTo)}/${NAME}/blobs/uploads/`, { method: 'POST' })
         await refused(reply.clone(), 401, 'UNAUTHORIZED')
@@ -238,6 +240,7 @@ export const ociScript: Script = {
     },
     {
       name: 'exchanges a password for a token that can push',
+      isAboutAccounts: true,
       run: async (place) => {
         const { name, password } = place.user
         const login = { authorization: `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}` }
@@ -268,6 +271,7 @@ export const ociScript: Script = {
   reads: [
     {
       name: 'the version check requires a token, which anybody can get',
+      isAboutAccounts: true,
       run: async (place) => {
         await refused(await place.send(root(place)), 401, 'UNAUTHORIZED')
         const { token } = (await (await place.send(`${root(place)}_token`)).json()) as { token: string }
@@ -282,6 +286,7 @@ export const ociScript: Script = {
     },
     {
       name: 'exchanges an API token for itself',
+      isAboutAccounts: true,
       run: async (place) => {
         const value = place.authorization.replace(/^Bearer /, '')
         const authorization = `Basic ${Buffer.from(`anyone:${value}`).toString('base64')}`

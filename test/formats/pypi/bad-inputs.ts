@@ -14,7 +14,7 @@ import {
 } from '../../support/python-package.js'
 
 const any: Project = { name: 'any', version: '1.0' }
-export const posting = (body: Uint8Array, type = FORM_TYPE): Sent => ({
+const posting = (body: Uint8Array, type = FORM_TYPE): Sent => ({
   method: 'POST',
   path: '/repository/bad-pypi/legacy/',
   body,
@@ -70,9 +70,8 @@ const versions = ['', ' ', 'latest', '1.0 0', '1..0', '1.0/../2', '1.0\n', `1.${
 const names = ['', '..', 'a/b', '-a', 'a-', 'раypal', 'a\u200bb', 'x'.repeat(101), 'x'.repeat(60_000)]
 
 export const pypiRows: Table = {
-  format: 'pypi',
   sentence: (body) => (JSON.parse(body) as { detail: string }).detail,
-  rows: [
+  rows: () => [
     ...archives,
     ...forms,
     ...versions.map((version) => uploaded(`K10 the version ${shown(version)}`, wheel({ ...any, version }))),
@@ -95,4 +94,12 @@ export const pypiRows: Table = {
     uploaded('a wrong md5', wheel(any), { fields: { md5_digest: '0'.repeat(32) } }),
     uploaded('a sha256 that is none', wheel(any), { fields: { sha256_digest: 'z' } }),
   ],
+  queries: ['/repository/bad-pypi/simple/*/', '/repository/bad-pypi/pypi/*/json'],
+  race: {
+    send: (name, summary) => {
+      const made = wheel({ name, version: '1.0', summary })
+      return { sent: posting(uploadForm(made)), file: made.bytes }
+    },
+    page: (name) => `/repository/bad-pypi/simple/${name}/`,
+  },
 }

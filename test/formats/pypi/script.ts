@@ -25,6 +25,7 @@ const partly: Project = { name: 'matrix-partly', version: '1.0' }
 
 export const pypiScript: Script = {
   format: 'pypi',
+  madeFiles: /\.(?:metadata|provenance)$/,
   upstream: '/simple/',
   writes: [
     { name: 'publishes a wheel', run: (place) => published(place, wheel(one)) },

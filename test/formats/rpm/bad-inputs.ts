@@ -57,12 +57,12 @@ const names = ['', '..', 'a/b', '-a', 'a b', 'a;b', '$(id)', '`id`', 'раypal',
 const versions = ['', '1-2', '1/2', '../1', '1 0', '1\n', '१']
 
 export const rpmRows: Table = {
-  format: 'rpm',
   sentence: (body) => (JSON.parse(body) as { detail: string }).detail,
-  rows: [
+  rows: () => [
     ...headers.map(([what, make]) => sent(what, make)),
     ...names.map((name) => sent(`K14 the name ${shown(name)}`, () => rpmPackage({ name }))),
     ...versions.map((version) => sent(`K10 the version ${shown(version)}`, () => rpmPackage({ name: 'any', version }))),
     sent('an architecture with a slash', () => rpmPackage({ name: 'any', arch: '../x' })),
   ],
+  index: '/repository/bad-rpm/repodata/repomd.xml',
 }

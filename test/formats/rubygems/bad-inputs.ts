@@ -4,7 +4,7 @@ import { type Row, type Sent, shown, type Table, tarballs } from '../../bad-inpu
 import { type GemDraft, gemOf, gemspecOf, membersOf } from '../../support/gem.js'
 import { type Entry, tar, tgz } from '../../support/tar-writer.js'
 
-export const pushing = (body: Uint8Array): Sent => ({
+const pushing = (body: Uint8Array): Sent => ({
   method: 'POST',
   path: '/repository/bad-rubygems/api/v1/gems',
   body,
@@ -67,9 +67,8 @@ const versions = ['1.0.0-rc1', '1..0', 'v1', '1.0 0', '../1', 'x'.repeat(300), '
 const names = ['..', 'a/b', 'a b', '-a', '123', 'раypal', 'x'.repeat(300), "'a\u200bb'", 'moss-1-java']
 
 export const rubygemsRows: Table = {
-  format: 'rubygems',
   sentence: (body) => body,
-  rows: [
+  rows: () => [
     ...inside,
     ...outside.map(([what, gem]): Row => ({ what, send: () => pushing(gem()) })),
     ...Object.entries(specs).map(([what, text]): Row => ({ what, send: () => pushing(withSpec(text)) })),
@@ -94,4 +93,13 @@ export const rubygemsRows: Table = {
       send: (name) => pushing(gemOf({ ...any(name), platform: 'a/b' })),
     },
   ],
+  index: '/repository/bad-rubygems/versions',
+  queries: ['/repository/bad-rubygems/info/*'],
+  race: {
+    send: (name, summary) => {
+      const file = gemOf({ name, version: '1.0.0', summary })
+      return { sent: pushing(file), file }
+    },
+    page: (name) => `/repository/bad-rubygems/info/${name}`,
+  },
 }

@@ -24,6 +24,7 @@ const yanked: GemDraft = { name: 'Moss', version: '1.5' }
 
 export const rubygemsScript: Script = {
   format: 'rubygems',
+  madeFiles: /\.gemspec\.rz$/,
   upstream: '/',
   writes: [
     ...[plain, yanked, later, java, candidate, user].map((draft) => ({
@@ -81,6 +82,7 @@ export const rubygemsScript: Script = {
     },
     {
       name: 'log-in: signs in with a password, and accepts the key that it gives',
+      isAboutAccounts: true,
       run: async (place) => {
         const basic = (password: string) => ({
           authorization: `Basic ${Buffer.from(`${place.user.name}:${password}`).toString('base64')}`,

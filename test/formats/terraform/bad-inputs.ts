@@ -10,9 +10,8 @@ function row(what: string, path: string, bytes: () => Buffer): Row {
 }
 
 export const terraformRows: Table = {
-  format: 'terraform',
   sentence: (body) => (JSON.parse(body) as { detail?: string }).detail,
-  rows: [
+  rows: () => [
     ...zips('', [{ name: 'terraform-provider-b', content: 'b' }]).map(([what, bytes]) =>
       row(`${what}, as a provider`, PROVIDER, bytes),
     ),

@@ -11,6 +11,7 @@ const WRAPPED = moduleTgz(undefined, 'network-1.0.0')
 
 export const terraformScript: Script = {
   format: 'terraform',
+  madeFiles: /_packed\./,
   upstream: '/',
   writes: [
     {

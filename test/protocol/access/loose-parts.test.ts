@@ -1,7 +1,8 @@
 /** What a refused or unfinished upload leaves behind is not for readers, by any way to a file. */
+
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
-import { digestOf } from '../../access/flowers.js'
+import { digestOf } from '../../formats/oci/sample.js'
 import { chart } from '../../support/chart.js'
 import { grant, MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { apisOver } from '../../support/memory-rest.js'

@@ -12,13 +12,12 @@ import type { Format } from '../../../../protocol/format/format.js'
 import { hasReviews } from '../../../../protocol/registry/rules/review.js'
 import { plant } from '../../../access/flowers.js'
 import { requestsFor } from '../../../access/routes.js'
-import { scripts } from '../../../formats/scripts.js'
+import { kitOf } from '../../../formats/kits.js'
 import { until } from '../../../support/fleet.js'
 import type { MemoryFleet } from '../../../support/memory-fleet.js'
 import { admittingFleet, HOLDING, PASS } from './admitting-fleet.js'
 
 const NAME = 'violet'
-const NO_TAGS = JSON.stringify({ name: NAME, tags: [] })
 
 /** The requests whose replies show the package. Layers count as files of their image. */
 async function sightings(fleet: MemoryFleet, format: Format, keys: string[], withLayers = true): Promise<string[]> {
@@ -27,6 +26,7 @@ async function sightings(fleet: MemoryFleet, format: Format, keys: string[], wit
   const routes = requestsFor(format).flatMap(({ method, writes, path, need }) =>
     method === 'GET' && !writes ? [path(NAME) + (need === 'list' ? `?q=${NAME}&text=${NAME}` : '')] : [],
   )
+  const nothing = kitOf(format.name).routes.emptyReply?.(NAME)
   const found: string[] = []
   for (const key of keys) {
     const files = (
@@ -41,7 +41,7 @@ async function sightings(fleet: MemoryFleet, format: Format, keys: string[], wit
         const reply = await fleet.client(side)(`/repository/${key}${path}`)
         const bytes = Buffer.from(await reply.arrayBuffer())
         const text = (bytes[0] === 0x1f && bytes[1] === 0x8b ? gunzipSync(bytes) : bytes).toString('latin1')
-        const isShown = own.includes(path) || (text.includes(NAME) && text !== NO_TAGS && !path.includes('/blobs/'))
+        const isShown = own.includes(path) || (text.includes(NAME) && text !== nothing && !path.includes('/blobs/'))
         if (reply.ok && isShown) found.push(`${side} ${key} ${path.replace(/[0-9a-f]{40,64}/, '')}`)
       }
   }
@@ -95,7 +95,7 @@ for (const format of formats)
       assert.deepEqual(await sightings(fleet, format, ['own'], false), [])
     })
 
-    const below = scripts.find((script) => script.format === format.name)?.upstream
+    const below = kitOf(format.name).script.upstream
     if (below === undefined) return
     it(`an upstream's version is served once its validator no longer objects: ${format.name}`, async (t) => {
       const { fleet, ann, validate, front, underReview } = await admittingFleet(t)

@@ -1,4 +1,5 @@
 /** What becomes of older versions, tags and further files while a version is judged or held. */
+
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
@@ -7,7 +8,7 @@ import type { Step } from '../../../../protocol/contract/records/changes.js'
 import { rowKey } from '../../../../protocol/contract/records/rows.js'
 import { blockJudge } from '../../../../protocol/registry/rules/block.js'
 import { REVIEW_PATH } from '../../../../protocol/stores/metadata/review-mark.js'
-import { digestOf } from '../../../access/flowers.js'
+import { digestOf } from '../../../formats/oci/sample.js'
 import type { Send } from '../../../support/memory-fleet.js'
 import { packed, publishDocument } from '../../../support/npm-package.js'
 import { FORM_TYPE, sdist, type Upload, uploadForm, wheel } from '../../../support/python-package.js'

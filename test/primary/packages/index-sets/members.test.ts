@@ -1,95 +1,21 @@
 /** The index of a virtual repository with a local member and two upstreams, while the upstreams change and fail. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { NO_RULES } from '../../../../protocol/contract/records/repositories.js'
 import { plant } from '../../../access/flowers.js'
-import { apkIndex, apkOf, apkStanza } from '../../../support/apk-package.js'
-import { chart } from '../../../support/chart.js'
+import { DEBIAN_LIST } from '../../../formats/debian/merged-index.js'
+import { kits } from '../../../formats/kits.js'
+import { apkIndex, apkStanza } from '../../../support/apk-package.js'
 import { debOf } from '../../../support/debian-package.js'
 import { until, untilDespiteErrors } from '../../../support/fleet.js'
 import { type FleetLimits, MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
-import { rpmPackage } from '../../../support/rpm-package.js'
 import { type Answer, bytes, half, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
 
-interface IndexedFormat {
-  /** The document that clients read first. */
-  index: string
-  /** The path of the list that the document names. Default: it lists the packages itself. */
-  listIn?(document: string): string
-  namePattern: RegExp
-  pathOf(name: string): string
-  packageOf(name: string): Uint8Array
-  upload: { method: string; path: string }
-  indexFiles(packages: { name: string; path: string; sum: string }[]): Record<string, string | Buffer>
-}
-
 const sha256 = (content: string | Uint8Array) => createHash('sha256').update(content).digest('hex')
-const DEBIAN_LIST = 'main/binary-amd64/Packages.gz'
-
-const FORMATS: Record<string, IndexedFormat> = {
-  alpine: {
-    index: 'edge/x86_64/APKINDEX.tar.gz',
-    namePattern: /^P:(\w+)/gm,
-    pathOf: (name) => `edge/x86_64/${name}-1.0-r0.apk`,
-    packageOf: (name) => apkOf({ name }),
-    upload: { method: 'PUT', path: 'edge' },
-    indexFiles(packages) {
-      return { [this.index]: apkIndex(packages.map(({ name }) => apkStanza({ name }))) }
-    },
-  },
-  debian: {
-    index: 'dists/stable/Release',
-    listIn: () => `dists/stable/${DEBIAN_LIST}`,
-    namePattern: /^Package: (\w+)/gm,
-    pathOf: (name) => `pool/${name}_1.0_amd64.deb`,
-    packageOf: (name) => debOf({ package: name, architecture: 'amd64' }),
-    upload: { method: 'PUT', path: 'pool/stable/main/upload' },
-    indexFiles(packages) {
-      const stanzas = packages.map(
-        (one) => `Package: ${one.name}\nVersion: 1.0\nFilename: ${one.path}\nSHA256: ${one.sum}\n`,
-      )
-      const list = gzipSync(stanzas.join('\n'))
-      return {
-        [this.index]: `SHA256:\n ${sha256(list)} ${list.length} ${DEBIAN_LIST}\n`,
-        [`dists/stable/${DEBIAN_LIST}`]: list,
-      }
-    },
-  },
-  rpm: {
-    index: 'repodata/repomd.xml',
-    listIn: (repomd) => /href="([^"]*primary[^"]*)"/.exec(repomd)?.[1] ?? '',
-    namePattern: /<name>(\w+)</g,
-    pathOf: (name) => `${name}-1.0-1.noarch.rpm`,
-    packageOf: (name) => rpmPackage({ name }),
-    upload: { method: 'PUT', path: 'upload' },
-    indexFiles(packages) {
-      const entries = packages.map(
-        ({ name, path, sum }) =>
-          `<package type="rpm"><name>${name}</name><arch>noarch</arch><version ver="1.0" rel="1"/><checksum type="sha256">${sum}</checksum><location href="${path}"/><format></format></package>`,
-      )
-      const list = gzipSync(`<metadata>${entries.join('')}</metadata>`)
-      const data = `<checksum type="sha256">${sha256(list)}</checksum><location href="repodata/primary.xml.gz"/>`
-      return { [this.index]: `<repomd><data type="primary">${data}</data></repomd>`, 'repodata/primary.xml.gz': list }
-    },
-  },
-  helm: {
-    index: 'index.yaml',
-    namePattern: /(\w+)-1\.0\.0\.tgz/g,
-    pathOf: (name) => `${name}/${name}-1.0.0.tgz`,
-    packageOf: (name) => chart({ name, version: '1.0.0' }),
-    upload: { method: 'POST', path: 'api/charts' },
-    indexFiles(packages) {
-      const entries = packages.map(({ name, path, sum }) => [
-        name,
-        [{ name, version: '1.0.0', urls: [path], digest: sum }],
-      ])
-      return { [this.index]: JSON.stringify({ entries: Object.fromEntries(entries) }) }
-    },
-  },
-}
 
 const PAGE = Buffer.from('<html>We are down for maintenance</html>')
 const LIST_FAILURES: Record<string, Answer> = {
@@ -127,7 +53,11 @@ it('a virtual repository of gems stops listing the gems of its last local member
   for (const side of SIDES) assert.deepEqual(await names(side), ['moss'], side)
 })
 
-for (const [name, format] of Object.entries(FORMATS))
+const MERGING = kits.flatMap(({ format, upstream }) =>
+  upstream?.mergedIndex ? [[format, upstream.mergedIndex] as const] : [],
+)
+
+for (const [name, format] of MERGING)
   describe(`a virtual ${name} repository with two upstreams`, () => {
     let fleet: MemoryFleet
     let upstream: ScriptedUpstream
@@ -232,7 +162,7 @@ for (const [name, format] of Object.entries(FORMATS))
         assert.equal(names, 'leaf moss')
         assert.match(`${warning}`, /^299 - "This index lacks the packages of open,/)
       }
-      if (name !== 'helm') assert.match(String(fleet.failures[0]), /leave out open until/)
+      if (!format.isMergedOnRequest) assert.match(String(fleet.failures[0]), /leave out open until/)
       down = undefined
       await untilDespiteErrors(async () => (await listed())[1] === null)
       assert.deepEqual(await listed(), ['fern leaf moss', null])
@@ -433,7 +363,7 @@ for (const [name, format] of Object.entries(FORMATS))
       assert.equal((await listed())[0], 'leaf')
       await fleet.repository('all', name, { type: 'virtual', members: [] })
       for (const side of SIDES)
-        if (name !== 'helm') assert.equal((await listed(side))[0], '', side)
+        if (!format.isMergedOnRequest) assert.equal((await listed(side))[0], '', side)
         else assert.equal((await ask(format.index, side)).status, 404, side)
     })
 

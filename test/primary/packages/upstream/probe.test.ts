@@ -1,9 +1,10 @@
 /** The check of an upstream approves only what Cairn has read, in every format. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { formats } from '../../../../formats/index.js'
 import { bodyWithin } from '../../../../primary/packages/upstream/document.js'
+import { kits } from '../../../formats/kits.js'
 import { MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
 import { type Answer, bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
@@ -16,36 +17,6 @@ const encoded = (content: string | Buffer): Answer => bytes(gzipSync(content), {
 const ENCODED_PAGE = encoded('<!DOCTYPE html>\n<html><body>Log in</body></html>\n')
 const ERROR = text('{"error":"not found"}')
 const RESOURCES = '{"resources":[{"@id":"http://registry.test/all/","@type":"RegistrationsBaseUrl"}]}'
-
-/** The path and the content of a document that a real upstream of each format has. */
-const REAL: Readonly<Record<string, readonly [path: string, content: string | Buffer]>> = {
-  alpine: ['latest-stable/main/x86_64/APKINDEX.tar.gz', Buffer.from('1f8b0800', 'hex')],
-  cargo: ['config.json', '{"dl":"http://registry.test/crates"}'],
-  composer: ['packages.json', '{"packages":[],"metadata-url":"/p2/%package%.json"}'],
-  conan: ['v2/conans/search?q=zlib', '{"results":[]}'],
-  conda: ['noarch/repodata.json', '{"info":{"subdir":"noarch"},"packages":{}}'],
-  debian: ['dists/stable/Release', 'Suite: stable\nComponents: main\n'],
-  gitlfs: ['objects/batch', '{"objects":[{"error":{"code":404}}]}'],
-  go: ['golang.org/x/text/@v/list', 'v0.3.0\n'],
-  helm: ['index.yaml', 'apiVersion: v1\nentries: {}\n'],
-  huggingface: ['api/models?limit=1', '[{"id":"a/b"}]'],
-  maven: [
-    'junit/junit/maven-metadata.xml',
-    '<metadata><groupId>junit</groupId><artifactId>junit</artifactId><versioning><versions><version>4.13</version></versions></versioning></metadata>',
-  ],
-  npm: [
-    'ms',
-    '{"name":"ms","versions":{"2.1.3":{"name":"ms","version":"2.1.3","dist":{"tarball":"http://registry.test/ms/-/ms-2.1.3.tgz"}}}}',
-  ],
-  nuget: ['index.json', RESOURCES],
-  oci: ['v2/', '{}'],
-  pypi: ['six/', '<a href="six-1.16.0.tar.gz">six-1.16.0.tar.gz</a>'],
-  rpm: ['repodata/repomd.xml', '<?xml version="1.0"?>\n<repomd xmlns="http://linux.duke.edu/metadata/repo"/>'],
-  rubygems: ['versions', 'created_at: 2026-01-01T00:00:00Z\n---\n'],
-  terraform: ['.well-known/terraform.json', '{"providers.v1":"/v1/providers/"}'],
-}
-/** No client of these formats can work without the document. */
-const REQUIRED = ['cargo', 'composer', 'conda', 'helm', 'nuget', 'oci']
 
 describe('the check of an upstream', () => {
   let upstream: ScriptedUpstream
@@ -64,19 +35,19 @@ describe('the check of an upstream', () => {
     await upstream.close()
   })
 
-  for (const { name } of formats)
+  for (const { format: name, upstream: { probe } = {} } of kits.filter((kit) => kit.upstream))
     it(`approves a ${name} upstream only after reading one of its documents`, async () => {
       await remote(name, name)
       const isUsable = async (answer: Answer) => {
         usual = answer
         return (await fleet.origin.probe(recordOf(name))).isUsable
       }
-      assert.equal(await isUsable(status(404)), REQUIRED.includes(name) ? false : undefined)
-      assert.equal(await isUsable(status(401)), name === 'oci' ? undefined : false)
+      assert.equal(await isUsable(status(404)), probe?.isRequired ? false : undefined)
+      assert.equal(await isUsable(status(401)), probe?.challengesEverybody ? undefined : false)
       for (const other of [PAGE, FEED, ENCODED_PAGE, ERROR]) assert.notEqual(await isUsable(other), true)
-      if (name === 'generic') return
+      if (!probe) return
       assert.equal(await isUsable(PAGE), false)
-      const [path, content] = REAL[name] ?? assert.fail(`Add a document of ${name}`)
+      const { path, content } = probe
       for (const real of [bytes(Buffer.from(content)), encoded(content)]) {
         upstream.answer(`/${name}/${path}`, real)
         assert.equal(await isUsable(status(404)), true)
