@@ -1,11 +1,11 @@
 /**
- * Every format that is built in. To add one:
+ * Every format that is built in. formats/adding-a-format.md explains how to add one. In short:
  *
  * 1. Write `formats/NAME.ts`, with a value of type `Format` that has `yieldsName`, and `formats/NAME/`, and list the format here.
- * 2. Write `test/formats/NAME.script.ts`, and add it to `test/formats/scripts.ts`. It runs in every kind of repository, at the primary and at
- *    nodes. Add a file to `test/formats/bare-files.test.ts`.
- * 3. Add the routes' parameters to `test/access/routes.ts`, a real client to `test/every-format.test.ts`, and a test of everything that the
- *    client can do to `test/clients/`.
+ * 2. Write its test kit, `test/formats/NAME/kit.ts`, and list it in `test/formats/kits.ts`. The type in `test/formats/kit.ts` explains each part,
+ *    and `npm test formats/kits` says which are missing. No other shared test changes.
+ * 3. Write `test/clients/NAME.test.ts`, which tries everything that the real client can do, and `test/formats/NAME/install-clients.sh`, by which
+ *    CI installs that client.
  * 4. Write the page `admin/manual/clients/NAME.md` with the marks `client` and `end`. `node dist/test/support/manual-screens.js` writes the lines of the
  *    client between them.
  */

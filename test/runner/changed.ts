@@ -10,7 +10,7 @@ import { packageRoot } from '../../deploy/root.js'
 const root = packageRoot()
 const FOLDERS = ['protocol', 'formats', 'primary', 'node', 'admin', 'deploy', 'bench', 'test']
 /** No test reads these. */
-const UNREAD = /^(\.ci\/|LICENSE$|\.(gitignore|biome\.json|knip\.json)$)|\.png$/
+const UNREAD = /^(\.ci\/|LICENSE$|\.(gitignore|biome\.json|knip\.json)$)|\.png$|\/install-clients\.sh$/
 /** These read all sources and all pages of the manual. They take no time. */
 const READERS = ['test/architecture.test.ts', 'test/manual.test.ts']
 const TYPES_ONLY = /^(import|export) type [^'=]* from '[^']*'/gm
@@ -68,7 +68,7 @@ function isOfAnotherFormat(test: string, changed: readonly string[]): boolean {
 
 function formatOf(path: string): string | undefined {
   const [, name] = /\b(?:formats|clients|upstream)\/([a-z]+)[./-]/.exec(path) ?? []
-  return existsSync(join(root, 'test', 'formats', `${name}`, 'script.ts')) ? name : undefined
+  return existsSync(join(root, 'test', 'formats', `${name}`, 'kit.ts')) ? name : undefined
 }
 
 function readImporters(): Map<string, string[]> {
