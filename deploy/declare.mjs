@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const outdir = resolve(root, process.argv[2] ?? 'dist', 'types')
-const ENTRY = 'deploy/format-modules/format'
+const ENTRY = 'deploy/format-modules/types'
 
 const all = mkdtempSync(join(tmpdir(), 'cairn-types-'))
 try {
@@ -19,7 +19,7 @@ try {
     outDir: all,
     typeRoots: [join(root, 'node_modules', '@types')],
   }
-  const project = { extends: join(root, 'tsconfig.json'), compilerOptions, include: [join(root, `${ENTRY}.ts`)] }
+  const project = { extends: join(root, 'tsconfig.json'), compilerOptions, include: [join(root, `${ENTRY}.ts`)], exclude: [] }
   writeFileSync(join(all, 'tsconfig.json'), JSON.stringify(project))
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   execFileSync(process.execPath, [compiler, '-p', all], { stdio: 'inherit' })

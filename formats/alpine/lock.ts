@@ -12,6 +12,7 @@ import {
   withoutVersion,
 } from '../../protocol/format/lock-file.js'
 import type { Repository } from '../../protocol/format/repository.js'
+import { membersOf } from '../../protocol/format/repository.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBeginning } from '../archive/beginning.js'
 import { isObject, parseJson, stringIn } from '../text/json.js'
@@ -81,7 +82,7 @@ async function find(repository: Repository, locked: LockedVersion): Promise<Need
 
 /** The part of a URL's directory that lies inside the repository. The file may have been locked against the upstream, or another mirror. */
 function directoryIn(repository: Repository, directory: string): string {
-  for (const { record } of repository.members ?? [repository]) {
+  for (const { record } of membersOf(repository)) {
     const root = record.upstream ? new URL(record.upstream).pathname.replace(/\/?$/, '/') : '/'
     if (root !== '/' && directory.startsWith(root)) return directory.slice(root.length)
   }

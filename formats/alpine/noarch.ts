@@ -1,5 +1,6 @@
 /** apk asks for a package of every architecture in noarch/, where it is stored. apko asks for it beside the index that lists it. */
 import type { Repository } from '../../protocol/format/repository.js'
+import { membersOf } from '../../protocol/format/repository.js'
 import { architectureOf, forArchitecture, NOARCH } from './name.js'
 
 /** The path in noarch/ at which the requested package was published; undefined: it was not. No upstream is asked. */
@@ -10,7 +11,7 @@ export async function noarchPath(
 ): Promise<string | undefined> {
   const path = forArchitecture(asked, NOARCH)
   if (!asked.endsWith('.apk') || architectureOf(asked) === '' || !mayRead(path)) return undefined
-  for (const member of repository.members ?? [repository])
+  for (const member of membersOf(repository))
     if (member.record.type === 'local' && (await member.file(path))) return path
   return undefined
 }

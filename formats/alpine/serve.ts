@@ -34,7 +34,8 @@ export async function getIndex(call: RouteCall<unknown>, path: string): Promise<
 
 /** apk fails for a repository without an index. Other folders than branches, and branches that an upstream lacks, are probably mistakes. */
 async function getEmptyIndex({ repository }: RouteCall<unknown>, path: string): Promise<Reply | undefined> {
-  if (repository.record.type === 'remote' || repository.hasRemoteMember || !isIndexOfBranch(path)) return undefined
+  if (repository.record.type === 'remote' || repository.virtual?.hasRemoteMember || !isIndexOfBranch(path))
+    return undefined
   const file = await repository.file(EMPTY_INDEX)
   if (!file) return undefined
   const body = await collect((await repository.open(file)).read(), file.size)

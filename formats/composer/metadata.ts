@@ -3,6 +3,7 @@
 import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
 import type { Repository } from '../../protocol/format/repository.js'
+import { hasUpstream } from '../../protocol/format/repository.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -13,7 +14,7 @@ import { type JsonObject, stringIn } from '../text/json.js'
 import { distOf } from './entry.js'
 import { MINIFIED, minify } from './minified.js'
 import { advisoryNotes, notesOn, type PackageNotes } from './package-notes.js'
-import { hasUpstream, isComposer } from './purpose.js'
+import { isComposer } from './purpose.js'
 import { isBranch, normalize, withoutReference } from './version.js'
 
 const UNCACHED = { 'cache-control': 'no-store' }

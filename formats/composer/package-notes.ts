@@ -3,7 +3,8 @@
  * only about packages whose documents have none. A document therefore leaves them out only if that service will answer.
  */
 
-import type { Repository, SingleRepository } from '../../protocol/format/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
+import { membersOf, providersOf } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { ignoreOutage } from '../../protocol/registry/kinds/checks.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'
@@ -28,7 +29,7 @@ interface Provider {
 export async function notesOn(call: RouteCall<unknown>, name: string, isOfBranches: boolean): Promise<PackageNotes> {
   const { repository } = call
   const providers: Provider[] = []
-  for (const member of (await repository.answering?.(name)) ?? [repository]) {
+  for (const member of await providersOf(repository, name)) {
     const known = await member.package(name)
     if (known) providers.push({ member, told: fieldsIn(known.meta) })
   }
@@ -49,7 +50,7 @@ export async function advisoryNotes(
   const isOwn = providers.length > 0 && mirrors.length === 0
   if (!isTold && !isOwn && (await willAuditAnswer(call, name, mirrors, purpose === 'update'))) return {}
   const told = mirrors.flatMap((one) => objectsIn(one.told.advisories))
-  const isChecked = isTold || (isOwn && call.repository.hasRemoteMember)
+  const isChecked = isTold || (isOwn && call.repository.virtual?.hasRemoteMember)
   return {
     'security-advisories': await withOwnAdvisories(call, name, told),
     ...(!isChecked && { warning: `${name} was not audited, because nobody here can be asked about its advisories` }),
@@ -64,9 +65,9 @@ async function willAuditAnswer(
   isLenient: boolean,
 ): Promise<boolean> {
   const { repository } = call
-  if (!call.canConsult || repository.freshness?.(name)?.stale) return false
+  if (!call.canConsult || repository.upstream?.freshness(name)?.stale) return false
   if (isLenient || mirrors.some(({ told }) => told.hasAuditService)) return true
-  const remotes = (repository.members ?? [repository]).filter(({ record }) => record.type === 'remote')
+  const remotes = membersOf(repository).filter(({ record }) => record.type === 'remote')
   const [provider] = mirrors
   const earlier = provider
     ? remotes.slice(
@@ -75,12 +76,8 @@ async function willAuditAnswer(
       )
     : remotes
   for (const member of earlier)
-    if (!reserves(member, name) && (await hasAuditService(member))) return !(await isPublishedHere(call, name))
+    if (!member.screen?.reserves(name) && (await hasAuditService(member))) return !(await isPublishedHere(call, name))
   return false
-}
-
-function reserves(member: Repository & Pick<SingleRepository, 'reserves'>, name: string): boolean {
-  return member.reserves?.(name) === true
 }
 
 /** Each listing records this, so the package of any cached file tells. */

@@ -4,7 +4,7 @@
  * tells the two apart, from version 2.10.2 on. It chooses the form of an answer, and gives no access to anything.
  */
 
-import type { Repository } from '../../protocol/format/repository.js'
+import { hasUpstream } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 
 /** `strict`: an incomplete answer must fail. `update`: it must not. `unknown`: the request may be either. */
@@ -25,8 +25,4 @@ export function purposeOf(call: RouteCall<unknown>): AdvisoryPurpose {
 
 export function isComposer({ request }: RouteCall<unknown>): boolean {
   return request.headers.get('user-agent')?.startsWith('Composer/') === true
-}
-
-export function hasUpstream({ record, hasRemoteMember }: Repository): boolean {
-  return record.type === 'remote' || hasRemoteMember === true
 }

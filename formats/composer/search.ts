@@ -2,6 +2,7 @@
 
 import type { AskUpstream } from '../../protocol/format/consult.js'
 import type { Repository } from '../../protocol/format/repository.js'
+import { membersOf } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { newestOf } from '../../protocol/registry/catalogue/newest.js'
@@ -42,7 +43,7 @@ export async function search(call: RouteCall<unknown>): Promise<Reply> {
 /** Lists the packages that are published here. Those of upstreams are found by a search. */
 export async function listNames(call: RouteCall<unknown>): Promise<Reply> {
   const globs = [parameterOf(call, 'filter') || '*', `${parameterOf(call, 'vendor') || '*'}/*`]
-  const locals = (call.repository.members ?? [call.repository]).filter(({ record }) => record.type === 'local')
+  const locals = membersOf(call.repository).filter(({ record }) => record.type === 'local')
   const names = new Set<string>()
   for (const member of locals)
     for await (const page of packagesWithin(member, call.allowedPrefixes(), { atOnce: 1000 })) {

@@ -5,6 +5,7 @@
 
 import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { Repository } from '../../protocol/format/repository.js'
+import { providersOf } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -118,10 +119,10 @@ async function oldEnough(
   recipe: VersionRecord,
   listed: ListedRevision[],
 ): Promise<ListedRevision[]> {
-  const members = (await repository.answering?.(recipe.package)) ?? [repository]
+  const members = await providersOf(repository, recipe.package)
   const upstream = members.find(({ record }) => record.type === 'remote')
   const dated = (time: string) => ({ ...recipe, publishedAt: plausibleTime(time) ?? '', seenAt: undefined })
-  return listed.filter(({ time }) => upstream?.judge?.(dated(time)) === undefined)
+  return listed.filter(({ time }) => upstream?.screen?.judge(dated(time)) === undefined)
 }
 
 function listedIn(offered: JsonObject | undefined): ListedRevision[] {

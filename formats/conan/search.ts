@@ -97,7 +97,7 @@ async function versionsWithin(
  * the public `zlib`, and a private name must not be told. So the upstreams are asked for all names with the same first character.
  */
 async function isOnlyLocal({ repository }: RouteCall<unknown>, name: string, recipes: string[]): Promise<boolean> {
-  const { members = [] } = repository
+  const members = repository.virtual?.members ?? []
   const locals = members.filter(({ record }) => record.type === 'local')
   const own = await Promise.all(locals.flatMap((member) => recipes.map((recipe) => member.package(recipe))))
   if (!own.some((found) => found !== undefined)) return false

@@ -74,7 +74,7 @@ export async function* versionsOfEach(
 
 /** conda and mamba ask again only after `max-age`, and know no `no-cache`. The registry makes the reply private where it must be. */
 export function indexHeaders({ repository, params }: SubdirCall, etag: string): Record<string, string> {
-  const freshness = repository.freshness?.(`${params.subdir}/`)
+  const freshness = repository.upstream?.freshness(`${params.subdir}/`)
   return {
     etag,
     'content-type': 'application/zstd',

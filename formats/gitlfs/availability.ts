@@ -5,6 +5,7 @@
 
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { Repository } from '../../protocol/format/repository.js'
+import { hasUpstream } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { ignoreOutage, isOutage } from '../../protocol/registry/kinds/checks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -21,12 +22,8 @@ export async function holdingOf(repository: Repository, held: Repository, path: 
   if (await held.open(file).catch(ignoreOutage)) return 'here'
   const host = await hostOf(repository, file)
   if (!host) return 'fetched'
-  if (!(await (host.whole ?? host).target?.hasLost(file))) return 'pushed'
+  if (!(await host.target?.hasLost(file))) return 'pushed'
   throw new RegistryError('missing', `${repository.key} has lost the bytes of this object. Push it again`)
-}
-
-export function hasUpstream({ record, hasRemoteMember }: Repository): boolean {
-  return record.type === 'remote' || hasRemoteMember === true
 }
 
 /**
@@ -56,16 +53,16 @@ export async function askUpstreams(
     const failure = said.find((one) => one instanceof RegistryError)
     if (failure) throw failure
     // Questions leave out more names than downloads do, such as those of unrelated local repositories, so the download itself decides.
-    return said.length < answers.length && (await call.repository.fileOrArrival?.(path)) !== undefined
+    return said.length < answers.length && (await call.repository.fileOrArrival(path)) !== undefined
   }
 }
 
 /** The local repository that has the file; undefined: it is an upstream's. */
 async function hostOf(repository: Repository, { path }: FileRecord): Promise<Repository | undefined> {
   if (repository.record.type === 'local') return repository
-  const local = repository.narrowed?.(({ type }) => type === 'local')
+  const local = repository.virtual?.narrowed(({ type }) => type === 'local')
   const file = await local?.file(path)
-  return file && (local?.providerOf?.(file)?.member ?? local)
+  return file && (local?.virtual?.providerOf(file)?.member ?? local)
 }
 
 /** For `catch`: an outage becomes the result, and every other error is thrown again. */

@@ -3,6 +3,7 @@
  * credentials as this request. A refusal of one object is a part of the reply, so that the others are still transferred.
  */
 
+import { hasUpstream } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
@@ -16,7 +17,7 @@ import { pace } from '../../protocol/runtime/reading/pace.js'
 import { checkPath } from '../generic/path.js'
 import { isObject } from '../text/json.js'
 import { batchReply, type LfsAnswer, readBatch } from '../text/lfs-batch.js'
-import { askUpstreams, hasUpstream, holdingOf, outageIn } from './availability.js'
+import { askUpstreams, holdingOf, outageIn } from './availability.js'
 import { objectPath, type PlacedObject } from './paths.js'
 
 type BatchCall = RouteCall<{ objects: string }>

@@ -31,7 +31,7 @@ export function withNestingHint<P extends { module: string }, R>(
 }
 
 async function localModuleAround(call: RouteCall<unknown>, path: string): Promise<string | undefined> {
-  const { members = [], hasRemoteMember } = call.repository
+  const { members = [], hasRemoteMember } = call.repository.virtual ?? {}
   const locals = hasRemoteMember ? members.filter(({ record }) => record.type === 'local') : []
   for (const outer of enclosingPaths(path).filter((one) => call.may('read', `${escapeCase(one)}/@v/list`)))
     for (const member of locals) if (await member.package(outer)) return outer

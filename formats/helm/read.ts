@@ -21,7 +21,7 @@ export async function readIndex(call: RouteCall<unknown>): Promise<Reply> {
   const { repository } = call
   const { public: isPublic, type } = repository.record
   const headers = { 'cache-control': `${isPublic ? 'public' : 'private'}, no-cache` }
-  if (type === 'remote' || repository.hasRemoteMember) {
+  if (type === 'remote' || repository.virtual?.hasRemoteMember) {
     // An upstream that has never been reached is noticed here, and not in the middle of the reply.
     await repository.packages({ limit: 1 })
     // Links depend on the mirrors that the client may read.
@@ -39,7 +39,7 @@ export async function readIndex(call: RouteCall<unknown>): Promise<Reply> {
 
 /** For a list of all charts, after it was read: says if an upstream could not be asked. */
 export function staleHeaders(repository: Repository): Record<string, string> {
-  const freshness = repository.freshness?.(INDEX)
+  const freshness = repository.upstream?.freshness(INDEX)
   return freshness?.stale ? ageHeaders(freshness) : {}
 }
 

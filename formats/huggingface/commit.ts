@@ -75,7 +75,7 @@ async function commit(call: ModelCall, branch: string, draft: CommitDraft): Prom
 function refuseOverBlocked(call: ModelCall, { blocked }: BranchHead, next: Manifest, entry: CommitEntry): void {
   if (!blocked) return
   const refused = call.request.imported || hasSameFiles(entryOf(blocked), entry.files) ? blocked : next
-  const refusal = call.repository.judge?.(refused)
+  const refusal = call.repository.screen?.judge(refused)
   if (refusal) throw errorOf(refusal, refused)
 }
 

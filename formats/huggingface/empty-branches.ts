@@ -19,7 +19,7 @@ const MOST_BRANCHES = 100
 /** The result may name branches that have got a commit since. */
 export async function emptyBranchesOf(repository: Repository, name: string): Promise<string[]> {
   // Only a model that was created here can have any, and an upstream must not be asked for them.
-  const local = repository.narrowed?.(({ type }) => type === 'local') ?? repository
+  const local = repository.virtual?.narrowed(({ type }) => type === 'local') ?? repository
   const blob = local.record.type === 'remote' ? undefined : await local.version(blobsOf(name), EMPTY_COMMIT)
   return stringsIn(fieldsIn(blob?.meta ?? '').branches)
 }

@@ -40,7 +40,7 @@ export async function headOf(call: ModelCall, branch: string): Promise<BranchHea
   const allowed = withholds(served?.review) ? undefined : served
   const head = waiting && waiting.first > (allowed?.first ?? 0) ? waiting : allowed
   const entry = head ? entryOf(head) : { name, date: '', info: {}, files: [] }
-  const blocked = tagged && repository.judge?.(tagged) ? tagged : undefined
+  const blocked = tagged && repository.screen?.judge(tagged) ? tagged : undefined
   return { name, id: head?.version ?? EMPTY_COMMIT, entry, approved: allowed && entryOf(allowed), blocked }
 }
 
@@ -69,7 +69,7 @@ export async function commitsOn(
   for await (const one of repository.versions(name)) {
     const { state, needs = [], tags = [] } = one.review ?? {}
     if (one.version === id) tagged = one
-    const refusal = repository.judge?.(one)
+    const refusal = repository.screen?.judge(one)
     const blobs = withholds(one.review)
       ? blockedBlobs.size > 0 && blockedBlobs.get(entryOf(one).log?.parent)
       : refusal && new Set(blobIds(entryOf(one)))

@@ -1,5 +1,6 @@
 /** GET and HEAD /{name}/resolve/{revision}/{path}. Clients give HEAD ten seconds, so it is answered from the commit, and fetches nothing. */
 
+import { membersOf } from '../../protocol/format/repository.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { unread } from '../../protocol/registry/serving/file-reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -28,7 +29,7 @@ export async function getStored(call: ModelCall<{ stored: string }>): Promise<Re
   const { repository, request, params } = call
   const name = nameIn(params)
   const path = `${name}/-/${params.stored}`
-  for (const member of repository.members ?? [repository])
+  for (const member of membersOf(repository))
     for await (const commit of member.record.type === 'remote' ? member.versions(name) : [])
       if (isGated(entryOf(commit).info)) requireSharing(member.record, name)
   // A publisher's HEAD may see withheld parts, which only the clients of images need. The reader's view throws the refusal.

@@ -3,6 +3,7 @@
 import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { ageHeaders } from '../../protocol/format/age-headers.js'
 import type { Repository } from '../../protocol/format/repository.js'
+import { providersOf } from '../../protocol/format/repository.js'
 import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { EMPTY_COMMIT, emptyBranchesOf } from './empty-branches.js'
@@ -32,7 +33,7 @@ export async function requireCommit(
   }
   if (isRenamed(commit)) throw new RegistryError('upstream', `The upstream has renamed ${commit.name} once more`)
   if (commit.id !== EMPTY_COMMIT) call.noteUse(commitPath(commit.name, commit.id))
-  const freshness = repository.freshness?.(commit.name, revision)
+  const freshness = repository.upstream?.freshness(commit.name, revision)
   const headers = { 'x-repo-commit': commit.id, 'cache-control': 'private, no-cache' }
   return { ...commit, headers: { ...headers, ...(freshness?.stale && ageHeaders(freshness)) } }
 }
@@ -54,7 +55,7 @@ export async function commitOf(repository: Repository, spelled: string, written:
   if (!record) return unrecorded(repository, name, revision)
   const entry = entryOf(record)
   // The setting may have been switched off since the commit was mirrored.
-  for (const member of isGated(entry.info) ? ((await repository.answering?.(name)) ?? [repository]) : [])
+  for (const member of isGated(entry.info) ? await providersOf(repository, name) : [])
     if (member.record.type === 'remote') requireSharing(member.record, name)
   return { name, id: record.version, entry }
 }

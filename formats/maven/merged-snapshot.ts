@@ -13,7 +13,7 @@ import { readSnapshotMetadata, type SnapshotFile, type SnapshotMetadata } from '
 /** undefined: the path is that of no such metadata, the remote members are not merged, or fewer than two of them have the snapshot. */
 export async function mergedSnapshot(repository: Repository, path: string): Promise<MetadataDocument | undefined> {
   const snapshot = repository.record.mergesUpstreams ? snapshotAt(metadataFolder(path) ?? '') : undefined
-  const remote = repository.members?.filter(({ record }) => record.type === 'remote') ?? []
+  const remote = repository.virtual?.members.filter(({ record }) => record.type === 'remote') ?? []
   // The virtual repository decides first whether upstreams may be asked about the name.
   if (!snapshot || remote.length < 2 || !(await repository.file(path))) return undefined
   const found = await Promise.all(remote.map((member) => metadataIn(member, path).catch(ignoreUnusable)))

@@ -46,7 +46,7 @@ async function groupOf(
   repository: Repository,
   name: string,
 ): Promise<{ repository: Repository; stamp: string } | undefined> {
-  const merged = repository.merged?.()
+  const merged = repository.virtual?.merged()
   if (!merged || !(await hasOnlyPlugins(repository, name))) return undefined
   try {
     return { repository: merged, stamp: await merged.stamp(name) }
@@ -80,7 +80,7 @@ async function renderFolder(repository: Repository, name: string): Promise<Rende
   const versions = new Set(described.map(({ entry }) => entry.base))
   if (versions.size + plugins.length === 0) return undefined
   // The newest versions according to an upstream are used unchanged, unless other members add versions that it does not know.
-  const members = (await repository.answering?.(name)) ?? []
+  const members = (await repository.virtual?.answering(name)) ?? []
   const said = members.length > 1 ? undefined : readVersioning(known.meta)
   const list = said ? [...versions] : sortVersions(versions)
   if (!said) plugins.sort((a, b) => (a.artifactId < b.artifactId ? -1 : 1))

@@ -19,7 +19,7 @@ export async function lookUpOrigins(
   names: readonly string[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const members = (repository.members ?? []).map((member) => member.held())
+  const members = (repository.virtual?.members ?? []).map((member) => member.held())
   const isKnown = async (name: string) => {
     for (const member of members) if ((await stampOf(member, name)) !== UNKNOWN) return true
     return false

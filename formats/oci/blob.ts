@@ -51,7 +51,7 @@ async function asksForLostBlob({ request, repository }: BlobCall, path: string):
   // This waits for a blob that is arriving from an upstream, so that a push which skips it finds it recorded.
   const file = await repository.file(path)
   if (!file) return false
-  const holder = repository.providerOf?.(file)?.member ?? repository
+  const holder = repository.virtual?.providerOf(file)?.member ?? repository
   return (await holder.target?.hasLost(file)) === true
 }
 

@@ -13,9 +13,9 @@ import { recordBlob } from './record-blob.js'
 
 /** The bytes of a file that the receiving member lacks and another one has. */
 export async function inOtherMember(call: RouteCall<unknown>, name: string, path: string): Promise<Bytes | undefined> {
-  const virtual = call.addressed(path)
-  if (!virtual || (await call.repository.file(path))) return undefined
-  for (const member of virtual.members ?? []) {
+  const members = call.addressed(path)?.virtual?.members
+  if (!members || (await call.repository.file(path))) return undefined
+  for (const member of members) {
     try {
       // The name may be private, so an upstream is asked only if it has served a file of the image before.
       const isKnown = (await member.files({ prefix: `${name}/`, limit: 1 })).length > 0

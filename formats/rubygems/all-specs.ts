@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { pipeline, Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
-import type { Repository, SingleRepository } from '../../protocol/format/repository.js'
+import type { Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { unpackList } from '../../protocol/registry/kinds/unpack-list.js'
 import type { Bytes } from '../../protocol/runtime/bytes.js'
@@ -30,9 +30,9 @@ const known = lru<Promise<Buffer>>(10, KEPT_MS)
 /** `lists`: of the upstreams, the last one first, and of the repository itself. */
 export async function joinedSpecs({ repository }: RouteCall<unknown>, lists: readonly FoundList[]): Promise<Buffer> {
   const hosted = new Set<string>()
-  for (const member of repository.members ?? [])
+  for (const member of repository.virtual?.members ?? [])
     if (member.record.type === 'local') for await (const name of namesIn(member)) hosted.add(name)
-  const rules = [repository, ...(repository.members ?? [])].map(({ record }) => record.rules)
+  const rules = [repository, ...(repository.virtual?.members ?? [])].map(({ record }) => record.rules)
   const key = createHash('sha256')
     .update(JSON.stringify([repository.key, lists.map(({ digest }) => digest), [...hosted], rules]))
     .digest('hex')
@@ -76,9 +76,9 @@ async function takenFrom(
   hosted: ReadonlySet<string>,
 ): Promise<(name: string) => boolean> {
   const taken = new Set<string>()
-  for (const name of hosted) if (!(await repository.answering?.(name))?.includes(member)) taken.add(name)
-  const { reserves } = member as Partial<SingleRepository>
-  return (name) => taken.has(name) || reserves?.call(member, name) === true
+  for (const name of hosted)
+    if (!(await repository.virtual?.answering(name))?.some((one) => one === member)) taken.add(name)
+  return (name) => taken.has(name) || member.screen?.reserves(name) === true
 }
 
 async function lengthOf(bytes: Bytes): Promise<number> {

@@ -29,7 +29,7 @@ export async function readList(call: RouteCall<unknown>): Promise<Reply> {
     'cache-control': `${repository.record.public ? 'public' : 'private'}, no-cache`,
     ...(isText(path) ? { 'content-type': 'text/plain; charset=utf-8' } : {}),
   }
-  const upstreams = repository.members?.filter(({ record }) => record.type === 'remote') ?? []
+  const upstreams = repository.virtual?.members.filter(({ record }) => record.type === 'remote') ?? []
   if (upstreams.length > 0) {
     const inTurn = [...upstreams.toReversed(), repository]
     const found = await Promise.all(inTurn.map((one) => findList(call, one, path)))
@@ -82,7 +82,7 @@ async function findList(
   try {
     const file = await repository.file(path)
     const isBuilt =
-      repository.record.type !== 'remote' && repository.members?.some(({ record }) => record.type === 'local')
+      repository.record.type !== 'remote' && repository.virtual?.members.some(({ record }) => record.type === 'local')
     if (!file && isBuilt) throw new RegistryError('unavailable', `${repository.key} has no ${path} yet`)
     if (!file) return undefined
     // Counts the download: a node fetches new generations of the lists that its clients use.

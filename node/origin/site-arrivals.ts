@@ -75,7 +75,7 @@ export class SiteArrivals {
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { covers, open, limits } = this.#parts
     if (!covers(certificate, scope)) throw new RegistryError('forbidden', 'The peer may not hold this repository')
-    const found = await open(scope)?.fileOrArrival?.(path)
+    const found = await open(scope)?.fileOrArrival(path)
     if (!found || 'digest' in found || found.tag !== tag)
       throw new RegistryError('missing', 'This file is not arriving here')
     for await (const chunk of found.read({ start: from, end: found.size ?? Number.POSITIVE_INFINITY }, signal)) {

@@ -2,7 +2,7 @@
 
 import { type DraftHead, encodeDraft } from '../../protocol/contract/wire/draft.js'
 import { packListing } from '../../protocol/contract/wire/packed-listing.js'
-import type { Repository } from '../../protocol/format/repository.js'
+import type { SingleRepository } from '../../protocol/format/repository.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { notGuessed } from '../../protocol/registry/kinds/not-guessed.js'
 import type { Drafts, FileDraft, ListingDraft } from '../../protocol/registry/kinds/remote/drafts.js'
@@ -15,7 +15,7 @@ export interface FleetDraftsParts {
 /** `repository`: the view for guesses. */
 export async function answerDraft(
   { drafts }: FleetDraftsParts,
-  repository: Repository,
+  repository: SingleRepository,
   query: URLSearchParams,
   onBlobBytes: (bytes: number) => void,
 ): Promise<Reply> {
@@ -32,7 +32,7 @@ export async function answerDraft(
     return reply({ ageMs: 0, file }, draft.bytes)
   }
   const name = query.get('package') ?? ''
-  const { known } = (await repository.renew?.(name)) ?? {}
+  const { known } = (await repository.upstream?.renew(name)) ?? {}
   // A recorded listing reaches the node through the log.
   if (known) throw notGuessed()
   const { draft, ageMs = 0 } = drafts.listings.aged(repository.record, name) ?? {}

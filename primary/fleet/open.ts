@@ -152,9 +152,9 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     baselines,
     patches,
     rowLender: new RowLender({ pool, rows, metadata: state, signing, signer }),
-    open: (record) => registry.repository(record, gate.anonymous),
+    open: (record) => registry.screened(record),
     guessing: guessing && {
-      open: (record) => guessing.registry.repository(record, gate.anonymous),
+      open: (record) => guessing.registry.screened(record),
       memory: guessing.memory,
       drafts: upstreams.origin.drafts,
       membersOf: (record) => registry.members(record).map((member) => member.record),

@@ -6,7 +6,7 @@ import { isIndexSet } from '../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { decodeArrivingAsk } from '../../protocol/contract/wire/arriving.js'
 import { ageHeaders } from '../../protocol/format/age-headers.js'
-import type { Repository } from '../../protocol/format/repository.js'
+import type { SingleRepository } from '../../protocol/format/repository.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { notGuessed } from '../../protocol/registry/kinds/not-guessed.js'
 import { UNANSWERED } from '../../protocol/registry/kinds/silence.js'
@@ -22,9 +22,9 @@ import { answerDraft, type FleetDraftsParts } from './drafts.js'
 export interface FleetUpstreamsParts {
   metadata: Pick<Metadata, 'scope' | 'head'>
   /** Opens a repository that is not virtual, as the primary itself serves it. */
-  open: (repository: RepositoryRecord) => Repository
+  open: (repository: RepositoryRecord) => SingleRepository
   /** The same for guesses. undefined: the primary does not look ahead. */
-  guessing: ({ open: (repository: RepositoryRecord) => Repository } & FleetDraftsParts) | undefined
+  guessing: ({ open: (repository: RepositoryRecord) => SingleRepository } & FleetDraftsParts) | undefined
   /** Called with the number of bytes of each draft that is sent. */
   onBlobBytes: (bytes: number) => void
   signer: Pick<Signer, 'hurry'>
@@ -59,14 +59,14 @@ export class FleetUpstreams {
       return { known, stale: false, ...this.#awaitedHead() }
     }
     const repository = this.#remote(query, sees)
-    const check = await withinUpstreamTimeout(repository.renew?.(name, query.get('reference') ?? undefined))
+    const check = await withinUpstreamTimeout(repository.upstream?.renew(name, query.get('reference') ?? undefined))
     const { known = false, stale = false, ageSeconds: age } = check ?? {}
     return { known, stale, age, ...this.#awaitedHead() }
   }
 
   /** Asks the upstream for dates that a node's rules depend on, and returns the position of the log at which they are recorded. */
   async dates(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
-    await this.#remote(query, sees).askDates?.(query.get('package') ?? '', query.get('path') ?? undefined)
+    await this.#remote(query, sees).upstream?.askDates?.(query.get('package') ?? '', query.get('path') ?? undefined)
     return json(this.#awaitedHead())
   }
 
@@ -78,7 +78,7 @@ export class FleetUpstreams {
 
   /** Tells a node that waits for an upstream's first index whether that upstream is silent. */
   async silence(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
-    return json({ silent: (await this.#remote(query, sees).isSilent?.(query.get('package') ?? '')) === true })
+    return json({ silent: (await this.#remote(query, sees).upstream?.isSilent(query.get('package') ?? '')) === true })
   }
 
   /** The bytes of a file that is arriving from the upstream. A file that is recorded already is not sent. */
@@ -90,7 +90,7 @@ export class FleetUpstreams {
     if (ask.tag !== undefined && ask.tag === this.#failed.get(key))
       throw new RegistryError('upstream', `The download of ${path} from its upstream has failed`)
     const find = async (): Promise<Reply | FileRecord> => {
-      const found = await repository.fileOrArrival?.(path)
+      const found = await repository.fileOrArrival(path)
       if (!found) throw new RegistryError('missing', `There is no ${path}`)
       this.#failed.delete(key)
       if ('digest' in found) return found
@@ -102,7 +102,7 @@ export class FleetUpstreams {
     }
     const answer = await withinUpstreamTimeout(find())
     if (!('digest' in answer)) return answer
-    return empty(204, { etag: `"${answer.digest}"`, ...ageHeaders(repository.freshness?.(path)) })
+    return empty(204, { etag: `"${answer.digest}"`, ...ageHeaders(repository.upstream?.freshness(path)) })
   }
 
   /** The node's client waits until the log has reached this position there. */
@@ -112,13 +112,13 @@ export class FleetUpstreams {
     return metadata.head
   }
 
-  #remote(query: URLSearchParams, sees: ScopeFilter): Repository {
+  #remote(query: URLSearchParams, sees: ScopeFilter): SingleRepository {
     const scope = query.get('scope') ?? ''
     const record = this.#parts.metadata.scope(scope)
     if (record?.type === 'remote' && sees(scope)) {
       const repository = (query.has('guess') ? this.#parts.guessing : this.#parts)?.open(record)
       if (!repository) throw notGuessed()
-      return (query.has('anew') ? repository.revalidating?.() : undefined) ?? repository
+      return (query.has('anew') ? repository.upstream?.revalidating() : undefined) ?? repository
     }
     throw new RegistryError('missing', 'There is no such remote repository, or this node may not hold it')
   }

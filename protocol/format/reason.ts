@@ -1,7 +1,7 @@
 /**
  * Decides whether a version may be used, and if not, why and until when. The answers come from sources of reasons, such as the rules of a
- * repository (rules/rule-set.ts) and reviews (rules/review.ts). Only `ScreenedRepository` asks them, and everything that lists, sends or explains
- * versions asks `ScreenedRepository`.
+ * repository (rules/rule-set.ts) and reviews (rules/review.ts). Only a repository's screen asks them (screen.ts), and everything that lists, sends
+ * or explains versions asks the screen.
  */
 import type { PackageFile } from '../contract/records/files.js'
 import type { UpstreamDates, VersionKey, VersionReview } from '../contract/records/packages.js'

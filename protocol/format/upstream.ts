@@ -8,6 +8,7 @@ import type { Bytes } from '../runtime/bytes.js'
 import type { ArrivedUpstreamFile } from './arrived-file.js'
 import type { VersionFacts } from './facts.js'
 import type { UpstreamIndexSupport } from './index-set.js'
+import type { PackageIdentity } from './package-identity.js'
 import type { SectionSupport } from './sections.js'
 
 /** How to read registries of an ecosystem as upstreams. */
@@ -197,9 +198,6 @@ export interface DatingDocument {
   /** The publisher chooses the date, so it can show that a version is young, but never that it is old. */
   isDeclared?: boolean
 }
-
-/** What a package says about itself. `meta`: the part of its entry that rules read. */
-export type PackageIdentity = Pick<Manifest, 'package' | 'version' | 'meta'>
 
 /** A request for an upstream's document. The path is relative to the upstream's URL, percent-encoded, without a leading slash. */
 export interface DocumentRequest {

@@ -22,11 +22,14 @@ export interface FormatTypes {
 }
 
 export function formatTypes(root: string): FormatTypes {
-  const entry = join(root, 'deploy/format-modules/format.ts')
+  const entry = join(root, 'deploy/format-modules/types.ts')
   const dir = mkdtempSync(join(tmpdir(), 'cairn-types-'))
   const config = join(dir, 'tsconfig.json')
   const compilerOptions = { incremental: false, typeRoots: [join(root, 'node_modules/@types')] }
-  writeFileSync(config, JSON.stringify({ extends: join(root, 'tsconfig.json'), compilerOptions, include: [entry] }))
+  writeFileSync(
+    config,
+    JSON.stringify({ extends: join(root, 'tsconfig.json'), compilerOptions, include: [entry], exclude: [] }),
+  )
   const api = new API({ cwd: root })
   try {
     const project = api.updateSnapshot({ openProjects: [config] }).getProject(config)

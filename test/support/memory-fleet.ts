@@ -23,6 +23,7 @@ import { rawPublicKey } from '../../protocol/contract/trust/raw-key.js'
 import type { Accounts } from '../../protocol/format/accounts.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
 import type { ReasonSource } from '../../protocol/format/reason.js'
+import { isSingle } from '../../protocol/format/repository.js'
 import { negotiate } from '../../protocol/http/conditional.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
@@ -287,16 +288,17 @@ export class MemoryFleet {
     const repository = (record: RepositoryRecord, mustRevalidate = false) => {
       if (this.cutOff) throw new RegistryError('unavailable', 'The primary cannot be reached from here')
       const plain = this.primary.repository(record, this.gate.anonymous)
-      return (mustRevalidate ? plain.revalidating?.() : undefined) ?? plain
+      if (!isSingle(plain)) throw new Error(`${record.key} is virtual`)
+      return (mustRevalidate ? plain.upstream?.revalidating() : undefined) ?? plain
     }
     return {
-      isSilent: async (record, name) => !this.cutOff && (await repository(record).isSilent?.(name)) === true,
+      isSilent: async (record, name) => !this.cutOff && (await repository(record).upstream?.isSilent(name)) === true,
       check: async (record, name, reference, mustRevalidate) =>
-        (await repository(record, mustRevalidate).renew?.(name, reference)) ?? { known: false, stale: false },
-      askDates: async (record, name, path) => repository(record).askDates?.(name, path),
+        (await repository(record, mustRevalidate).upstream?.renew(name, reference)) ?? { known: false, stale: false },
+      askDates: async (record, name, path) => repository(record).upstream?.askDates?.(name, path),
       fetch: async (record, { path, mustRevalidate }) => {
-        const found = await repository(record, mustRevalidate).fileOrArrival?.(path)
-        return found && 'digest' in found ? repository(record).freshness?.(path) : found
+        const found = await repository(record, mustRevalidate).fileOrArrival(path)
+        return found && 'digest' in found ? repository(record).upstream?.freshness(path) : found
       },
     }
   }

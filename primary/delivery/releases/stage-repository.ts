@@ -56,7 +56,7 @@ export class StageRepository {
 
   /** Why the repository would refuse the version to clients, for example because it is blocked or quarantined. */
   refusalOf(version: VersionRecord): string | undefined {
-    return this.#screened?.judge?.(version)?.reason
+    return this.#screened?.screen?.judge(version)?.reason
   }
 
   /** Like `refusalOf`, for a record that is stored here. It may also be refused as a part of another one, such as a blocked index. */

@@ -215,7 +215,7 @@ class RepositoryExport {
   ): Promise<Record<string, string | null>> {
     const usable: [string, string | null][] = []
     for (const [tag, recorded] of Object.entries(tags)) {
-      const withheld = await this.#repository.withheldTag?.(name, tag)
+      const withheld = await this.#repository.screen?.withheldTag(name, tag)
       // The tag may have moved since the export began.
       const version = withheld?.version === recorded ? (withheld.staysWith ?? recorded) : recorded
       if (version === null || exported.has(version) || (await this.#isUsable(name, version)))
@@ -243,7 +243,7 @@ class RepositoryExport {
   }
 
   async #hasDeniedCopy(version: VersionRecord): Promise<boolean> {
-    const holder = { record: this.#record }
+    const holder = { record: this.#record, virtual: undefined }
     for (const file of recordedFiles(version)) {
       const named = { ...file, package: version.package }
       if (await deniedCopyOf(this.#parts, this.#format, this.#order.principal, holder, named)) return true

@@ -129,7 +129,8 @@ async function changeCandidates(read: VisiblePast, end: number, most: number): P
 }
 
 /** The repository, and the members that the reader may see. */
-function recordsBehind({ record, members = [] }: Repository): RepositoryRecord[] {
+function recordsBehind({ record, virtual }: Repository): RepositoryRecord[] {
+  const members = virtual?.members ?? []
   const all = [record, ...members.flatMap(recordsBehind)]
   return [...new Map(all.map((one) => [one.scope, one])).values()]
 }

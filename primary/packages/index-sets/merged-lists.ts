@@ -223,13 +223,13 @@ export class MergedLists {
           const name = nameOf(entry)
           own.add(name)
           const isMerged = merges(name)
-          const isTaken = (isEarlier(name) && !isMerged) || set.member.reserves?.(name) === true
+          const isTaken = (isEarlier(name) && !isMerged) || set.member.screen?.reserves(name) === true
           const isRefused = !isTaken && (isBlocked(set.member, name, versionOf(entry)) || isYoung(name, entry))
           const isHidden = isTaken || isRefused || (await hides(name, () => versionOf(entry)))
           const isClaimTaken = (claimed: string): boolean => {
             if (claimed === name) return false
             const isOfOthers = (isOwn(claimed) || isEarlier(claimed)) && !merges(claimed)
-            const isRemoved = isOfOthers || set.member.reserves?.(claimed) === true
+            const isRemoved = isOfOthers || set.member.screen?.reserves(claimed) === true
             if (notes && isRemoved) hidden.add(`${name} as ${claimed}`)
             else if (notes) names.add(detached(claimed))
             return isRemoved
@@ -330,5 +330,5 @@ function withoutTakenClaims(shape: EntryShape, entry: Buffer, isTaken: (name: st
 
 /** Whether the package is refused whatever its age. */
 function isBlocked(member: SingleRepository, name: string, version: string): boolean {
-  return member.judge?.({ package: name, version, publishedAt: '', files: [], meta: '' }) !== undefined
+  return member.screen?.judge({ package: name, version, publishedAt: '', files: [], meta: '' }) !== undefined
 }

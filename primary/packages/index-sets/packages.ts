@@ -48,7 +48,7 @@ export function packagesOf(record: RepositoryRecord, parts: PackagesParts): Pack
         for await (const versions of byPackage(metadata.allVersions(member.record.scope))) {
           const name = versions[0]?.package ?? ''
           if (isIndexSet(name)) continue
-          const allowed = versions.filter((version) => !member.repository.judge?.(version))
+          const allowed = versions.filter((version) => !member.repository.screen?.judge(version))
           // Members that have a package of the same name are merged by the repository itself.
           yield { name, versions: seen.has(name) ? await versionsOf(name) : allowed }
           seen.add(name)
@@ -74,7 +74,7 @@ export function proposedMember(member: RepositoryMember, proposed: Metadata, blo
   if (record.type !== 'local') return member
   class ProposedRepository extends RecordedRepository {
     override async *versions(name: string): AsyncIterable<VersionRecord> {
-      for await (const version of super.versions(name)) if (!present.judge?.(version)) yield version
+      for await (const version of super.versions(name)) if (!present.screen?.judge(version)) yield version
     }
   }
   return { record, repository: new ProposedRepository(record, proposed, blobs) }

@@ -41,6 +41,6 @@ export function whyTooYoung(member: SingleRepository, file: DatedPackage): Versi
   const { package: name, version, publishedAt, upstreamAt } = file
   if (upstreamAt === undefined) return undefined
   const dates = upstreamAt === '' ? { publishedAt, seenAt: publishedAt } : { publishedAt: upstreamAt }
-  const refusal = member.judge?.({ package: name, version, files: [], meta: '', ...dates })
+  const refusal = member.screen?.judge({ package: name, version, files: [], meta: '', ...dates })
   return refusal?.rule === 'cooldown' ? refusal : undefined
 }

@@ -44,7 +44,7 @@ export function openRetentions(
     blobs,
     formats,
     open: openSingle,
-    refuses: (record, version) => registry.members(record).some(({ repository }) => repository.judge?.(version)),
+    refuses: (record, version) => registry.members(record).some(({ repository }) => repository.screen?.judge(version)),
     uses,
     keptIn: releases.keptIn,
     restoreDays,

@@ -35,9 +35,9 @@ export async function advisedVersions(
   }
   const screened = new ScreenedRepository(recorded.held(), noting, grammar, nowMs)
   const { scope, type } = recorded.record
-  for await (const version of metadata.allVersions(scope)) screened.judge(version)
+  for await (const version of metadata.allVersions(scope)) screened.screen?.judge(version)
   if (type === 'remote')
     for await (const name of metadata.names(scope))
-      if (screened.concerns(name)) await usableVersions(screened, name, ['forbidden', 'unavailable'])
+      if (screened.screen?.concerns(name)) await usableVersions(screened, name, ['forbidden', 'unavailable'])
   return [...blocked].map(([name, versions]) => [name, [...versions]])
 }

@@ -123,7 +123,7 @@ export class Holdings {
     const key = file && this.#keyOf(file)
     if (!file || !key || !this.#isVersion(key)) return undefined
     const repository = this.#format.advisories?.distribution && this.#parts.recorded(this.#record).held()
-    const { meta = '' } = (await repository?.identify?.(file, file.path).catch(ignoreRefusal)) ?? {}
+    const { meta = '' } = (await repository?.upstream?.identify?.(file, file.path).catch(ignoreRefusal)) ?? {}
     return this.#subject({ package: key.package, version: key.version, meta }, file.path)
   }
 

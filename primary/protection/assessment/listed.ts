@@ -4,6 +4,7 @@ import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
+import { membersOf } from '../../../protocol/format/repository.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { holderOf } from '../../../protocol/registry/catalogue/holder.js'
 import { inFull, type ShownVersion, shownVersion } from '../../../protocol/registry/catalogue/reader.js'
@@ -42,7 +43,7 @@ export function listedFindings(parts: ListedParts): ListedFindings {
       })
     },
     async storedVersions({ repository }, name) {
-      const holders = (repository.members ?? [repository]).map(({ record }) => ({ repository: record, name }))
+      const holders = membersOf(repository).map(({ record }) => ({ repository: record, name }))
       return new Set((await storedVersions(parts, holders)).flat())
     },
   }

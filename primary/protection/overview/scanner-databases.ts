@@ -63,7 +63,7 @@ async function delayedDatabases(
     const tags = Object.keys(await metadata.tags(scope, name))
     for (const { record, repository } of views.filter((view) => view.record.scope === scope))
       for (const version of tags.length > 0 ? tags : ['']) {
-        const refusal = repository.judge?.({ package: name, version, publishedAt, files: [], meta: '' })
+        const refusal = repository.screen?.judge({ package: name, version, publishedAt, files: [], meta: '' })
         if (refusal?.rule === 'cooldown')
           delayed.push({ guard: refusal.isFrozen ? 'emergency_stop' : 'minimum_age', key: record.key, name })
       }

@@ -201,7 +201,7 @@ async function tallyOf(
       withLicences && key !== file ? await held.recorded(key.package, key.version).catch(ignoreRefusal) : version
     if (withLicences && !normalLicence(format.grammar?.licence?.(described?.meta ?? ''))) unlicensed.add(key.version)
     const judged = version ?? { package: file.package, version: file.version, publishedAt: '', files: [], meta: '' }
-    const dates = mayLackDate ? await held.datesOf?.(judged, file.path, file).catch(ignoreRefusal) : undefined
+    const dates = mayLackDate ? await held.upstream?.datesOf(judged, file.path, file).catch(ignoreRefusal) : undefined
     if (dates?.seenAt !== undefined) undated.add(key.version)
   }
   return { versions: versions.size, undated: undated.size, unlicensed: unlicensed.size }

@@ -162,7 +162,7 @@ async function judgement(
   file: FileRecord,
 ): Promise<{ isRefused: boolean; version: JudgedDownload } | undefined> {
   const named = { package: file.package, version: file.version }
-  if (guard.reserves(file.package))
+  if (guard.screen?.reserves(file.package))
     return { isRefused: true, version: { ...named, reason: reservedName(file.package).reason } }
   try {
     await guard.file(file.path)
@@ -181,7 +181,7 @@ async function judgement(
   // Builds fetch the files of Maven versions without the upstream's listing.
   const recorded = (await guard.recorded(file.package, file.version)) ?? { ...file, files: [file], meta: '' }
   const whyUnknown = (judged: JudgedVersion) => unknownLicence([blockOf(block)], judged, format?.grammar ?? {})
-  const reason = whyUnknown(recorded) && whyUnknown(await guard.withLicence(recorded, file))
+  const reason = whyUnknown(recorded) && whyUnknown(await guard.screen?.withLicence(recorded, file))
   return reason === undefined ? undefined : { isRefused: false, version: { ...named, reason } }
 }
 

@@ -62,7 +62,7 @@ async function search(
   query: { after?: string | undefined; limit: number; package?: string | undefined },
 ): Promise<{ items: Withheld[]; next: string | null }> {
   const { repository } = (record.type !== 'virtual' && members(record)[0]) || {}
-  if (!repository?.judge) return { items: [], next: null }
+  if (!repository?.screen) return { items: [], next: null }
   const grammar = formats.find(({ name }) => name === record.format)?.grammar
   const endMs = performance.now() + SEARCH_MS
   const items: Withheld[] = []
@@ -86,9 +86,9 @@ async function search(
 
   /** A version cannot be newer than the upstream's listing that contains it. */
   async function isConcerned(name: string): Promise<boolean> {
-    if (!repository?.concerns?.(name)) return false
+    if (!repository?.screen?.concerns(name)) return false
     const listing = await metadata.listing(record.scope, name)
-    return listing === undefined || repository.concerns(name, nowMs() - Date.parse(listing.at))
+    return listing === undefined || repository.screen?.concerns(name, nowMs() - Date.parse(listing.at))
   }
 
   async function refusedIn(name: string, mayAsk = true): Promise<Withheld[]> {
@@ -98,12 +98,12 @@ async function search(
       const refusal = judge(version)
       if (!refusal) continue
       const lacksDate = refusal.rule === 'cooldown' && version.seenAt !== undefined && version.dateLookup === undefined
-      const asking = mayAsk && lacksDate && repository?.askDates?.(name)
+      const asking = mayAsk && lacksDate && repository?.upstream?.askDates?.(name)
       if (asking) return asking.then(() => refusedIn(name, false))
       const label = grammar?.version?.(version.meta) ?? version.version
       const published_at = version.publishedAt || null
       // An exception helps only if waiting would, and rules name a revision by the version that it belongs to.
-      const onlyWaits = refusal.untilMs !== undefined && !repository?.judge?.(version, Number.POSITIVE_INFINITY)
+      const onlyWaits = refusal.untilMs !== undefined && !repository?.screen?.judge(version, Number.POSITIVE_INFINITY)
       const exception = onlyWaits ? labelOf(grammar?.release?.(name) ?? { package: name, version: label }) : null
       refused.push({ package: name, version: label, ...refusalJson(refusal), published_at, exception })
     }

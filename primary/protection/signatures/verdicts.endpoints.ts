@@ -3,6 +3,7 @@ import type pg from 'pg'
 import { z } from 'zod'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
+import { membersOf, providersOf } from '../../../protocol/format/repository.js'
 import { refuseStale } from '../../../protocol/registry/access/refusal.js'
 import { inFull, type ShownVersion } from '../../../protocol/registry/catalogue/reader.js'
 import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
@@ -62,10 +63,10 @@ function versionEndpoint(parts: VerdictEndpointParts) {
       const view = CatalogueView.ofStored(parts, repository, principal)
       const name = view.format?.grammar?.name?.(query.package) ?? query.package
       const about = { package: name, shown: query.version, files: [] }
-      if (!(view.repository.members ?? [view.repository]).some(({ record }) => record.signatures))
+      if (!membersOf(view.repository).some(({ record }) => record.signatures))
         return verdictJson({ ...about, state: 'unchecked', sentence: `${repository.key} has no signature policy` })
       const { record, label } = await requireVersion(view, name, query.version)
-      for (const member of (await view.repository.answering?.(name)) ?? [view.repository]) {
+      for (const member of await providersOf(view.repository, name)) {
         if (!(await parts.admission.contextOf(member.record).recorded.recorded(name, record.version))) continue
         const verdict = await parts.signatures.current(member.record, record)
         const files = verdict.files.filter(({ path }) => view.maySeeMetadata(path))

@@ -253,7 +253,7 @@ function versionJson({ repository, details, isCertain }: FoundUse) {
 
 async function refusalOf({ registry }: UseReportParts, { repository, package: name, version }: FoundUse) {
   const screened = registry.members(repository)[0]?.repository
-  if (!screened?.concerns?.(name)) return null
+  if (!screened?.screen?.concerns(name)) return null
   const recorded = await registry.recorded(repository).held().recorded(name, version).catch(ignoreRefusal)
   const refusal = (await judgeOf(screened, name))(
     recorded ?? { package: name, version, publishedAt: '', files: [], meta: '' },

@@ -116,7 +116,7 @@ class SnapshotSearch {
         await this.#spend(snapshot, ROWS_OF_HEADER)
         // Without its bytes, a file would pass for a package without a source package. Opening it throws instead.
         await held.open(file)
-        const identity = await held.identify?.(file, file.path)
+        const identity = await held.upstream?.identify?.(file, file.path)
         note({ package: file.package, version: file.version, meta: identity?.meta ?? '', paths: [file.path] })
       }
   }

@@ -60,7 +60,7 @@ async function imagesOf(
       here.add(digest)
       // While the tag's newest image is too young, clients get an earlier one under that tag.
       const served = record.type === 'remote' ? registry.members(record)[0]?.repository.held() : undefined
-      const withheld = await served?.withheldTag?.(name, tag).catch(ignoreRefusal)
+      const withheld = await served?.screen?.withheldTag(name, tag).catch(ignoreRefusal)
       if (withheld?.refusal.rule === 'cooldown' && withheld.staysWith !== undefined) here.add(withheld.staysWith)
     }
     for (const digest of here) {

@@ -20,7 +20,7 @@ export interface CopyParts {
   metadata: Pick<Metadata, 'versions'>
 }
 
-type FileHolder = Pick<Repository, 'record' | 'members'>
+type FileHolder = Pick<Repository, 'record' | 'virtual'>
 type CopiedFile = RecordedFile & Pick<FileRecord, 'package'>
 
 /** The folder with all copies of a file. */
@@ -33,14 +33,14 @@ export async function deniedCopyOf(
   { gate, metadata }: CopyParts,
   format: Format,
   principal: Principal,
-  { record, members }: FileHolder,
+  { record, virtual }: FileHolder,
   file: CopiedFile,
   through: RepositoryRecord = record,
 ): Promise<string | undefined> {
   const { areCopies } = format
   if (!areCopies) return undefined
   const name = format.parts?.packageOf(file.package) ?? file.package
-  for (const holder of members?.map((member) => member.record) ?? [record]) {
+  for (const holder of virtual?.members.map((member) => member.record) ?? [record]) {
     const denied = [...new Set([through, record, holder])].flatMap((one) => gate.deniedPaths(principal, 'read', one))
     if (holder.type !== 'local' || !touches(denied, folderOfCopies(format, file))) continue
     // The records are read as they are, because the principal's own view may leave the denied ones out.

@@ -11,6 +11,7 @@ import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Composition } from '../../format/composition.js'
 import type { Format } from '../../format/format.js'
 import type { Repository } from '../../format/repository.js'
+import { membersOf } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { Memo } from '../../runtime/memo.js'
 import { pace } from '../../runtime/reading/pace.js'
@@ -33,7 +34,7 @@ export function mayBeLoose({ parts, images, merging }: Format, file: FileRecord)
 
 /** The local repositories in which the file, as `repository` has returned it, is a loose part. None: a version needs it. */
 export async function looseIn(format: Format, repository: Repository, file: FileRecord): Promise<RepositoryRecord[]> {
-  const members = mayBeLoose(format, file) ? (repository.members ?? [repository]) : []
+  const members = mayBeLoose(format, file) ? membersOf(repository) : []
   const holders: RepositoryRecord[] = []
   for (const member of members.filter(({ record }) => record.type === 'local')) {
     const isHere = member === repository || (await member.files({ prefix: file.path, limit: 1 }))[0]?.path === file.path

@@ -5,6 +5,7 @@
 
 import { type ClientMatch, type ClientMatches, type ClientSearch, MAX_MATCHES } from '../../format/client-search.js'
 import type { Repository } from '../../format/repository.js'
+import { membersOf } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { Best } from './best.js'
 import type { Catalogue } from './catalogue.js'
@@ -26,7 +27,7 @@ export async function searchForClient(
   await catalogue.settled(PATIENCE_MS)
   const nothing = { version: undefined, licences: [], keywords: [], depends: [], properties: [], file: undefined }
   const query = { ...nothing, ...conditions, checksum: undefined, words: distinct(words), texts: distinct(texts) }
-  const members = (repository.members ?? [repository]).filter(({ record }) => withRemote || record.type === 'local')
+  const members = membersOf(repository).filter(({ record }) => withRemote || record.type === 'local')
   if (members.length > 0 && !catalogue.isComplete)
     throw new RegistryError('unavailable', 'The catalogue for searches is being made. Try again in a moment', {
       code: 'catalogue_incomplete',
@@ -42,7 +43,7 @@ export async function searchForClient(
   // Several members may have a package.
   const names = new Set<string>()
   const unique = best.values().filter(({ name }) => names.size < names.add(name).size)
-  const found = members.some((member) => 'judge' in member) ? await usable(repository.held(), unique, signal) : unique
+  const found = members.some(({ screen }) => screen) ? await usable(repository.held(), unique, signal) : unique
   return { found, total: best.count - best.values().length + found.length }
 }
 

@@ -36,11 +36,11 @@ export class LargePackages<Shown extends { versions: readonly { record: Pick<Ver
     read: () => Promise<Shown | undefined>,
     hasTrees = false,
   ): Promise<Shown | undefined> {
-    if (!hasTrees && (repository.record.type === 'remote' || repository.hasRemoteMember)) return read()
+    if (!hasTrees && (repository.record.type === 'remote' || repository.virtual?.hasRemoteMember)) return read()
     const entry = await repository.package(name)
     if (!entry || (!hasTrees && entry.versions < LEAST_VERSIONS)) return read()
     // A stamp does not cover the parts of a package, which other members of a virtual repository may provide.
-    const key = `${repository.record.scope}\0${name}\0${repository.readableMembers ?? ''}`
+    const key = `${repository.record.scope}\0${name}\0${repository.virtual?.readableMembers ?? ''}`
     // The stamp is taken first, so that what is kept is never older than its stamp.
     const stamp = await repository.stamp(name)
     const known = this.#kept.get(key)

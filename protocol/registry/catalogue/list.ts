@@ -63,7 +63,7 @@ export async function listPackages(
   request: PackageListRequest,
 ): Promise<{ items: PackageListItem[]; next: string | null; isComplete: boolean }> {
   const view = CatalogueView.ofStored(parts, record, principal)
-  const members = view.repository.members?.map((member) => member.record) ?? [record]
+  const members = view.repository.virtual?.members.map((member) => member.record) ?? [record]
   const isComplete = await parts.catalogue.catchUp(members)
   const { sort, limit, after } = request
   const [value, name] = after === undefined ? [] : placeOf(after, z.tuple([z.number(), z.string()]))

@@ -8,6 +8,7 @@ import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import type { JudgedVersion, VersionRefusal } from '../../format/reason.js'
 import type { Repository, SingleRepository } from '../../format/repository.js'
+import { membersOf } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { type OfferedPackages, withOffers } from './offers.js'
 import { type ReadPackage, readPackage, type ShownVersion } from './reader.js'
@@ -27,7 +28,7 @@ export async function judgedVersions(
 ): Promise<{ all: ReadPackage; refused: ShownVersion[] } | undefined> {
   const { record } = repository
   const offered = record.type === 'remote' ? await catalogue.offers.versions(record.scope, name) : undefined
-  const reserved = repository.reserves?.(name) && reservedName(name)
+  const reserved = repository.screen?.reserves(name) && reservedName(name)
   const judge = await judgeOf(repository, name)
   const refusalOf = (version: VersionRecord) => reserved || judge(version)
   const isRefused = (version: VersionRecord) => refusalOf(version) !== undefined
@@ -48,40 +49,34 @@ export async function judgedVersions(
 
 /** Says why a version of the package is refused to clients, also as a part of another one. */
 export async function judgeOf(
-  repository: Pick<SingleRepository, 'judge' | 'judgeOf'> | undefined,
+  repository: Pick<Repository, 'screen'> | undefined,
   name: string,
 ): Promise<(version: JudgedVersion) => VersionRefusal | undefined> {
-  return (await repository?.judgeOf?.(name)) ?? ((version) => repository?.judge?.(version))
+  return repository?.screen?.judgeOf(name) ?? (() => undefined)
 }
 
 export function reservedName(name: string): VersionRefusal {
   return { rule: 'reserved', reason: `${name} is reserved: it is never looked up at an upstream` }
 }
 
-/** The members that answer for a name, or else those that must not look it up. */
+/** The screened members that answer for a name, or else those that must not look it up. */
 export async function answeringFor(
-  view: { repository: Repository; answering(name: string): Promise<readonly Repository[]> },
+  view: { repository: Repository; answering(name: string): Promise<readonly SingleRepository[]> },
   name: string,
 ): Promise<SingleRepository[]> {
-  const { repository } = view
   const answering = await view.answering(name)
-  const members =
-    answering.length > 0 ? answering : (repository.members ?? []).filter((one) => isRuled(one) && one.reserves?.(name))
-  return members.filter(isRuled)
-}
-
-export function isRuled(repository: Repository): repository is SingleRepository {
-  return 'judge' in repository
+  if (answering.length > 0) return answering.filter(({ screen }) => screen)
+  return membersOf(view.repository).filter(({ screen }) => screen?.reserves(name))
 }
 
 /** Whether versions in the repository could be refused, so that the catalogue alone does not tell which may be used. */
 export function mayRefuse(repository: Repository): boolean {
-  return [repository, ...(repository.members ?? [])].some(isRuled)
+  return membersOf(repository).some(({ screen }) => screen)
 }
 
 /** False if no rule is about the package, so that its versions need not be judged one by one. */
-export function mayRefusePackage(repository: SingleRepository, name: string): boolean {
-  return isRuled(repository) && (repository.concerns?.(name) !== false || repository.reserves?.(name) === true)
+export function mayRefusePackage({ screen }: SingleRepository, name: string): boolean {
+  return screen !== undefined && (screen.concerns(name) || screen.reserves(name))
 }
 
 /** A listing that is not on this machine counts as absent. */

@@ -9,7 +9,8 @@ import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import type { VersionRefusal } from '../../format/reason.js'
-import type { MemberRestriction, Repository } from '../../format/repository.js'
+import type { MemberRestriction, Repository, SingleRepository } from '../../format/repository.js'
+import { membersOf } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { Gate } from '../access/gate.js'
 import { ruleFor } from '../access/rule.js'
@@ -27,7 +28,7 @@ import {
   shownVersion,
   withNewestInFull,
 } from './reader.js'
-import { answeringFor, isRuled, judgedVersions, mayRefusePackage, type RefusedParts } from './refused.js'
+import { answeringFor, judgedVersions, mayRefusePackage, type RefusedParts } from './refused.js'
 
 export interface ViewParts {
   gate: Gate
@@ -61,7 +62,7 @@ export class CatalogueView {
     this.#gate = gate
     this.#principal = principal
     this.#catalogue = catalogue
-    for (const { record, restriction } of repository.members ?? [])
+    for (const { record, restriction } of repository.virtual?.members ?? [])
       if (restriction) this.#restrictions.set(record.scope, restriction)
   }
 
@@ -81,7 +82,8 @@ export class CatalogueView {
 
   /** Equal for all principals who may see the same files of the repository. */
   get rights(): string {
-    const { record, members = [], readableMembers } = this.repository
+    const { record, virtual } = this.repository
+    const { members = [], readableMembers } = virtual ?? {}
     const rules = (['read', 'audit'] as const).map((action) => {
       const rule = ruleFor(this.#principal, action, record, this.#gate.context)
       if (rule.decision) return rule.decision.allowed
@@ -197,7 +199,7 @@ export class CatalogueView {
     for (const member of await this.answering(name))
       for (const one of await this.offeredBy(member, name)) {
         // Rules are about versions as they are recorded, so those that nobody has requested are judged alike.
-        if (taken.has(one.version) || (isRuled(member) && member.judge?.(one))) continue
+        if (taken.has(one.version) || member.screen?.judge(one)) continue
         taken.add(one.version)
         offered.push(one)
       }
@@ -205,16 +207,16 @@ export class CatalogueView {
   }
 
   /** The local or remote repositories that provide a package, also if only the indexes of their upstreams list it. */
-  async answering(name: string): Promise<readonly Repository[]> {
-    const isListed = async (member: Repository) => (await this.offeredBy(member, name)).length > 0
-    return this.repository.answering?.(name, isListed) ?? [this.repository]
+  async answering(name: string): Promise<readonly SingleRepository[]> {
+    const isListed = async (member: SingleRepository) => (await this.offeredBy(member, name)).length > 0
+    return this.repository.virtual?.answering(name, isListed) ?? membersOf(this.repository)
   }
 
   /** The versions that the indexes of a member's upstream list, as far as the principal may read that member. */
-  async offeredBy(member: Repository, name: string): Promise<VersionRecord[]> {
+  async offeredBy(member: SingleRepository, name: string): Promise<VersionRecord[]> {
     const { record, restriction } = member
     if (record.type !== 'remote' || !this.format?.upstream?.indexSets?.offers) return []
-    if (isRuled(member) && member.reserves?.(name)) return []
+    if (member.screen?.reserves(name)) return []
     const offered = (await this.#catalogue?.offers.versions(record.scope, name)) ?? []
     const versions = offered.map((one, first): VersionRecord => ({ ...one, package: name, first }))
     return restriction ? versions.flatMap((one) => restriction.shownVersion(one) ?? []) : versions

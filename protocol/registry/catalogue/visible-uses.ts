@@ -5,6 +5,7 @@
 
 import type { RecordedFile } from '../../contract/records/files.js'
 import type { FileRecord } from '../../contract/records/packages.js'
+import { membersOf } from '../../format/repository.js'
 import { readVisible } from '../access/visible-files.js'
 import type { PackageUses, SizeAndDownloads } from './uses.js'
 import type { CatalogueView } from './view.js'
@@ -51,7 +52,7 @@ async function add(
   files: readonly CountedFile[],
   sums: Map<string, SizeAndDownloads>,
 ): Promise<void> {
-  const scopes = (view.repository.members ?? [view.repository]).map(({ record }) => record.scope)
+  const scopes = membersOf(view.repository).map(({ record }) => record.scope)
   const downloads = await uses.ofFiles(
     scopes,
     files.map(({ path }) => path),

@@ -5,26 +5,37 @@
  */
 
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import type { MemberRestriction, Repository } from '../../format/repository.js'
+import type { MemberRestriction, SingleRepository } from '../../format/repository.js'
 import type { RegistryError } from '../../runtime/errors.js'
+import { WithFormerMembers } from './former-members.js'
 import { UNKNOWN } from './recorded.js'
 
-export class OutdatedRepository implements Repository {
+export class OutdatedRepository extends WithFormerMembers implements SingleRepository {
   readonly key: string
   readonly record: RepositoryRecord
   readonly target = undefined
-  readonly #inner: Repository
+  readonly upstream: SingleRepository['upstream']
+  readonly screen: SingleRepository['screen']
+  readonly virtual = undefined
+  readonly restriction: MemberRestriction | undefined
+  readonly whole = undefined
+  readonly licenceOf = undefined
+  readonly #inner: SingleRepository
   readonly #refusal: RegistryError
 
-  constructor(inner: Repository, refusal: RegistryError) {
+  constructor(inner: SingleRepository, refusal: RegistryError) {
+    super()
     this.key = inner.key
     this.record = inner.record
     this.#inner = inner
     this.#refusal = refusal
+    this.upstream = inner.upstream && { ...inner.upstream, freshness: () => undefined, revalidating: () => this }
+    this.screen = inner.screen
+    this.restriction = inner.restriction
   }
 
-  get restriction(): MemberRestriction | undefined {
-    return this.#inner.restriction
+  get revision(): number {
+    return this.#inner.revision
   }
 
   async stamp(name: string): Promise<string> {
@@ -66,8 +77,16 @@ export class OutdatedRepository implements Repository {
     if (await this.#inner.file(path)) throw this.#refusal
   }
 
-  packageOf(path: string): string | undefined {
-    return this.#inner.packageOf?.(path)
+  fileOrArrival(path: string): Promise<undefined> {
+    return this.file(path)
+  }
+
+  async owner(path: string): Promise<undefined> {
+    if (await this.#inner.owner(path)) throw this.#refusal
+  }
+
+  recorded(name: string): Promise<undefined> {
+    return this.package(name)
   }
 
   async files(): Promise<never[]> {
@@ -78,7 +97,15 @@ export class OutdatedRepository implements Repository {
     return Promise.reject(this.#refusal)
   }
 
-  held(): Repository {
+  ready(): undefined {
+    return undefined
+  }
+
+  fileStamp(): undefined {
+    return undefined
+  }
+
+  held(): SingleRepository {
     return new OutdatedRepository(this.#inner.held(), this.#refusal)
   }
 }

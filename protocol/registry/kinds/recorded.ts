@@ -8,10 +8,12 @@ import type { SingleRepository } from '../../format/repository.js'
 import type { Outline } from '../../format/sections.js'
 import type { Bytes } from '../../runtime/bytes.js'
 import { RegistryError } from '../../runtime/errors.js'
+import type { Arrival } from '../../stores/arrival.js'
 import type { Blobs } from '../../stores/blobs/store.js'
 import type { Metadata, PageRequest } from '../../stores/metadata/metadata.js'
 import type { PublishTarget } from '../../stores/publish-target.js'
 import type { PublishedLicenceReader } from './file-facts.js'
+import { WithFormerMembers } from './former-members.js'
 import { RecordedOutline } from './recorded-outline.js'
 
 /** The stamp of a name without any records. */
@@ -20,9 +22,14 @@ export const UNKNOWN = '0'
 /** The part of a blob store that reads. */
 export type ReadableBlobs = Pick<Blobs, 'open' | 'has' | 'ready'>
 
-export class RecordedRepository implements SingleRepository {
+export class RecordedRepository extends WithFormerMembers implements SingleRepository {
   readonly key: string
   readonly record: RepositoryRecord
+  readonly upstream: SingleRepository['upstream']
+  readonly screen = undefined
+  readonly virtual = undefined
+  readonly restriction = undefined
+  readonly whole = undefined
   readonly licenceOf: SingleRepository['licenceOf']
   protected readonly metadata: Metadata
   protected readonly blobs: ReadableBlobs
@@ -37,6 +44,7 @@ export class RecordedRepository implements SingleRepository {
     nameOf: Grammar['name'] = (name) => name,
     readLicence?: PublishedLicenceReader,
   ) {
+    super()
     this.licenceOf = readLicence && ((file) => readLicence(this, file))
     this.key = record.key
     this.record = record
@@ -95,6 +103,10 @@ export class RecordedRepository implements SingleRepository {
 
   file(path: string): Promise<FileRecord | undefined> {
     return this.metadata.file(this.record.scope, path)
+  }
+
+  fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
+    return this.file(path)
   }
 
   owner(path: string): Promise<Pick<VersionRecord, 'package' | 'version'> | undefined> {

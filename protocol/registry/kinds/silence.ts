@@ -4,7 +4,7 @@
  */
 
 import { AWAY } from '../../format/freshness.js'
-import type { Repository } from '../../format/repository.js'
+import type { SingleRepository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { unlessLate } from './checks.js'
 
@@ -16,12 +16,12 @@ const CODE = 'upstream_silent'
 export const UNANSWERED = 'The upstream has not answered yet'
 
 /** Throws `unavailable` once the member's upstream is silent about the index `name`. The request goes on. */
-export async function unlessSilent<T>(member: Repository, name: string, answer: Promise<T>): Promise<T> {
-  if (!member.isSilent) return answer
+export async function unlessSilent<T>({ upstream }: SingleRepository, name: string, answer: Promise<T>): Promise<T> {
+  if (!upstream) return answer
   for (;;) {
     const first = await unlessLate(answer, LOOK_MS)
     if (first !== AWAY) return first
-    if (await Promise.race([answer.then(() => false), member.isSilent(name)]))
+    if (await Promise.race([answer.then(() => false), upstream.isSilent(name)]))
       throw new RegistryError('unavailable', UNANSWERED, { retryAfter: 2, code: CODE })
   }
 }

@@ -12,6 +12,7 @@ import type { ClientMatches, ClientSearch } from '../../format/client-search.js'
 import type { Consult } from '../../format/consult.js'
 import type { Format } from '../../format/format.js'
 import type { Repository } from '../../format/repository.js'
+import { isSingle } from '../../format/repository.js'
 import type { ReadableRepository, RenderedIndex, RouteCall } from '../../format/route.js'
 import type { IndexCache } from '../../http/index-cache.js'
 import { encodePath } from '../../http/path.js'
@@ -110,7 +111,7 @@ export class RepositoryCall implements RouteCall {
 
   /** Whether the handler has read something that the stamp in `made` does not cover. */
   get isBeyondStamps(): boolean {
-    return this.#hasAudited || this.repository.isBeyondStamps === true
+    return this.#hasAudited || this.repository.virtual?.isBeyondStamps === true
   }
 
   get accounts(): Accounts {
@@ -179,7 +180,7 @@ export class RepositoryCall implements RouteCall {
     const { indexed, through } = this.#parts
     await indexed?.(this.repository.record.scope)
     // An index that includes those of upstreams can take minutes.
-    if (through && !this.#parts.repository(through).hasRemoteMember) await indexed?.(through.scope)
+    if (through && !this.#parts.repository(through).virtual?.hasRemoteMember) await indexed?.(through.scope)
   }
 
   may(action: Action, path?: string): boolean {
@@ -327,7 +328,7 @@ export class RepositoryCall implements RouteCall {
     const { repository, request } = this
     this.#refuseDenied(path)
     const { number } = this.#parts.metadata.head
-    const found = await (repository.fileOrArrival ? repository.fileOrArrival(path) : repository.file(path))
+    const found = await repository.fileOrArrival(path)
     if (found === undefined) return undefined
     const file = 'digest' in found ? found : await (needsEnd(found, request) ? found.whole() : found.begun())
     if (file) {
@@ -347,7 +348,7 @@ export class RepositoryCall implements RouteCall {
   }
 
   #aged(reply: Reply, name: string, reference?: string): Reply {
-    const freshness = this.repository.freshness?.(name, reference)
+    const freshness = this.repository.upstream?.freshness(name, reference)
     if (!freshness?.stale) return reply
     return { ...reply, headers: { ...reply.headers, ...ageHeaders(freshness, this.#format.warnCode) } }
   }
@@ -363,12 +364,12 @@ export class RepositoryCall implements RouteCall {
    */
   #remember(reply: Reply, file: FileRecord, number: number): void {
     const { record } = this.#plain
-    const provider = this.#plain.providerOf?.(file)
-    const holder = record.type === 'virtual' ? provider?.member : this.#plain
+    const provider = this.#plain.virtual?.providerOf(file)
+    const holder = isSingle(this.#plain) ? this.#plain : provider?.member
     const stamp = holder && lastingStamp(holder, file)
     if (!holder || stamp === undefined || this.#parts.metadata.head.number !== number) return
     // If the bytes came from a peer, the headers name it, which would be wrong in the next reply: that one is served from this node.
-    if (holder.ready?.(file)?.source !== reply.headers['x-cairn-source']) return
+    if (holder.ready(file)?.source !== reply.headers['x-cairn-source']) return
     const headers = Object.freeze(Object.assign({ 'accept-ranges': 'bytes' }, reply.headers))
     const repeatable = new RepeatableFile({ record, holder, provider, file, stamp, headers })
     this.made = {

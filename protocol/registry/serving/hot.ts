@@ -117,12 +117,12 @@ export class HotReplies {
     const principal = this.#principal(request, hot.format)
     if (!principal || !gate.decide(principal, 'read', record, hot.subject).allowed) return undefined
     if (touches(gate.deniedPaths(principal, 'read', record), hot.drawnFrom)) return undefined
-    const virtual = record.type === 'virtual' ? views.forRepeats(record, principal) : undefined
+    const seen = record.type === 'virtual' ? views.forRepeats(record, principal) : undefined
     // A member's deny may name another copy of the file.
-    const members = hot.format.areCopies && virtual?.members
+    const members = hot.format.areCopies && seen?.virtual?.members
     if (members?.some((one) => touches(gate.deniedPaths(principal, 'read', one.record), hot.drawnFrom)))
       return undefined
-    const reply = hot.repeatable.again(request, virtual, countFor(principal, request), scratch)
+    const reply = hot.repeatable.again(request, seen, countFor(principal, request), scratch)
     if (reply && ahead?.isWatching) ahead.repeated({ request, principal, record, path: hot.path })
     return reply
   }

@@ -45,7 +45,7 @@ export class IndexLookup {
 
   /** Whether the handler has read nothing but the package so far. */
   get isShared(): boolean {
-    return this.#question.repository.hasReadOnly?.(this.#question.name) !== false
+    return this.#question.repository.virtual?.hasReadOnly(this.#question.name) !== false
   }
 
   /** Does not wait. */
@@ -56,7 +56,7 @@ export class IndexLookup {
   /** A reply that is not prepared has a stream, since it is too large for the cache. */
   async find(render: Render): Promise<PreparedReply | Reply> {
     const { indexes, repository } = this.#question
-    const { readableMembers } = repository
+    const readableMembers = repository.virtual?.readableMembers
     const ownKey = readableMembers === undefined ? undefined : `${this.sharedKey}\0${readableMembers}`
     const kept = ownKey === undefined ? undefined : indexes.get(ownKey)
     if (kept) return kept

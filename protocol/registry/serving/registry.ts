@@ -260,7 +260,12 @@ export class Registry {
     return this.#views.repository(record, principal)
   }
 
-  /** The same for a principal that changes it: with the versions that are quarantined. */
+  /** A hosted or remote repository behind its rules, which are the same for everybody. */
+  screened(record: RepositoryRecord): SingleRepository {
+    return this.#views.screened(record)
+  }
+
+  /** A repository as a principal sees it who changes it: with the versions that are quarantined. */
   writable(record: RepositoryRecord, principal: Principal): Repository {
     return this.#views.writable(record, principal)
   }
@@ -437,7 +442,7 @@ export class Registry {
         ? this.#views.member(through, record, principal)
         : this.#views.repository(record, principal, denied)
     const uses = route?.usesMember
-    const repository = (uses && whole.narrowed?.((member) => uses(member, params))) ?? whole
+    const repository = (uses && whole.virtual?.narrowed((member) => uses(member, params))) ?? whole
     return new RepositoryCall(
       { params, request, repository, principal: isWriter ? inBuildStep(principal, request) : principal, format },
       {

@@ -5,7 +5,7 @@
 
 import type { FileRecord } from '../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import type { FileProvider, Repository } from '../../format/repository.js'
+import type { FileProvider, Repository, SingleRepository } from '../../format/repository.js'
 import { wantsGzip } from '../../http/compress.js'
 import type { IndexCache } from '../../http/index-cache.js'
 import type { PreparedReply } from '../../http/prepared.js'
@@ -20,10 +20,10 @@ export interface Repeatable {
   readonly bytes: number
   /** Tells apart replies to one request that are all valid: by their encoding, and by the members of a virtual repository that provide them. */
   readonly variant: string
-  /** Does not wait. `virtual`: the virtual repository as the client sees it. undefined: a new reply must be made. */
+  /** Does not wait. `seen`: the virtual repository as the client sees it. undefined: a new reply must be made. */
   again(
     request: HttpRequest,
-    virtual: Repository | undefined,
+    seen: Repository | undefined,
     count: CountDownload | undefined,
     scratch?: Buffer,
   ): Reply | undefined
@@ -59,15 +59,15 @@ export class RepeatableIndex implements Repeatable {
 
   again(
     request: HttpRequest,
-    virtual: Repository | undefined,
+    seen: Repository | undefined,
     count: CountDownload | undefined,
     scratch?: Buffer,
   ): Reply | undefined {
-    const { name, reference, stamp, indexes, key, isGzipWanted, repository: plain = virtual } = this.#parts
+    const { name, reference, stamp, indexes, key, isGzipWanted, repository: plain = seen } = this.#parts
     if (wantsGzip(request) !== isGzipWanted) return undefined
     const repository = plain && honourCacheControl(request, plain)
     if (!repository || atOnce(repository.stamp(name, reference)) !== stamp) return undefined
-    const kept = repository.freshness?.(name, reference)?.stale ? undefined : indexes.get(key, scratch)
+    const kept = repository.upstream?.freshness(name, reference)?.stale ? undefined : indexes.get(key, scratch)
     return kept && countedReply(request, kept, repository, count)
   }
 }
@@ -87,7 +87,7 @@ export interface FileParts {
   /** The repository that the client has asked. */
   record: RepositoryRecord
   /** The repository that holds the file: the one that was asked, or one of its members. */
-  holder: Repository
+  holder: SingleRepository
   /** undefined unless the repository is virtual. */
   provider: FileProvider | undefined
   file: FileRecord
@@ -114,13 +114,13 @@ export class RepeatableFile implements Repeatable {
     return this.#parts.provider?.member.key ?? ''
   }
 
-  again(request: HttpRequest, virtual: Repository | undefined, count: CountDownload | undefined): Reply | undefined {
+  again(request: HttpRequest, seen: Repository | undefined, count: CountDownload | undefined): Reply | undefined {
     const { record, holder, provider, file, stamp, headers } = this.#parts
     // The format decides what such a range gets.
     if (isBackwardsRange(request.headers.get('range'))) return undefined
-    if (provider && !virtual?.agreesWith?.(provider)) return undefined
-    if (holder.fileStamp?.(file) !== stamp || holder.freshness?.(file.path)?.stale) return undefined
-    const bytes = holder.ready?.(file)
+    if (provider && !seen?.virtual?.agreesWith(provider)) return undefined
+    if (holder.fileStamp(file) !== stamp || holder.upstream?.freshness(file.path)?.stale) return undefined
+    const bytes = holder.ready(file)
     if (!bytes) return undefined
     if (request.method === 'GET') count?.(record, file.path)
     return { status: 200, headers, body: bytes.whole ?? bytes }
@@ -134,5 +134,5 @@ const DEMANDS = /(?:^|[\s,])(?:no-cache|max-age="?0+"?)(?=$|[\s,])/i
 export function honourCacheControl({ headers }: Pick<HttpRequest, 'headers'>, repository: Repository): Repository {
   const control = headers.get('cache-control')
   const mustRevalidate = control === undefined ? headers.get('pragma') === 'no-cache' : DEMANDS.test(control)
-  return (mustRevalidate ? repository.revalidating?.() : undefined) ?? repository
+  return (mustRevalidate ? repository.upstream?.revalidating() : undefined) ?? repository
 }

@@ -12,9 +12,13 @@ export async function reservedNameIn(
 ): Promise<string | undefined> {
   const file = path.slice(1)
   const [name] = members.flatMap(({ repository }) => {
-    if (!repository.reserves) return []
-    const names = [repository.packageOf?.(file), route?.subject?.(params), ...(format.grammar?.mentioned?.(file) ?? [])]
-    return names.find((one) => one !== undefined && repository.reserves?.(one)) ?? []
+    if (!repository.screen) return []
+    const names = [
+      repository.upstream?.packageOf(file),
+      route?.subject?.(params),
+      ...(format.grammar?.mentioned?.(file) ?? []),
+    ]
+    return names.find((one) => one !== undefined && repository.screen?.reserves(one)) ?? []
   })
   if (name === undefined) return undefined
   for (const { record } of members)

@@ -102,7 +102,7 @@ async function consultAll<T>(
       const whyWithheld = (name: string, holding: readonly string[] = []): WithholdingReason | undefined => {
         const isOwn = holding.some((scope) => own.has(scope))
         if (isOwn && !merges(name)) return 'own'
-        if (!mayRead(name) || repository.reserves?.(name)) return 'private'
+        if (!mayRead(name) || repository.screen?.reserves(name)) return 'private'
         if (isOwn || holding.length === 0 || holding.includes(sourceScope(record))) return undefined
         const provider = upstreams.findIndex((scope) => holding.includes(scope))
         if (provider < 0) return 'private'

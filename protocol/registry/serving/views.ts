@@ -25,7 +25,8 @@ import { type ScreenParts, screen } from '../kinds/screened/screen.js'
 import { closedAmong } from '../kinds/virtual/closed-upstreams.js'
 import { ListedFiles } from '../kinds/virtual/listed-files.js'
 import { LocalHolders } from '../kinds/virtual/local-holders.js'
-import { type VirtualParts, VirtualRepository } from '../kinds/virtual/virtual.js'
+import type { VirtualParts } from '../kinds/virtual/member-choice.js'
+import { VirtualRepository } from '../kinds/virtual/virtual.js'
 import { joinReasons } from '../rules/derived.js'
 import { frozenReasons } from '../rules/frozen-reasons.js'
 import { hasReviews, reviewReasons } from '../rules/review.js'
@@ -145,6 +146,12 @@ export class RepositoryViews {
     return new VirtualRepository(record, parts)
   }
 
+  /** A hosted or remote repository behind its rules. Throws like `repository`. */
+  screened(record: RepositoryRecord): SingleRepository {
+    if (this.#options.lacksFormat?.(record)) throw formatMissingError(record)
+    return this.members(record)[0]?.repository ?? this.#screened(record)
+  }
+
   /** A local member with the rules and denies of a virtual repository around it, so that it has the versions that clients see there. */
   member(virtual: RepositoryRecord, record: RepositoryRecord, principal: Principal): Repository {
     const denied = [virtual, record].flatMap((one) => this.#options.access.deniedPaths(principal, 'read', one))
@@ -189,9 +196,9 @@ export class RepositoryViews {
     all: readonly RepositoryMember[],
     readableMembers: string,
   ): VirtualParts {
-    const members: Repository[] = []
-    const hidden: Repository[] = []
-    const remote: { member: Repository; isReadable: boolean }[] = []
+    const members: SingleRepository[] = []
+    const hidden: SingleRepository[] = []
+    const remote: { member: SingleRepository; isReadable: boolean }[] = []
     const isByPath = readableMembers.length > all.length
     const denied = isByPath ? this.#deniedIn(record, principal) : []
     for (const [place, { record: member, repository }] of all.entries()) {
@@ -279,13 +286,13 @@ export class RepositoryViews {
     // Reading the rows of a snapshot must not depend on these rows.
     if (record?.snapshot?.rows.digest === digest) return true
     if (record?.type === 'virtual') return this.holdsMembers(record, holds)
-    const single = record && this.#screened(record)
-    if (!single?.blocks || !holders) return true
+    const screen = record && this.#screened(record).screen
+    if (!screen || !holders) return true
     const paths = (await holders(digest, scope)).filter((holder) => holder.scope === scope).map(({ path }) => path)
     for (const { path } of (await metadata.snapshots.of(scope)?.files(digest)) ?? []) paths.push(path)
     for (const path of paths) {
       const file = await metadata.file(scope, path)
-      if (file && !(await single.blocks(file))) return true
+      if (file && !(await screen.blocks(file))) return true
     }
     return paths.length === 0
   }
@@ -339,7 +346,7 @@ export class RepositoryViews {
     return letters
   }
 
-  #outdated(member: Repository): Repository {
+  #outdated(member: SingleRepository): SingleRepository {
     return new OutdatedRepository(member, staleDataError(this.#options.access.stale(member.record) ?? ''))
   }
 

@@ -22,7 +22,6 @@ import {
   type RefusedParts,
   reservedName,
 } from '../../registry/catalogue/refused.js'
-import { RestrictedRepository } from '../../registry/kinds/screened/restricted.js'
 import { usableVersions } from '../../registry/kinds/usable.js'
 import { guardingNames, isKnownUpstream } from '../../registry/kinds/virtual/enclosing.js'
 import { unknownLicence } from '../../registry/rules/block.js'
@@ -91,7 +90,7 @@ export async function explain(
           over,
           asRead(
             source,
-            opened?.members?.find(({ key }) => key === source.record.key),
+            opened?.virtual?.members.find(({ key }) => key === source.record.key),
             name,
           ),
           asked.name,
@@ -112,18 +111,18 @@ export async function explain(
 }
 
 /**
- * Follows the order of virtual/virtual.ts: local members that have the name, or else the first remote member that has it. For a merged name,
+ * Follows the order of virtual/member-choice.ts: local members that have the name, or else the first remote member that has it. For a merged name,
  * all members.
  */
 async function each(
   over: ExplainContext,
-  { record, members }: Repository,
+  { record, virtual }: Repository,
   principal: Principal,
   asked: AskedVersion,
 ): Promise<MemberExplanation[]> {
   const explained = new Map<RepositoryMember, MemberExplanation>()
   const all = over.members(record)
-  const opened = new Map(members?.map((one) => [one.record.scope, one]))
+  const opened = new Map(virtual?.members.map((one) => [one.record.scope, one]))
   const reads = ({ record: member }: RepositoryMember, name = asked.name) => {
     if (member === record) return true
     const { restriction } = opened.get(member.scope) ?? {}
@@ -176,10 +175,8 @@ async function each(
 }
 
 /** The member without the versions of a package that it hides from the principal. */
-function asRead(member: RepositoryMember, opened: Repository | undefined, name: string): RepositoryMember {
-  return opened instanceof RestrictedRepository && !opened.showsPackage(name)
-    ? { ...member, repository: opened }
-    : member
+function asRead(member: RepositoryMember, opened: SingleRepository | undefined, name: string): RepositoryMember {
+  return opened?.whole && !opened.restriction?.showsPackage(name) ? { ...member, repository: opened } : member
 }
 
 async function owns({ repository }: RepositoryMember, { name, released }: AskedVersion): Promise<boolean> {
@@ -194,7 +191,7 @@ async function ofMember(
   { answered, isHidden }: { answered: boolean; isHidden: boolean },
 ): Promise<MemberExplanation> {
   const { repository, record } = member
-  if (repository.reserves?.(asked.name)) return notAsked(member, reservedName(asked.name).reason, 'reserved')
+  if (repository.screen?.reserves(asked.name)) return notAsked(member, reservedName(asked.name).reason, 'reserved')
   if (answered) return notAsked(member, 'A member before it answers for the name', null)
   try {
     const unknown = { ...bare(member), reason: `${record.key} does not know ${asked.name}` }
@@ -207,7 +204,7 @@ async function ofMember(
     if (!known && isOffered)
       return { ...unknown, reason: `No list that a client has fetched from ${record.key} names ${asked.name}` }
     if (!known) return unknown
-    await repository.refuseWithdrawn?.(asked.name)
+    await repository.upstream?.refuseWithdrawn(asked.name)
     const found = {
       ...bare(member),
       state: 'known' as const,
@@ -263,8 +260,8 @@ async function refusalOfContents(
 ): Promise<VersionRefusal | undefined> {
   for (const { path } of grammar?.repackaging ? version.files : []) {
     const file = await metadata.file(record.scope, path)
-    const judged = file && (await repository.withPackages?.(version, file))
-    const refusal = judged && repository.judge?.(judged)
+    const judged = file && (await repository.screen?.withPackages(version, file))
+    const refusal = judged && repository.screen?.judge(judged)
     if (refusal) return refusal
   }
   return undefined
@@ -285,7 +282,7 @@ async function withLicenceOfFiles(
   const prefix = folder?.prefix ?? `${grammar?.path?.(version.package)}/${version.version}/`
   const isOwn = ({ path }: { path: string }) => folder?.includes(path) ?? true
   const file = listed.find(Boolean) ?? (await metadata.files(record.scope, { prefix, limit: 20 })).find(isOwn)
-  return file && repository.withLicence?.(version, file)
+  return file && repository.screen?.withLicence(version, file)
 }
 
 /** undefined: the question names no tag, or the tag gives the version that it is recorded with. */
@@ -294,7 +291,7 @@ async function whyTagStays(
   { name, version: tag }: AskedVersion,
   { version }: VersionRecord,
 ): Promise<string | undefined> {
-  const withheld = tag === undefined || tag === version ? undefined : await repository.withheldTag?.(name, tag)
+  const withheld = tag === undefined || tag === version ? undefined : await repository.screen?.withheldTag(name, tag)
   return withheld && `The tag stays with ${version}, because its newer target is withheld: ${withheld.refusal.reason}`
 }
 
@@ -347,7 +344,7 @@ async function filesOf({ metadata, blobs }: ExplainContext, { scope }: Repositor
 }
 
 function freshnessOf(repository: Repository, name: string): Pick<MemberExplanation, 'age_seconds' | 'stale'> {
-  const { stale = false, ageSeconds } = repository.freshness?.(name) ?? {}
+  const { stale = false, ageSeconds } = repository.upstream?.freshness(name) ?? {}
   return { stale, age_seconds: ageSeconds ?? null }
 }
 

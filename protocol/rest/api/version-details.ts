@@ -83,7 +83,8 @@ export async function publisherOf(
 
 /** A download is counted in the repository that the client has asked, which may be a virtual one around this one. */
 function countingScopes({ metadata, gate, members }: ReadOptions, view: CatalogueView, principal: Principal): string[] {
-  const { record: own, members: within = [] } = view.repository
+  const { record: own, virtual } = view.repository
+  const within = virtual?.members ?? []
   const around = metadata
     .repositories()
     .filter((record) => record.type === 'virtual' && gate.maySeeMetadataBelow(principal, record, '') === true)

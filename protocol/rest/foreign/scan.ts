@@ -184,7 +184,7 @@ export class ScannedRepository {
 
   /** A virtual repository also lists what it does not serve, such as an upstream's versions of a private name, or a member's own index. */
   async #served(file: FileRecord): Promise<FileRecord | undefined> {
-    if (this.record.type !== 'virtual' || !(this.#held.hasRemoteMember || this.format.indexSets)) return file
+    if (this.record.type !== 'virtual' || !(this.#held.virtual?.hasRemoteMember || this.format.indexSets)) return file
     await this.#scan.budget.spend()
     return this.#unlessWithheld(this.#held.file(file.path), file)
   }
@@ -195,7 +195,7 @@ export class ScannedRepository {
       return await answer
     } catch (error) {
       if (error instanceof RegistryError && error.kind === 'forbidden') return undefined
-      const hasUpstream = this.record.type === 'remote' || this.#held.hasRemoteMember
+      const hasUpstream = this.record.type === 'remote' || this.#held.virtual?.hasRemoteMember
       if (error instanceof RegistryError && error.code === 'unavailable' && hasUpstream) return withoutUpstream
       throw error
     }

@@ -331,7 +331,7 @@ describe('a pushed image under rules', () => {
     const layer = await images.fleet.ledger.state.file(images.record.scope, `app/blobs/${digestOf('shared')}`)
     const record = images.fleet.ledger.state.repository('images')
     assert.ok(layer && record)
-    const stamp = () => images.fleet.node.repository(record, images.fleet.gate.anonymous).fileStamp?.(layer)
+    const stamp = () => images.fleet.node.members(record)[0]?.repository.fileStamp(layer)
     const before = stamp()
     assert.equal((await images.remove('app', good)).status, 202)
     assert.ok(before !== undefined && stamp() !== before)

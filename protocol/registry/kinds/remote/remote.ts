@@ -15,13 +15,13 @@ import type {
 } from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
 import type { DatedFile, FileDates } from '../../../format/file-dates.js'
-import type { OriginCheck, UpstreamFreshness } from '../../../format/freshness.js'
 import { AWAY } from '../../../format/freshness.js'
 import type { Grammar } from '../../../format/grammar.js'
+import type { PackageIdentity } from '../../../format/package-identity.js'
 import type { JudgedVersion } from '../../../format/reason.js'
+import type { RemoteUpstream } from '../../../format/remote-upstream.js'
 import type { FileOwner, SingleRepository } from '../../../format/repository.js'
 import type { Outline } from '../../../format/sections.js'
-import type { PackageIdentity } from '../../../format/upstream.js'
 import type { Bytes } from '../../../runtime/bytes.js'
 import { RegistryError } from '../../../runtime/errors.js'
 import { lru } from '../../../runtime/lru.js'
@@ -57,9 +57,7 @@ const NOWHERE: RepositoryOrigin = {
 }
 
 export class RemoteRepository extends RecordedRepository {
-  readonly identify: SingleRepository['identify']
-  readonly askDates: SingleRepository['askDates']
-  readonly readAllSections: SingleRepository['readAllSections']
+  override readonly upstream: RemoteUpstream<SingleRepository>
   override readonly licenceOf: SingleRepository['licenceOf']
   readonly #parts: RemoteParts | undefined
   readonly #nameOf: Grammar['name']
@@ -90,34 +88,29 @@ export class RemoteRepository extends RecordedRepository {
     this.#index = new RemoteIndex(record, metadata, blobs, this.#parts, plain ? plain.#index : undefined)
     this.#files =
       this.#parts && new RemoteFiles(record, metadata, this.#parts, this.#index, plain ? plain.#files : undefined)
-    this.identify = plain ? plain.identify : parts?.upstream.identify && ((file, path) => this.#identify(file, path))
     this.licenceOf = parts?.upstream.factsIn && ((file, isReserved) => this.#licenceOf(file, isReserved))
-    this.askDates = this.#parts?.origin.askDates && ((name, path) => this.#askDates(name, path))
-    this.readAllSections = this.#index.sections && (() => this.#index.readAllSections())
     this.#dateQuestions = plain ? plain.#dateQuestions : new DateQuestions(parts?.nowMs ?? (() => 0))
+    const index = this.#index
+    this.upstream = {
+      packageOf: (path) => index.packageOf(path),
+      freshness: (name, reference) => index.freshness(name, reference),
+      isSilent: (name) => index.isSilent(name),
+      renew: (name, reference) => index.renew(name, reference),
+      refuseWithdrawn: (name) => index.refuseWithdrawn(name),
+      readAllSections: index.sections && (() => index.readAllSections()),
+      revalidating: () => this.#revalidatingView(),
+      unlessAway: (answer) => this.#unlessAway(answer),
+      withoutListing: (path) => this.#withoutListing(path),
+      isExemptFrom: (review, path) => this.#isExemptFrom(review, path),
+      datesOf: (version, path, file) => this.#datesOf(version, path, file),
+      askDates: this.#parts?.origin.askDates && ((name, path) => this.#askDates(name, path)),
+      identify: plain
+        ? plain.upstream.identify
+        : parts?.upstream.identify && ((file, path) => this.#identify(file, path)),
+    }
   }
 
-  packageOf(path: string): string | undefined {
-    return this.#index.packageOf(path)
-  }
-
-  freshness(name: string, reference?: string): UpstreamFreshness | undefined {
-    return this.#index.freshness(name, reference)
-  }
-
-  isSilent(name: string): Promise<boolean> {
-    return this.#index.isSilent(name)
-  }
-
-  renew(name: string, reference?: string): Promise<OriginCheck> {
-    return this.#index.renew(name, reference)
-  }
-
-  refuseWithdrawn(name: string): Promise<void> {
-    return this.#index.refuseWithdrawn(name)
-  }
-
-  async unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
+  async #unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
     const cached = await unlessLate(answer, CACHED_MS).catch((): typeof AWAY => AWAY)
     return cached === AWAY ? this.#index.checks.unlessAway(answer) : cached
   }
@@ -216,7 +209,7 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   /** A file of an upstream gets its record only when it is admitted. */
-  async isExemptFrom(review: VersionReview, path: string): Promise<boolean> {
+  async #isExemptFrom(review: VersionReview, path: string): Promise<boolean> {
     if (!this.#parts?.upstream.listing?.hasMovableTags || review.arrived.some((one) => one.path === path)) return false
     return (await super.file(path)) !== undefined
   }
@@ -224,11 +217,11 @@ export class RemoteRepository extends RecordedRepository {
   /** A version is usable again when its tag has moved back to an admitted file. */
   async #withReview(listed: VersionRecord, own: VersionRecord | undefined): Promise<VersionRecord> {
     const [file] = listed.files
-    const isBack = file && withholds(own?.review) && (await this.isExemptFrom(own.review, file.path))
+    const isBack = file && withholds(own?.review) && (await this.#isExemptFrom(own.review, file.path))
     return isBack ? listed : withReviewOf(listed, own)
   }
 
-  async withoutListing(path: string): Promise<JudgedVersion | undefined> {
+  async #withoutListing(path: string): Promise<JudgedVersion | undefined> {
     const file = await super.file(path)
     if (!file) return undefined
     const { package: name, version } = file
@@ -236,7 +229,7 @@ export class RemoteRepository extends RecordedRepository {
     return { package: name, version, publishedAt: '', files: [], meta: '', ...(review && { review }) }
   }
 
-  async datesOf(version: VersionKey & ListedDates, path: string, file?: DatedFile): Promise<FileDates> {
+  async #datesOf(version: VersionKey & ListedDates, path: string, file?: DatedFile): Promise<FileDates> {
     const { upstream = {} } = this.#parts ?? {}
     const given = this.#index.lists && version.publishedAt !== '' ? version : undefined
     // A version that no listing names may still have a record for its review, with the time of its arrival.
@@ -269,7 +262,7 @@ export class RemoteRepository extends RecordedRepository {
     return found && ('digest' in found ? found : found.whole())
   }
 
-  fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
+  override fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
     return this.#files ? this.#files.fileOrArrival(path) : super.file(path)
   }
 
@@ -293,7 +286,7 @@ export class RemoteRepository extends RecordedRepository {
     return this.#files ? this.#files.owner(path) : super.owner(path)
   }
 
-  revalidating(): RemoteRepository {
+  #revalidatingView(): RemoteRepository {
     if (this.#index.mustRevalidate || !this.#parts) return this
     this.#revalidating ??= new RemoteRepository(this.record, this.metadata, this.blobs, this.#parts, this.#nameOf, this)
     return this.#revalidating
@@ -335,7 +328,7 @@ export class RemoteRepository extends RecordedRepository {
 
   async #licenceOf(file: RecordedFile, isReserved: (name: string) => boolean): Promise<string> {
     const { upstream, licences } = this.#requireParts()
-    const find = async (path: string) => (isReserved(this.packageOf(path) ?? '') ? undefined : this.file(path))
+    const find = async (path: string) => (isReserved(this.#index.packageOf(path) ?? '') ? undefined : this.file(path))
     return (await licences?.of({ record: this.record, upstream, open: (one) => this.open(one), find }, file)) ?? ''
   }
 

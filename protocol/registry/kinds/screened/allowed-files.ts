@@ -5,7 +5,7 @@
 
 import type { FileRecord } from '../../../contract/records/packages.js'
 import type { ReasonSource } from '../../../format/reason.js'
-import type { Repository } from '../../../format/repository.js'
+import type { SingleRepository } from '../../../format/repository.js'
 import { Memo } from '../../../runtime/memo.js'
 import type { Arrival } from '../../../stores/arrival.js'
 import { isPending, PENDING } from '../../../stores/metadata/lease.js'
@@ -14,7 +14,7 @@ type FoundAtPath = FileRecord | Arrival | undefined
 
 export interface AllowedFilesParts {
   /** The repository behind its rules. */
-  repository: Pick<Repository, 'fileStamp' | 'revision'>
+  repository: Pick<SingleRepository, 'fileStamp' | 'revision'>
   reasons: Pick<ReasonSource, 'digest'>
   nowMs: () => number
 }
@@ -57,7 +57,7 @@ export class AllowedFiles {
   async find(path: string, judged: () => Promise<FoundAtPath>): Promise<FoundAtPath> {
     const { repository, reasons, nowMs } = this.#parts
     const known = this.#known.get(path)
-    if (known && repository.fileStamp?.(known.file) === known.stamp && nowMs() >= known.sinceMs) return known.file
+    if (known && repository.fileStamp(known.file) === known.stamp && nowMs() >= known.sinceMs) return known.file
     const [{ revision }, { digest }] = [repository, reasons]
     const found = await judged()
     // After a change, a stamp taken now may not belong to the verdict.
@@ -69,7 +69,7 @@ export class AllowedFiles {
 }
 
 /** undefined also for a file that a node has accepted while it is cut off, since that can change without a change in the log. */
-export function lastingStamp(repository: Pick<Repository, 'fileStamp'>, file: FileRecord): string | undefined {
-  const stamp = repository.fileStamp?.(file)
+export function lastingStamp(repository: Pick<SingleRepository, 'fileStamp'>, file: FileRecord): string | undefined {
+  const stamp = repository.fileStamp(file)
   return stamp === undefined || isPending(stamp) || (file.number ?? 0) >= PENDING ? undefined : stamp
 }

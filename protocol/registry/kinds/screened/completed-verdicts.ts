@@ -66,7 +66,8 @@ export class CompletedVerdicts {
   /** Earlier versions of Cairn recorded manifests without the upstream's date. */
   async #askDate(name: string, version: string): Promise<void> {
     const [file] = (await this.#inner.recorded(name, version))?.files ?? []
-    if (file && 'digest' in file && file.upstreamAt === undefined) await this.#inner.askDates?.(name, file.path)
+    if (file && 'digest' in file && file.upstreamAt === undefined)
+      await this.#inner.upstream?.askDates?.(name, file.path)
   }
 
   /** The newest block comes first. */
@@ -82,7 +83,7 @@ export class CompletedVerdicts {
   }
 
   #unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
-    return this.#inner.unlessAway?.(answer) ?? answer
+    return this.#inner.upstream?.unlessAway(answer) ?? answer
   }
 }
 

@@ -10,15 +10,17 @@ import type { FileRecord, Package, VersionKey, VersionRecord } from '../../../co
 import type { Composition } from '../../../format/composition.js'
 import type { Grammar } from '../../../format/grammar.js'
 import { errorOf, type JudgedVersion, labelOf, type ReasonSource, type VersionRefusal } from '../../../format/reason.js'
-import type { SingleRepository, WithheldTag } from '../../../format/repository.js'
+import type { SingleRepository } from '../../../format/repository.js'
+import type { Screen, WithheldTag } from '../../../format/screen.js'
 import type { Arrival } from '../../../stores/arrival.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
 import { atAnyAge, withPartsAsVersions } from '../../rules/part-reasons.js'
 import { isRefused, type WholeVerdict } from '../../rules/whole-versions.js'
 import { UNKNOWN } from '../recorded.js'
 import { CompletedVerdicts } from './completed-verdicts.js'
+import { fill } from './fill.js'
 import { type JudgedPackage, PackageVerdicts, type PackageVerdictsParts } from './package-verdicts.js'
-import { fill, ScreenedRepository } from './screened.js'
+import { ScreenedRepository } from './screened.js'
 
 export interface ComposedParts extends Pick<PackageVerdictsParts, 'metadata' | 'nowMs'> {
   reasons: ReasonSource
@@ -29,18 +31,28 @@ export interface ComposedParts extends Pick<PackageVerdictsParts, 'metadata' | '
 }
 
 export class ComposedRepository extends ScreenedRepository {
+  override readonly screen: Screen
   readonly #inner: SingleRepository
   readonly #parts: ComposedParts
   /** Refuses a record only for reasons of its own other than its age. */
   readonly #ageless: ScreenedRepository
   readonly #verdicts: PackageVerdicts
   readonly #completed: CompletedVerdicts
-  #revalidating: ComposedRepository | undefined
 
   /** `verdicts`: those of another view of the same records and rules. */
   constructor(inner: SingleRepository, parts: ComposedParts, verdicts?: PackageVerdicts) {
     const { reasons, grammar, nowMs, packageOf } = parts
     super(inner, withPartsAsVersions(reasons, packageOf), grammar, nowMs)
+    this.screen = {
+      reserves: (name) => this.rules.reserves(name),
+      concerns: (name, ageMs) => this.rules.concerns(name, ageMs),
+      judge: (version, atMs) => this.rules.judge(version, atMs),
+      withLicence: (version, file) => this.rules.withLicence(version, file),
+      withPackages: (version, file) => this.rules.withPackages(version, file),
+      judgeOf: (name) => this.#judgeOf(name),
+      withheldTag: (name, tag) => this.#withheldTag(name, tag),
+      blocks: (file) => this.#blocks(file),
+    }
     this.#inner = inner
     this.#parts = parts
     this.#ageless = new ScreenedRepository(inner, atAnyAge(reasons), grammar, nowMs)
@@ -49,8 +61,8 @@ export class ComposedRepository extends ScreenedRepository {
       new PackageVerdicts({
         ...parts,
         recorded: inner,
-        judge: (version) => this.judge(version),
-        judgeAtAnyAge: (version) => this.#ageless.judge(version),
+        judge: (version) => this.rules.judge(version),
+        judgeAtAnyAge: (version) => this.#ageless.screen.judge(version),
       })
     this.#completed = new CompletedVerdicts(inner, this.#verdicts, reasons)
   }
@@ -68,7 +80,7 @@ export class ComposedRepository extends ScreenedRepository {
   }
 
   override versions(name: string): AsyncIterable<VersionRecord> {
-    return this.reserves(name) || !this.concerns(name) ? super.versions(name) : this.#allowedVersions(name)
+    return this.rules.reserves(name) || !this.rules.concerns(name) ? super.versions(name) : this.#allowedVersions(name)
   }
 
   override async version(name: string, version: string): Promise<VersionRecord | undefined> {
@@ -98,7 +110,7 @@ export class ComposedRepository extends ScreenedRepository {
     return withheld?.staysWith ?? version
   }
 
-  async withheldTag(name: string, tag: string): Promise<WithheldTag | undefined> {
+  async #withheldTag(name: string, tag: string): Promise<WithheldTag | undefined> {
     const version = this.#isJudged(name) ? await this.#inner.tag(name, tag) : undefined
     return version === undefined ? undefined : this.#withheld({ package: name, version }, tag)
   }
@@ -137,37 +149,30 @@ export class ComposedRepository extends ScreenedRepository {
     return own !== undefined && typeof whole === 'number' ? `${own}:${whole}` : undefined
   }
 
-  override async blocks(file: FileRecord): Promise<boolean> {
-    if (await this.#ageless.blocks(file)) return true
+  async #blocks(file: FileRecord): Promise<boolean> {
+    if (await this.#ageless.screen.blocks(file)) return true
     const refusal = await this.#refusalOfFile(file)
     return refusal !== undefined && refusal.rule !== 'cooldown'
   }
 
-  override revalidating(): ComposedRepository {
-    const inner = this.#inner.revalidating?.() ?? this.#inner
-    if (inner === this.#inner) return this
-    this.#revalidating ??= new ComposedRepository(inner, this.#parts, this.#verdicts)
-    return this.#revalidating
+  protected override over(inner: SingleRepository): ComposedRepository {
+    return new ComposedRepository(inner, this.#parts, this.#verdicts)
   }
 
-  override held(): SingleRepository {
-    return new ComposedRepository(this.#inner.held(), this.#parts, this.#verdicts)
-  }
-
-  async judgeOf(recorded: string): Promise<(version: JudgedVersion) => VersionRefusal | undefined> {
+  async #judgeOf(recorded: string): Promise<(version: JudgedVersion) => VersionRefusal | undefined> {
     const name = this.#parts.packageOf(recorded)
-    if (!this.concerns(name)) return (version) => this.#ageless.judge(version)
+    if (!this.rules.concerns(name)) return (version) => this.#ageless.screen.judge(version)
     const { versions, parts } = await this.#verdicts.of(name)
     return (version) => {
       const verdict = (name === recorded ? versions : parts).get(version.version)
-      if (!verdict) return this.judge(version) ?? (name === recorded ? undefined : this.#unreviewed(version))
-      return this.#ageless.judge(version) ?? (isRefused(verdict) ? this.#refusalOf(version, verdict) : undefined)
+      if (!verdict) return this.rules.judge(version) ?? (name === recorded ? undefined : this.#unreviewed(version))
+      return this.#ageless.screen.judge(version) ?? (isRefused(verdict) ? this.#refusalOf(version, verdict) : undefined)
     }
   }
 
   /** Whether the name is that of versions, not of parts, and rules may refuse one of them. */
   #isJudged(name: string): boolean {
-    return this.#parts.packageOf(name) === name && this.concerns(name) && !this.reserves(name)
+    return this.#parts.packageOf(name) === name && this.rules.concerns(name) && !this.rules.reserves(name)
   }
 
   #marked(name: string, stamp: string): string | Promise<string> {
@@ -178,7 +183,7 @@ export class ComposedRepository extends ScreenedRepository {
   }
 
   async *#allowedVersions(name: string): AsyncIterable<VersionRecord> {
-    const judge = await this.judgeOf(name)
+    const judge = await this.#judgeOf(name)
     let first: VersionRefusal | undefined
     let isAnyAllowed = false
     for await (const version of this.#inner.versions(name)) {
@@ -213,7 +218,7 @@ export class ComposedRepository extends ScreenedRepository {
 
   async #refusalOfFile(file: FileRecord): Promise<VersionRefusal | undefined> {
     const recorded = await this.#inner.recorded(file.package, file.version)
-    return (await this.judgeOf(file.package))(recorded ?? { ...file, files: [file], meta: '' })
+    return (await this.#judgeOf(file.package))(recorded ?? { ...file, files: [file], meta: '' })
   }
 
   #refusalOf(key: VersionKey, { refusal, isInherited }: Exclude<WholeVerdict, 'allowed'>): VersionRefusal {

@@ -4,15 +4,16 @@
  */
 
 import type { VersionRecord } from '../../../contract/records/packages.js'
+import type { RepositoryRecord } from '../../../contract/records/repositories.js'
 import type { ReasonSource, VersionRefusal } from '../../../format/reason.js'
-import type { SingleRepository } from '../../../format/repository.js'
+import type { Screen } from '../../../format/screen.js'
 import type { Outline, OutlinedPackage } from '../../../format/sections.js'
 import { pace } from '../../../runtime/reading/pace.js'
 import { SerialQueue } from '../../../runtime/turn.js'
 import { ignoreOutage, RETRY_MS } from '../checks.js'
 import { withheldFiles } from './joined-files.js'
 
-type OutlineRules = Required<Pick<SingleRepository, 'record' | 'reserves' | 'concerns' | 'judge'>>
+type OutlineRules = Pick<Screen, 'reserves' | 'concerns' | 'judge'>
 
 interface OutlineVerdict {
   /** The stamp of what was judged. */
@@ -34,20 +35,27 @@ interface JudgedOutline {
 const FOR_EVER = Number.POSITIVE_INFINITY
 
 export class ScreenedOutlines {
+  readonly #record: RepositoryRecord
   readonly #rules: OutlineRules
   readonly #reasons: Pick<ReasonSource, 'digest'>
   readonly #nowMs: () => number
   readonly #sections = new Map<string, JudgedOutline>()
   readonly #turn = new SerialQueue()
 
-  constructor(rules: OutlineRules, reasons: Pick<ReasonSource, 'digest'>, nowMs: () => number) {
+  constructor(
+    record: RepositoryRecord,
+    rules: OutlineRules,
+    reasons: Pick<ReasonSource, 'digest'>,
+    nowMs: () => number,
+  ) {
+    this.#record = record
     this.#rules = rules
     this.#reasons = reasons
     this.#nowMs = nowMs
   }
 
   async of(section: string, whole: Outline): Promise<Outline> {
-    if (this.#rules.record.type !== 'remote') return this.#ofHosted(whole)
+    if (this.#record.type !== 'remote') return this.#ofHosted(whole)
     const judge = async () => this.#known(section, whole) ?? this.#judgeAll(section, whole)
     return this.#known(section, whole) ?? this.#turn.run(judge)
   }

@@ -7,9 +7,9 @@ import type { RecordedFile } from '../../../contract/records/files.js'
 import type { FileRecord, Package, VersionKey, VersionRecord } from '../../../contract/records/packages.js'
 import { isIndexSet } from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
-import type { AWAY, UpstreamFreshness } from '../../../format/freshness.js'
-import type { JudgedVersion, VersionRefusal } from '../../../format/reason.js'
+import type { RemoteUpstream } from '../../../format/remote-upstream.js'
 import type { MemberRestriction, SingleRepository } from '../../../format/repository.js'
+import type { Screen } from '../../../format/screen.js'
 import type { Outline } from '../../../format/sections.js'
 import type { Bytes } from '../../../runtime/bytes.js'
 import { prefixesToSearch } from '../../../runtime/prefixes.js'
@@ -17,8 +17,9 @@ import type { Arrival } from '../../../stores/arrival.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
 import { beginsWith } from '../../access/path.js'
 import { allowsFolder, type PathRights } from '../../access/path-rights.js'
+import { WithFormerMembers } from '../former-members.js'
 import { UNKNOWN } from '../recorded.js'
-import { fill } from './screened.js'
+import { fill } from './fill.js'
 
 export interface PackageLayout {
   /** The folder with all files of a package. */
@@ -27,21 +28,33 @@ export interface PackageLayout {
   mentioned: ((path: string) => readonly string[]) | undefined
 }
 
-export class RestrictedRepository implements SingleRepository, MemberRestriction {
+export class RestrictedRepository extends WithFormerMembers implements SingleRepository, MemberRestriction {
   readonly key: string
   readonly record: RepositoryRecord
   readonly target = undefined
+  readonly upstream: SingleRepository['upstream']
+  readonly screen: Screen
+  readonly virtual = undefined
+  readonly licenceOf: SingleRepository['licenceOf']
   readonly restriction: MemberRestriction = this
   readonly whole: SingleRepository
   readonly #rights: PathRights
   readonly #layout: PackageLayout
 
   constructor(whole: SingleRepository, rights: PathRights, layout: PackageLayout) {
+    super()
     this.key = whole.key
     this.record = whole.record
     this.whole = whole
     this.#rights = rights
     this.#layout = layout
+    this.upstream = whole.upstream && this.#restrictedUpstream(whole.upstream)
+    this.screen = this.#restrictedScreen(whole.screen)
+    this.licenceOf = whole.licenceOf
+  }
+
+  get revision(): number {
+    return this.whole.revision
   }
 
   showsPackage(name: string): boolean | undefined {
@@ -57,7 +70,7 @@ export class RestrictedRepository implements SingleRepository, MemberRestriction
       name !== path &&
       !isIndexSet(name) &&
       this.#rights.denied.some((pattern) => beginsWith(this.#layout.folderOf(name), pattern))
-    return ![this.packageOf(path), ...(this.#layout.mentioned?.(path) ?? [])].some(isDenied)
+    return ![this.upstream?.packageOf(path), ...(this.#layout.mentioned?.(path) ?? [])].some(isDenied)
   }
 
   shownVersion(version: VersionRecord): VersionRecord | undefined {
@@ -148,7 +161,7 @@ export class RestrictedRepository implements SingleRepository, MemberRestriction
   }
 
   async fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
-    return this.showsFile(path) ? (this.whole.fileOrArrival?.(path) ?? this.whole.file(path)) : undefined
+    return this.showsFile(path) ? this.whole.fileOrArrival(path) : undefined
   }
 
   async files(page: PageRequest): Promise<FileRecord[]> {
@@ -179,55 +192,47 @@ export class RestrictedRepository implements SingleRepository, MemberRestriction
   }
 
   ready(file: RecordedFile): Bytes | undefined {
-    return this.whole.ready?.(file)
+    return this.whole.ready(file)
   }
 
-  packageOf(path: string): string | undefined {
-    return this.whole.packageOf?.(path)
-  }
-
-  get identify(): SingleRepository['identify'] {
-    return this.whole.identify
-  }
-
-  get readAllSections(): SingleRepository['readAllSections'] {
-    return this.whole.readAllSections
-  }
-
-  freshness(name: string, reference?: string): UpstreamFreshness | undefined {
-    return this.#hides(name) ? undefined : this.whole.freshness?.(name, reference)
-  }
-
-  unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
-    return this.whole.unlessAway?.(answer) ?? answer
-  }
-
-  async isSilent(name: string): Promise<boolean> {
-    return (await this.whole.isSilent?.(name)) === true
-  }
-
-  judge(version: JudgedVersion, atMs?: number): VersionRefusal | undefined {
-    return this.whole.judge?.(version, atMs)
-  }
-
-  async judgeOf(name: string): Promise<(version: JudgedVersion) => VersionRefusal | undefined> {
-    return this.whole.judgeOf?.(name) ?? ((version) => this.judge(version))
-  }
-
-  concerns(name: string, ageMs?: number): boolean {
-    return this.whole.concerns?.(name, ageMs) === true
-  }
-
-  reserves(name: string): boolean {
-    return !this.#hides(name) && this.whole.reserves?.(name) === true
+  /** Replies are repeated by the stamps of `whole`. */
+  fileStamp(): undefined {
+    return undefined
   }
 
   held(): SingleRepository {
     return new RestrictedRepository(this.whole.held(), this.#rights, this.#layout)
   }
 
-  revalidating(): SingleRepository {
-    return new RestrictedRepository(this.whole.revalidating?.() ?? this.whole, this.#rights, this.#layout)
+  #restrictedUpstream(upstream: RemoteUpstream<SingleRepository>): RemoteUpstream<SingleRepository> {
+    const { askDates } = upstream
+    return {
+      ...upstream,
+      freshness: (name, reference) => (this.#hides(name) ? undefined : upstream.freshness(name, reference)),
+      renew: async (name, reference) =>
+        this.#hides(name) ? { known: false, stale: false } : upstream.renew(name, reference),
+      refuseWithdrawn: async (name) => (this.#hides(name) ? undefined : upstream.refuseWithdrawn(name)),
+      withoutListing: async (path) => (this.showsFile(path) ? upstream.withoutListing(path) : undefined),
+      askDates: askDates && ((name, path) => (this.#hides(name) ? undefined : askDates(name, path))),
+      revalidating: () => new RestrictedRepository(upstream.revalidating(), this.#rights, this.#layout),
+    }
+  }
+
+  /** There is a screen even without rules, which tells the catalogue that its lines alone do not say what may be shown. */
+  #restrictedScreen(screen: Screen | undefined): Screen {
+    return {
+      reserves: (name) => !this.#hides(name) && screen?.reserves(name) === true,
+      concerns: (name, ageMs) => screen?.concerns(name, ageMs) === true,
+      judge: (version, atMs) => screen?.judge(version, atMs),
+      judgeOf: async (name) => screen?.judgeOf(name) ?? (() => undefined),
+      withLicence: async (version, file) => screen?.withLicence(version, file) ?? version,
+      withPackages: async (version, file) => screen?.withPackages(version, file) ?? version,
+      blocks: async (file) => screen?.blocks(file) ?? false,
+      withheldTag: async (name, tag) => {
+        const withheld = this.#hides(name) ? undefined : await screen?.withheldTag(name, tag)
+        return withheld && !(await this.#hidesVersion(name, withheld.version)) ? withheld : undefined
+      },
+    }
   }
 
   #hides(name: string): boolean {

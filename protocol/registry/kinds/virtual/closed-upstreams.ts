@@ -4,20 +4,20 @@
  */
 
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
-import type { Repository } from '../../../format/repository.js'
+import type { SingleRepository } from '../../../format/repository.js'
 import { RegistryError } from '../../../runtime/errors.js'
 import { isOutage } from '../checks.js'
 
 export interface ClosedUpstream {
-  member: Repository
+  member: SingleRepository
   /** The readable remote members before it, whose names it does not hide. */
-  earlier: readonly Repository[]
+  earlier: readonly SingleRepository[]
 }
 
 /** `remote`: all remote members, in order. A member hides nothing if the readable ones after it mirror the same upstream. */
 export function closedAmong(
   { mergesUpstreams }: RepositoryRecord,
-  remote: readonly { member: Repository; isReadable: boolean }[],
+  remote: readonly { member: SingleRepository; isReadable: boolean }[],
 ): ClosedUpstream[] {
   if (mergesUpstreams) return []
   const readable = (some: typeof remote) => some.flatMap(({ member, isReadable }) => (isReadable ? [member] : []))
@@ -30,8 +30,8 @@ export function closedAmong(
 
 /** `names`: a package, and what it is a version of. */
 export async function isOfClosed(closed: readonly ClosedUpstream[], names: readonly string[]): Promise<boolean> {
-  const has = async (member: Repository): Promise<boolean> => {
-    await member.readAllSections?.()
+  const has = async (member: SingleRepository): Promise<boolean> => {
+    await member.upstream?.readAllSections?.()
     for (const name of names) if (await member.package(name)) return true
     return false
   }

@@ -7,7 +7,7 @@
 import type { VersionRecord } from '../../../contract/records/packages.js'
 import { AWAY } from '../../../format/freshness.js'
 import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../../../format/index-set.js'
-import type { Repository } from '../../../format/repository.js'
+import type { SingleRepository } from '../../../format/repository.js'
 import { sourceScope } from '../../../stores/snapshots/snapshot.js'
 import { ignoreMissing, ignoreOutage, isOutage, unlessLate } from '../checks.js'
 import { SILENT_MS } from '../silence.js'
@@ -25,24 +25,24 @@ export interface MergedSetsParts {
 }
 
 /** What a client is told about members whose packages an index lacks. */
-export function leftOutWarning(members: readonly Repository[]): string {
+export function leftOutWarning(members: readonly SingleRepository[]): string {
   return `This index lacks the packages of ${members.map(({ key }) => key).join(', ')}, because an upstream cannot be read`
 }
 
 /** A set can be served and built without waiting long for the upstream of a member that adds nothing to it. */
-export function addsNothing({ absent = [], leftOut = [] }: MemberNotes = {}, { record }: Repository): boolean {
+export function addsNothing({ absent = [], leftOut = [] }: MemberNotes = {}, { record }: SingleRepository): boolean {
   return absent.includes(record.scope) || leftOut.includes(record.scope)
 }
 
 export class MergedSets {
   readonly #parts: MergedSetsParts
-  readonly #indexes: Repository
-  readonly #remote: readonly Repository[]
+  readonly #indexes: SingleRepository
+  readonly #remote: readonly SingleRepository[]
   /** What the set that this request has read lacks. */
   warning: string | undefined
 
   /** `indexes`: the virtual repository's own records. `remote`: its remote members, in order of priority. */
-  constructor(parts: MergedSetsParts, indexes: Repository, remote: readonly Repository[]) {
+  constructor(parts: MergedSetsParts, indexes: SingleRepository, remote: readonly SingleRepository[]) {
     this.#parts = parts
     this.#indexes = indexes
     this.#remote = remote
@@ -57,12 +57,12 @@ export class MergedSets {
       return false
     }
     const before = await this.#notesOf(set)
-    const wasLeftOut = ({ record }: Repository) => before?.leftOut?.includes(record.scope) === true
+    const wasLeftOut = ({ record }: SingleRepository) => before?.leftOut?.includes(record.scope) === true
     const answers = await Promise.all(
       this.#remote.map((member) => {
         const asked = this.#ask(member, set)
         // The build decides how long a member is waited for that has not answered before.
-        const soon = (addsNothing(before, member) && member.unlessAway?.(asked)) || unlessLate(asked, SILENT_MS)
+        const soon = (addsNothing(before, member) && member.upstream?.unlessAway(asked)) || unlessLate(asked, SILENT_MS)
         return soon.catch((error: unknown) => {
           if (before || isOutage(error)) return AWAY
           throw error
@@ -86,7 +86,7 @@ export class MergedSets {
    * Whether the indexes say that a file is not this member's but a later one's. That counts as its upstream's last answer while it cannot be
    * asked. A member that has given neither a list of the set nor the answer that it has no such set is not passed over.
    */
-  async isListedLater(member: Repository, path: string): Promise<boolean> {
+  async isListedLater(member: SingleRepository, path: string): Promise<boolean> {
     const { support, files, generations } = this.#parts
     const { offers } = support
     if (!offers) return false
@@ -123,7 +123,7 @@ export class MergedSets {
   }
 
   /** Reads the first document that the upstream has, so it is asked as often as when clients read it directly. False: it has no such set. */
-  async #ask(member: Repository, set: string): Promise<boolean> {
+  async #ask(member: SingleRepository, set: string): Promise<boolean> {
     try {
       for (const path of this.#parts.support.documents(set)) if (await member.file(path)) return true
     } catch (error) {

@@ -1,14 +1,14 @@
-/** The outline of a virtual repository. It chooses the members that provide a package in the same way as virtual.ts. */
+/** The outline of a virtual repository. It chooses the members that provide a package in the same way as member-choice.ts. */
 
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
-import type { Repository } from '../../../format/repository.js'
+import type { SingleRepository } from '../../../format/repository.js'
 import type { Outline } from '../../../format/sections.js'
 import { sha256 } from '../../../runtime/sha256.js'
 import { type ClosedUpstream, withoutDetails } from './closed-upstreams.js'
 
 interface OutlinedMembers {
-  members: readonly Repository[]
-  hidden: readonly Repository[]
+  members: readonly SingleRepository[]
+  hidden: readonly SingleRepository[]
   closed?: readonly ClosedUpstream[] | undefined
   merges: (name: string) => boolean
 }
@@ -21,8 +21,8 @@ export async function mergedOutline(
 ): Promise<Outline> {
   const upstreams = members.filter(({ record }) => record.type !== 'local')
   // A name in any section of an upstream keeps it from the later ones, whichever sections clients have asked for so far.
-  if (!mergesUpstreams) await Promise.all(upstreams.slice(0, -1).map((member) => member.readAllSections?.()))
-  const read = (all: readonly Repository[]) =>
+  if (!mergesUpstreams) await Promise.all(upstreams.slice(0, -1).map((member) => member.upstream?.readAllSections?.()))
+  const read = (all: readonly SingleRepository[]) =>
     Promise.all(all.map(async (member) => ({ key: member.key, ...(await member.outline(section)) })))
   const [local, remote, unread] = await Promise.all([
     read(members.filter(({ record }) => record.type === 'local')),
@@ -30,7 +30,7 @@ export async function mergedOutline(
     read(hidden),
   ])
   const outlineOf = async ({ member, earlier }: ClosedUpstream) => {
-    await member.readAllSections?.()
+    await member.upstream?.readAllSections?.()
     return { outline: await member.outline(section), earlier: earlier.map(({ key }) => key) }
   }
   const shut = await Promise.all(closed.map(outlineOf)).catch(withoutDetails)

@@ -37,7 +37,7 @@ describe('crates from an upstream', () => {
     until(async () => {
       const record = fleet.ledger.state.repository('remote')
       const repository = record && fleet.primary.repository(record, fleet.gate.anonymous)
-      return repository?.freshness?.('moss_leaf')?.ageSeconds === 0
+      return repository?.upstream?.freshness('moss_leaf')?.ageSeconds === 0
     })
 
   beforeEach(async () => {

@@ -152,7 +152,7 @@ describe('files that no index dates', () => {
     )
     const found = await fleet.node
       .repository(fleet.ledger.state.repository('remote') ?? assert.fail(), fleet.gate.anonymous)
-      .fileOrArrival?.('large')
+      .fileOrArrival('large')
     open()
     assert.ok(found && 'done' in found)
     assert.equal(found.upstreamAt, OLD)

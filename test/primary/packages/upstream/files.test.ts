@@ -225,7 +225,7 @@ describe('files from an upstream', () => {
       fleet.nowMs += 61_000
       const record = fleet.ledger.state.repository('moving')
       const opened = record && fleet.primary.repository(record, fleet.gate.anonymous)
-      const arriving = await opened?.fileOrArrival?.('now')
+      const arriving = await opened?.fileOrArrival('now')
       assert.ok(arriving && 'read' in arriving)
       open()
       assert.equal((await arriving.done).digest, sha256(LARGE))

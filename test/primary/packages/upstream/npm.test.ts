@@ -37,7 +37,7 @@ describe('npm packages from an upstream', () => {
       const record = fleet.ledger.state.repository('remote')
       return (
         record !== undefined &&
-        fleet.primary.repository(record, fleet.gate.anonymous).freshness?.('left')?.ageSeconds === 0
+        fleet.primary.repository(record, fleet.gate.anonymous).upstream?.freshness('left')?.ageSeconds === 0
       )
     })
 

@@ -42,7 +42,7 @@ describe('images from an upstream', () => {
     until(async () => {
       const record = fleet.ledger.state.repository('remote')
       const opened = record && fleet.primary.repository(record, fleet.gate.anonymous)
-      return opened?.freshness?.(name, reference)?.ageSeconds === 0
+      return opened?.upstream?.freshness(name, reference)?.ageSeconds === 0
     })
 
   beforeEach(async () => {
@@ -90,7 +90,7 @@ describe('images from an upstream', () => {
     upstream.answer(`/v2/${NAME}/blobs/${layer.digest}`, answer)
     const record = fleet.ledger.state.repository('remote')
     const opened = record && fleet.primary.repository(record, fleet.gate.anonymous)
-    const arriving = await opened?.fileOrArrival?.(`${NAME}/blobs/${layer.digest}`)
+    const arriving = await opened?.fileOrArrival(`${NAME}/blobs/${layer.digest}`)
     assert.ok(arriving && 'read' in arriving)
     assert.equal(await arriving.begun(), undefined)
     // The headers of the reply do not wait for the end either.

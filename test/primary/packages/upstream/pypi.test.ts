@@ -58,7 +58,7 @@ describe('Python projects from an upstream', () => {
     until(async () => {
       const record = fleet.ledger.state.repository('remote')
       const repository = record && fleet.primary.repository(record, fleet.gate.anonymous)
-      return repository?.freshness?.('left-pad')?.ageSeconds === 0
+      return repository?.upstream?.freshness('left-pad')?.ageSeconds === 0
     })
 
   beforeEach(async () => {
