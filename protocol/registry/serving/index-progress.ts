@@ -5,6 +5,7 @@
  */
 
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import type { Format } from '../../format/format.js'
 import { OUTDATED_INDEX } from '../../format/index-set.js'
 import type { Reply } from '../../http/reply.js'
 import { RegistryError } from '../../runtime/errors.js'
@@ -42,4 +43,13 @@ export interface IndexProgress {
 
 export function asOutdated(reply: Reply): Reply {
   return { ...reply, headers: { ...reply.headers, warning: `299 - "${OUTDATED_INDEX}"` } }
+}
+
+/** `path`: that of an index. undefined: its readers do not wait for builds. */
+export function progressFor(
+  progress: IndexProgress | undefined,
+  format: Format | undefined,
+  path: string,
+): IndexProgress | undefined {
+  return format?.indexSets && !format.indexSets.followsDocument?.(path) ? progress : undefined
 }

@@ -7,7 +7,8 @@ import { notGuessed } from '../kinds/not-guessed.js'
 import { RecordedRepository } from '../kinds/recorded.js'
 import { GUESSED_LISTINGS_BYTES, type GuessParts } from '../kinds/remote/guessing.js'
 import { ListingCache } from '../kinds/remote/listings.js'
-import { Registry, type RegistryOptions } from './registry.js'
+import { Registry } from './registry.js'
+import type { RegistryOptions } from './registry-options.js'
 
 export interface AheadOptions extends Omit<GuessParts, 'listings'>, Omit<LookAheadParts, 'answer' | 'nextIn'> {
   life: Pick<Lifetime, 'onClose' | 'following'>

@@ -1,3 +1,4 @@
+/** Pages of lists from which some entries are left out. */
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
 
 /** Reads until a page of visible entries is full or there are no more. */

@@ -1,3 +1,7 @@
+/**
+ * Counts the versions of each package that the rules allow, and remembers the count until the package or the rules change, or a refusal ends.
+ * The count is part of the package's stamp, so a rendered index is made anew when a version comes of age.
+ */
 import type { ReasonSource } from '../../../format/reason.js'
 import type { SingleRepository } from '../../../format/repository.js'
 import { Memo } from '../../../runtime/memo.js'

@@ -1,3 +1,8 @@
+/**
+ * Chooses the members of a virtual repository that answer for a name. Local members that have the package are merged. If none has it, the
+ * first remote member that has it answers, so a public package can never replace a private one. Administrators can choose names for which
+ * all members are merged, in their order, and can have the remote members merged with each other for all names.
+ */
 import { isIndexSet } from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
 import type { Grammar } from '../../../format/grammar.js'

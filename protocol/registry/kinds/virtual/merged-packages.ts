@@ -1,3 +1,4 @@
+/** The list of all packages of a virtual repository, which goes on without an upstream that fails. */
 import { ALL_PACKAGES } from '../../../contract/records/listing.js'
 import type { Package } from '../../../contract/records/packages.js'
 import type { SingleRepository } from '../../../format/repository.js'

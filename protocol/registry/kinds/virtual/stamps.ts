@@ -1,3 +1,7 @@
+/**
+ * The stamp of a package in a virtual repository. It names only the members that provide the package, so it is equal for principals who
+ * differ in other members. Where it can be told without waiting, it is, because only then can a reply be repeated.
+ */
 import type { SingleRepository } from '../../../format/repository.js'
 import { UNKNOWN } from '../recorded.js'
 import { atOnce } from './at-once.js'
