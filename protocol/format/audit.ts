@@ -1,3 +1,4 @@
+/** What advisories say about the packages behind a repository, for the audit routes of a format (`RouteCall.audit`). */
 import type { Advisory, AffectedPackage } from '../contract/records/advisory.js'
 import type { Gap } from './outcome.js'
 

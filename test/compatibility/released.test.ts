@@ -120,6 +120,7 @@ describe('the comparison of two releases', () => {
     ],
     ['a new parameter of a callback', { returns: 'void' }, { '(0)': 'string', returns: 'void' }, 'taken', []],
     ['an option that became required', { 'a?': 'flag' }, { a: 'flag' }, 'taken', ['it.a is required now']],
+    ['an optional member that may be undefined now', { 'a?': 'string' }, { a: ['undefined', 'string'] }, 'given', []],
     ['a field that became nullable', { a: 'string' }, { a: ['string', 'null'] }, 'given', ['it.a may be absent now']],
   ]
   for (const [what, old, now, direction, breaks] of cases)

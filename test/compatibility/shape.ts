@@ -77,7 +77,9 @@ export function breaksOf(
       if (!member) return [`${at} is gone`]
       if (way === 'taken' && isOptional && !member.isOptional) return [`${at} is required now`]
       if (way === 'given' && !isOptional && member.isOptional) return [`${at} may be absent now`]
-      return compare(shape, member.shape, way, at)
+      // A member that could be left out could be undefined all along.
+      const kept = isOptional ? anyOf([member.shape].flat().filter((one) => one !== 'undefined')) : member.shape
+      return compare(shape, kept, way, at)
     })
     const demanded = [...current].filter(([name, one]) => !old.has(name) && !one.isOptional && wayOf(name) === 'taken')
     return [...changed, ...demanded.map(([name]) => `${path}.${name} is new and required`)]
