@@ -78,8 +78,8 @@ export function breaksOf(
       if (way === 'taken' && isOptional && !member.isOptional) return [`${at} is required now`]
       if (way === 'given' && !isOptional && member.isOptional) return [`${at} may be absent now`]
       // A member that could be left out could be undefined all along.
-      const kept = isOptional ? anyOf([member.shape].flat().filter((one) => one !== 'undefined')) : member.shape
-      return compare(shape, kept, way, at)
+      const isExplicit = isOptional && !member.isOptional && Array.isArray(member.shape)
+      return compare(shape, isExplicit ? anyOf([member.shape].flat().filter(isDefined)) : member.shape, way, at)
     })
     const demanded = [...current].filter(([name, one]) => !old.has(name) && !one.isOptional && wayOf(name) === 'taken')
     return [...changed, ...demanded.map(([name]) => `${path}.${name} is new and required`)]
@@ -96,6 +96,10 @@ export function anyOf(alternatives: readonly Shape[]): Shape {
 
 function named(shape: Shape, names: ShapeMembers): Shape | undefined {
   return typeof shape === 'string' && Object.hasOwn(names, shape) ? names[shape] : undefined
+}
+
+function isDefined(shape: Shape): boolean {
+  return shape !== 'undefined'
 }
 
 function isWord(shape: Shape, names: ShapeMembers): boolean {

@@ -60,7 +60,7 @@ it('the upstream of a member is told neither a denied name nor a reserved one', 
   const member = restricted(fleet.primary.screened(recordOf('far')))
   for (const name of ['secret', 'ours', 'theirs']) await member.upstream?.renew(name)
   assert.deepEqual(
-    upstream.requests.map(({ path }) => path),
+    upstream.asked.map(({ path }) => path),
     ['/theirs'],
   )
 })
