@@ -2,10 +2,13 @@
  * What the manual says about all formats together: the tables of clients/formats.md, and the formats' pages in the contents. They follow
  * from each `Format` and from its own pages, so nobody edits a shared page for a new format.
  */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { hasEnvironment } from '../../deploy/client-variables.js'
 import { packageRoot } from '../../deploy/root.js'
 import { formats } from '../../formats/index.js'
+import { canConnect } from '../../protocol/format/client-lines.js'
 import type { Format } from '../../protocol/format/format.js'
 import type { ImportSupport } from '../../protocol/format/imported-file.js'
 import { tellsDates } from '../../protocol/registry/rules/undated.js'
@@ -26,8 +29,8 @@ const TABLES: Record<string, Columns> = {
   clients: {
     name: ({ name, alias }) => `\`${name}\`${alias ? ` (\`${alias}\`)` : ''}`,
     clients: ({ page }) => referenceOf(page).get('clients'),
-    '`cairn run`': ({ environment }) => environment,
-    '`cairn connect`': ({ setups }) => setups,
+    '`cairn run`': hasEnvironment,
+    '`cairn connect`': canConnect,
   },
   repositories: {
     remote: ({ upstream }) => upstream,

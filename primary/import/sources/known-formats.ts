@@ -19,7 +19,7 @@ export function loadImports(): Promise<FormatWithImports[]> {
 export class ProductFormats {
   readonly all: readonly FormatWithImports[]
 
-  private constructor(all: readonly FormatWithImports[]) {
+  constructor(all: readonly FormatWithImports[]) {
     this.all = all
   }
 
@@ -35,7 +35,13 @@ export class ProductFormats {
   ownName(product: 'artifactory' | 'nexus', given: string): string {
     const named =
       this.#find(given) ?? this.all.find(({ imports }) => imports.products?.[product]?.names?.includes(given))
-    return named?.format.name ?? ownFormatName(formats, given)
+    return (
+      named?.format.name ??
+      ownFormatName(
+        this.all.map(({ format }) => format),
+        given,
+      )
+    )
   }
 
   /** Whether an index of the format names all packages of a repository. */

@@ -1,0 +1,53 @@
+/** What the sources make of the layouts that formats describe, also for a format that they have never heard of. */
+
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { conda } from '../../formats/conda.js'
+import { recognizeArchive } from '../../primary/import/sources/folder/archives.js'
+import { type FormatWithImports, loadImports, ProductFormats } from '../../primary/import/sources/known-formats.js'
+import type { Bytes } from '../../protocol/runtime/bytes.js'
+import { singleChunk } from '../../protocol/runtime/chunks.js'
+import { tgz } from '../support/tar-writer.js'
+
+const moss: FormatWithImports = {
+  format: { name: 'moss', alias: 'lichen', routes: [], hashes: [] },
+  imports: {
+    products: { nexus: { names: ['moss2'] } },
+    folders: { signs: [{ in: ['tar'], name: /^MOSS\.json$/ }] },
+  },
+}
+
+it("a format is found by its own names in other products, and has Artifactory's usual addresses", async () => {
+  const formats = new ProductFormats([...(await loadImports()), moss])
+  assert.deepEqual(
+    ['moss2', 'lichen', 'apk', 'fern'].map((name) => formats.ownName('nexus', name)),
+    ['moss', 'moss', 'alpine', 'fern'],
+  )
+  assert.equal(formats.ownName('artifactory', 'moss2'), 'moss2')
+  assert.deepEqual(formats.artifactoryRoots('moss', 'old'), ['api/lichen/old/', 'old/'])
+})
+
+it('the sign with the least doubt decides the format of an archive, wherever it stands', async () => {
+  const known = [...(await loadImports()), moss]
+  const formatOf = async (name: string, ...files: string[]) => {
+    const packed = tgz(files.map((file) => ({ name: file, content: '' })))
+    const bytes: Bytes = {
+      size: packed.length,
+      source: 'upstream',
+      read: (range) => singleChunk(packed.subarray(range?.start, range?.end)),
+    }
+    return (await recognizeArchive(known, 'tar', { name, bytes }))?.format
+  }
+  assert.equal(await formatOf('a.tgz', 'a/main.tf', 'a/package.json', 'MOSS.json'), 'moss')
+  assert.equal(await formatOf('a.tgz', 'a/main.tf', 'a/package.json'), 'npm')
+  assert.equal(await formatOf('a.tar.gz', 'a/package.json', 'a/main.tf'), 'terraform')
+  assert.equal(await formatOf('a.tgz', 'a/README'), undefined)
+})
+
+it("conda's indexes are passed over in every compression, whichever source lists them", async () => {
+  const { place, products } = (await conda.imports?.()) ?? {}
+  const isPassedOver = (path: string) => [place?.({ path }) === undefined, products?.generated?.test(path)]
+  for (const ending of ['', '.bz2', '.gz', '.xz', '.zst'])
+    assert.deepEqual(isPassedOver(`noarch/repodata.json${ending}`), [true, true], ending)
+  assert.deepEqual(isPassedOver('noarch/moss-1.0-0.conda'), [false, false])
+})
