@@ -1,17 +1,14 @@
 /**
  * A primary is a list of features (features.ts), and each feature has one entry, the file `feature.ts` in its folder. The entry says how the
  * feature is opened, which state it has, and what it adds to REST, the doctor, the metrics and the area Protection.
- * adding-a-feature.md shows how to write one.
- *
- * Features share parts by name. `open` names the parts that it needs in the type of its parameter, and returns the parts that it provides.
- * The compiler refuses a list in which a feature needs a part that no earlier feature provides.
+ * adding-a-feature.md shows how to write one, and protocol/process/app/feature-list.ts explains how features share parts.
  */
 
 import type { Principal } from '../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../protocol/contract/records/repositories.js'
+import type { FeatureEntry } from '../protocol/process/app/feature-list.js'
 import type { DoctorChecks } from '../protocol/process/doctor/examine.js'
 import type { Logger } from '../protocol/process/observe/log.js'
-import type { Metrics } from '../protocol/process/observe/metrics.js'
 import type { PrimarySettings } from '../protocol/process/settings.js'
 import type { DoctorVisit } from '../protocol/rest/api/doctor.js'
 import type { ApiEndpoint } from '../protocol/rest/api/endpoint.js'
@@ -62,26 +59,21 @@ export interface FeatureConfiguration<Parts> {
   rehearse?: (parts: Parts) => object | Promise<object>
 }
 
-export interface Feature<Needs, Own, Maker, Configured = unknown> {
-  /** Creates the feature's parts, defines its jobs and starts its periodic work. Nothing answers requests yet. */
-  open?: (parts: Needs) => Own | Promise<Own>
-  /** Runs when both ports answer. */
-  start?: (parts: NoInfer<Needs & Own>) => void | Promise<void>
+/**
+ * A feature also defines its jobs in `open`. Its quick `checks` may ask only the database and the bucket, because the console shows them
+ * all the time. Thorough ones try other machines.
+ */
+export interface Feature<Needs, Own, Maker, Configured = unknown> extends FeatureEntry<Needs, Own, DoctorVisit> {
   endpoints?: readonly Maker[]
   state?: FeatureState
   /** Loads the feature's sections of `cairn apply`. */
   configuration?: () => Promise<FeatureConfiguration<Configured>>
-  observe?: (parts: NoInfer<Needs & Own>, metrics: Metrics) => void
-  /** Quick checks may ask only the database and the bucket, because the console shows them all the time. Thorough ones try other machines. */
-  checks?: (parts: NoInfer<Needs & Own>, visit: DoctorVisit) => DoctorChecks
   /** Checks for a primary that does not run. They try what its start tries, and change nothing. */
   checksWhenStopped?: (settings: PrimarySettings, root: string) => DoctorChecks
   /** The feature's rows in the overview of protection. */
   guards?: (parts: NoInfer<Needs & Own>, question: ProtectionQuestion) => Promise<GuardRow[]>
   /** What waits for a decision that this principal may make. */
   inbox?: (parts: NoInfer<Needs & Own>, principal: Principal) => Promise<InboxItem[]>
-  /** A sentence for `/ready` about something that is broken although clients are still served. */
-  impairment?: (parts: NoInfer<Needs & Own>) => string | undefined | Promise<string | undefined>
 }
 
 export function feature<

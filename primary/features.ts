@@ -8,7 +8,7 @@ import { logFeature } from './database/log/feature.js'
 import { buildsFeature } from './delivery/builds/feature.js'
 import { releasesFeature } from './delivery/releases/feature.js'
 import type { ProcessParts } from './feature.js'
-import { FeatureList } from './feature-list.js'
+import { PrimaryFeatures } from './feature-list.js'
 import { fleetFeature } from './fleet/feature.js'
 import { importFeature } from './import/feature.js'
 import { configurationFeature } from './integrations/configuration/feature.js'
@@ -51,7 +51,7 @@ export interface GivenParts extends ProcessParts, Omit<OpenStorageParts, 'clock'
   passwordCost: number | undefined
 }
 
-export const FEATURES = new FeatureList<GivenParts>()
+export const FEATURES = new PrimaryFeatures<GivenParts>()
   .add(storageFeature)
   .add(jobsFeature)
   .add(contentFeature)

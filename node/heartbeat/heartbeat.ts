@@ -70,6 +70,7 @@ export interface NodeStatus {
   hub?: boolean | undefined
   contradiction?: Contradiction | undefined
   cosignature?: string | undefined
+  isBorrowing?: boolean | undefined
   refusesWrites?: boolean | undefined
   syncShortage?: SyncShortage | undefined
   /** Files that sync policies want, and that could not be fetched. */

@@ -10,7 +10,7 @@ import { RemoteRepository } from '../../protocol/registry/kinds/remote/remote.js
 import type { RegistryOptions } from '../../protocol/registry/serving/registry-options.js'
 import { neverBack } from '../../protocol/runtime/clock.js'
 import type { NodeBlobs } from '../cache/blobs.js'
-import type { PrimaryOrigin } from '../origin/open.js'
+import type { PrimaryOrigin } from '../origin/feature.js'
 import type { Replica } from '../replica/replica.js'
 
 /** Time for which a missing file is remembered. The primary remembers it for longer. */

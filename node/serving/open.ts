@@ -1,3 +1,5 @@
+/** Opens a node's port for clients, with REST and the pages in front of the repositories. It is opened after all features. */
+
 import type { AccessLogEntry, HotHandler } from '../../protocol/http/dispatcher.js'
 import { type ChosenEngine, chooseEngine, type Preference } from '../../protocol/http/engine/choice.js'
 import { type Listening, serve } from '../../protocol/http/engine/server.js'
@@ -10,6 +12,9 @@ import type { Tracing } from '../../protocol/process/observe/tracing.js'
 import type { TrafficTally } from '../../protocol/process/observe/traffic.js'
 import type { NodeSettings } from '../../protocol/process/settings.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
+import type { Pending } from '../lease/pending.js'
+import type { Publishing } from '../lease/publishing.js'
+import type { PrimaryLink } from '../link/link.js'
 import type { RoundTrip } from '../link/round-trip.js'
 import type { NodeRemoval } from '../membership/removal.js'
 import type { BorrowedRows } from '../replica/borrowed-rows.js'
@@ -24,7 +29,10 @@ import { rescueHandler } from './rescuing.js'
 
 export interface ClientPortParts
   extends Omit<NodeHealthParts, 'engine'>,
-    Pick<RestParts, 'gate' | 'registry' | 'catalogue' | 'holds' | 'prover' | 'advisories' | 'forwarding'> {
+    Pick<RestParts, 'replica' | 'gate' | 'registry' | 'catalogue' | 'holds' | 'prover' | 'advisories' | 'forwarding'> {
+  link: PrimaryLink
+  pending: Pending
+  publishes: Publishing
   removal: NodeRemoval
   roundTrip: RoundTrip
   guard: RestParts['outdated']
@@ -63,7 +71,7 @@ export async function openClientPort(settings: NodeSettings, parts: ClientPortPa
     ...parts,
     addressBook: () => addresses.current(),
     warnings: () => keptWarnings(settings.data),
-    doctor: nodeDoctor(settings, health, parts.roundTrip),
+    doctor: nodeDoctor(settings, health, parts),
     findFiles: nodeFileSearch(parts),
     state,
     blobs: parts.publishes.blobs,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash, randomUUID } from 'node:crypto'
 import { after, afterEach, before, describe, it } from 'node:test'
-import type { NodeProgram } from '../../node/main.js'
+import type { NodeProgram } from '../../node/program.js'
 import { BuildStepWatch } from '../../node/serving/build-step.js'
 import type { NodeSettings, RunningPart } from '../../protocol/process/settings.js'
 import { nodeAt, type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'

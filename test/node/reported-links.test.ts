@@ -1,8 +1,8 @@
 /** The connections that a node reports for the map of the mesh. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { reportedLinks } from '../../node/heartbeat/reported-links.js'
 import type { NodeLocation } from '../../node/mesh/connections/locations.js'
+import { reportedLinks } from '../../node/mesh/reported-links.js'
 
 /** Peers are named `site/name`, and are listed from near to far. */
 function reported(own: NodeLocation, peers: readonly string[]): string[] {

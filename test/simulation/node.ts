@@ -1,4 +1,4 @@
-/** A simulated node, composed like the real one in node/main.ts, on a disk, a clock and a network that fail. */
+/** A simulated node, composed like the real one in node/features.ts, on a disk, a clock and a network that fail. */
 import { formats } from '../../formats/index.js'
 import { NodeBlobs } from '../../node/cache/blobs.js'
 import { ReceivedBlobs } from '../../node/lease/bytes.js'

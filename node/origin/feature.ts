@@ -1,25 +1,24 @@
-/** Composes the parts through which a node's remote repositories read from the primary: listings, drafts, and files that are arriving. */
+/** How a node's remote repositories read from the primary: listings, drafts, and files that are arriving. */
+
 import { unlessLate } from '../../protocol/registry/kinds/checks.js'
-import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
+import type { NodeAccessParts } from '../access/feature.js'
 import type { NodeBlobs } from '../cache/blobs.js'
-import type { PrimaryLink } from '../link/link.js'
-import type { NodePatches } from '../patches/open.js'
+import { type NodeProcessParts, nodeFeature } from '../feature.js'
+import type { LinkParts } from '../link/feature.js'
+import type { MeshParts } from '../mesh/feature.js'
+import type { NodePatches } from '../patches/feature.js'
 import type { Replica } from '../replica/replica.js'
 import { LinkDrafts } from './drafts.js'
 import { LinkListings } from './listings.js'
 import { LinkOrigin, type LinkOriginParts } from './origin.js'
-import { SiteArrivals, type SiteArrivalsParts } from './site-arrivals.js'
+import { SiteArrivals } from './site-arrivals.js'
 import { UnrecordedFiles } from './unrecorded-files.js'
 
-export interface PrimaryOriginParts extends SiteArrivalsParts {
-  link: PrimaryLink
+interface OriginNeeds extends NodeProcessParts, LinkParts, NodeAccessParts, MeshParts {
   replica: Replica
   blobs: NodeBlobs
   patches: NodePatches
-  /** Counts the bytes that reach the node past the mesh. */
-  relayed: { fromPrimary: number; fromUpstreams: number }
-  life: Lifetime
 }
 
 export interface PrimaryOrigin {
@@ -31,8 +30,10 @@ export interface PrimaryOrigin {
 
 const RECORD_AGAIN_MS = 60_000
 
-export async function openPrimaryOrigin(data: string, parts: PrimaryOriginParts): Promise<PrimaryOrigin> {
-  const { link, replica, blobs, patches, relayed, life } = parts
+export const originFeature = nodeFeature({ open: async (parts: OriginNeeds) => ({ origin: await openOrigin(parts) }) })
+
+async function openOrigin(parts: OriginNeeds): Promise<PrimaryOrigin> {
+  const { settings, link, replica, blobs, patches, relayed, life } = parts
   const reached: LinkOriginParts['reached'] = (position, timeoutMs) => replica.reached(position, timeoutMs)
   const fromPrimary = (bytes: number) => {
     relayed.fromPrimary += bytes
@@ -40,12 +41,12 @@ export async function openPrimaryOrigin(data: string, parts: PrimaryOriginParts)
   const fromUpstream = (bytes: number) => {
     relayed.fromUpstreams += bytes
   }
-  const site = new SiteArrivals(parts)
+  const site = siteArrivals(parts)
   const listings = new LinkListings({ link, metadata: replica.state, blobs, reached, onArrived: fromPrimary })
   const isShared = async (scope: string, path: string) =>
     site.neighbours(scope).length > 0 || (await patches.thinLine(scope, path)) !== undefined
   const drafts = new LinkDrafts({ link, blobs, isShared, onArrived: fromUpstream })
-  const unrecorded = new UnrecordedFiles(data, link)
+  const unrecorded = new UnrecordedFiles(settings.data, link)
   await unrecorded.load()
   // The regular attempt reports what fails here.
   link.onChange(() => void unrecorded.record().catch(() => undefined))
@@ -73,4 +74,18 @@ export async function openPrimaryOrigin(data: string, parts: PrimaryOriginParts)
     ending: life.ending,
   })
   return { origin, listings, drafts, site }
+}
+
+function siteArrivals({ mesh, limits, replica, gate, holds, covers, isStale, later }: OriginNeeds): SiteArrivals {
+  return new SiteArrivals({
+    mesh,
+    limits,
+    covers: ({ repositories }, scope) => covers(repositories, scope) && !isStale(scope),
+    open: (scope) => {
+      const record = replica.state.scope(scope)
+      return record?.type === 'remote' && holds(record)
+        ? later('registry').repository(record, gate.anonymous)
+        : undefined
+    },
+  })
 }

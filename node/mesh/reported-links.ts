@@ -1,7 +1,6 @@
 /** Chooses the connections that a heartbeat reports. The primary draws the lines between sites on its map from them. */
-import type { NodeLocation } from '../mesh/connections/locations.js'
-import type { Mesh } from '../mesh/mesh.js'
-import type { NodeStatus } from './heartbeat.js'
+import type { NodeLocation } from './connections/locations.js'
+import type { Mesh } from './mesh.js'
 
 const MOST_LINKS = 64
 
@@ -9,7 +8,7 @@ const MOST_LINKS = 64
 export function reportedLinks(
   mesh: Pick<Mesh, 'peers' | 'siteOf' | 'isTopLevel'>,
   { site, hub }: NodeLocation,
-): NodeStatus['links'] {
+): { node: string; rttMs: number | undefined }[] {
   const far = Number.POSITIVE_INFINITY
   return mesh
     .peers()

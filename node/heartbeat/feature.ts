@@ -1,0 +1,82 @@
+/** The heartbeats of a node: it sends the `status` of all features to the primary, and acts on the reply. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { witnessOf } from '../../protocol/contract/log/cosignature.js'
+import { advertisedUrl, clientUrls } from '../../protocol/http/origin.js'
+import { errorFields } from '../../protocol/process/observe/log.js'
+import type { DownloadTally } from '../../protocol/process/observe/tally.js'
+import type { TrafficTally } from '../../protocol/process/observe/traffic.js'
+import { hasJoinedItself } from '../../protocol/registry/access/join-secret.js'
+import type { TokenUses } from '../../protocol/registry/access/uses.js'
+import type { RefusalTally } from '../../protocol/registry/rules/refusal-tally.js'
+import { type NodeProcessParts, nodeFeature, type RunningNodeParts } from '../feature.js'
+import type { LinkParts } from '../link/feature.js'
+import { rejoin } from '../membership/identity.js'
+import type { NodeRemoval } from '../membership/removal.js'
+import type { MeshParts } from '../mesh/feature.js'
+import type { LogFollower } from '../news/follow.js'
+import type { RecordGaps } from '../outdated/gaps.js'
+import type { ReplicaParts } from '../replica/feature.js'
+import type { Prefetch } from '../sync/prefetch.js'
+import { type HeartbeatReply, HeartbeatSender } from './heartbeat.js'
+import { Witnessing } from './witness.js'
+
+interface HeartbeatNeeds extends NodeProcessParts, LinkParts, ReplicaParts, MeshParts {
+  removal: NodeRemoval
+  uses: TokenUses
+  follow: LogFollower
+  downloads: DownloadTally
+  refusals: RefusalTally
+  gaps: RecordGaps
+  prefetch: Prefetch
+  served: TrafficTally
+}
+
+export const heartbeatFeature = nodeFeature<HeartbeatNeeds>({
+  start: async (parts) => {
+    const heartbeats = heartbeatSender(parts)
+    await heartbeats.start()
+    parts.life.onClose(() => heartbeats.close())
+  },
+})
+
+function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts): HeartbeatSender {
+  const { settings, program, own, link, replica, keyring, logTime, mesh, prefetch, follow, port, log } = parts
+  const address = { ...settings, scheme: settings.tls ? 'https' : 'http', port } as const
+  const constant = { url: advertisedUrl(address), urls: clientUrls(address), version: program.version }
+  const { node, key, publicKey } = own.current
+  const witness = witnessOf({ id: node, publicKey: Buffer.from(publicKey).toString('base64url') })
+  const witnessing = new Witnessing({ replica, self: witness, key, nowMs: Date.now })
+  const learn = async (reply: HeartbeatReply) => {
+    await witnessing
+      .consider(reply.cosign)
+      .catch((error: unknown) => log.warn(errorFields(error), 'a checkpoint was not cosigned'))
+    follow.primaryIsAt(reply.logNumber ?? 0)
+    parts.gaps.end.expect(reply.logNumber ?? 0)
+    // The list is complete: it contains every peer that the primary heard from lately.
+    mesh.introduce(reply.peers, true)
+    parts.census.known = reply.peers
+    // In a large registry a run takes so long that the primary would take the node for offline.
+    void prefetch.learn(reply.policies, reply.syncRequestedAt)
+    if (!link.reachable) return
+    void parts.roundTrip.measureIfDue()
+    if (!isDeepStrictEqual(reply.repositories, own.current.repositories)) await follow.reloadVisible()
+    const onRenewed = () => mesh.renew()
+    await own.renew(reply.repositories, { link, keyring, logTime, logKey: replica.keys.newest, onRenewed })
+  }
+  const { sharedJoin } = settings
+  return new HeartbeatSender({
+    dir: settings.data,
+    link,
+    downloads: parts.downloads,
+    refusals: parts.refusals,
+    served: parts.served,
+    uses: parts.uses,
+    removal: parts.removal,
+    status: () => ({ ...parts.status(), ...constant, cosignature: witnessing.cosignature }),
+    learn,
+    onReturn: () => mesh.redial(),
+    rejoin: sharedJoin && hasJoinedItself(node) ? () => rejoin(link, own.current, sharedJoin.secret) : undefined,
+    onError: (error) => link.reachable && log.warn(errorFields(error), 'the heartbeat was not taken'),
+  })
+}
