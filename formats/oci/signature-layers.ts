@@ -73,3 +73,8 @@ function objectIn(text: unknown): JsonObject | undefined {
 function notesOf({ annotations }: JsonObject): JsonObject {
   return isObject(annotations) ? annotations : {}
 }
+
+/** All objects in a list of a manifest, such as its layers, however long the list is. */
+export function objectsIn(list: unknown): JsonObject[] {
+  return Array.isArray(list) ? list.filter(isObject) : []
+}
