@@ -42,9 +42,9 @@ function reliesOnAdvisories({ metadata }: ProtectionCheckParts): boolean {
 function uncovered(parts: ProtectionCheckParts, stores: readonly RepositoryRecord[]): Diagnosis[] {
   const topics = [coverageIn(parts, stores, 'malware'), coverageIn(parts, stores, 'vulnerabilities')]
   const isBlind = topics.every(({ isAnyCovered }) => !isAnyCovered)
-  const unsourced = [...new Set(topics.flatMap((one) => [...one.unsourced]))].sort()
-  const gaps = new Map(topics.flatMap(({ others }) => others).map(({ reason, isFault }) => [reason, isFault]))
-  if (unsourced.length > 0) gaps.set(noSourceFor(unsourced.join(', ')), false)
+  const withoutSource = [...new Set(topics.flatMap((one) => one.formatsWithoutSource))].sort()
+  const gaps = new Map(topics.flatMap(({ otherGaps }) => otherGaps).map(({ reason, isFault }) => [reason, isFault]))
+  if (withoutSource.length > 0) gaps.set(noSourceFor(withoutSource.join(', ')), false)
   return [...gaps].map(([reason, isFault]) =>
     (isBlind || isFault ? warning : advice)(reason, ADD_SOURCES, SOURCES_PAGE),
   )

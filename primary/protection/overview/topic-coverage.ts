@@ -1,4 +1,7 @@
-/** Finds where the sources of advisories cover malware or vulnerabilities, for the overview and the doctor. */
+/**
+ * Finds out for which repositories Cairn has advisories about one topic, malware or vulnerabilities, and why it has none for the others.
+ * The overview of protection and the doctor show the result.
+ */
 
 import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
@@ -21,17 +24,17 @@ interface TopicCoverage {
   covered: string[]
   /** True also if only packages inside images are covered. */
   isAnyCovered: boolean
-  /** The formats that no source covers. */
-  unsourced: Set<string>
-  /** The formats that no database names. */
-  unnamed: string[]
+  /** The formats for which a database of advisories exists, but none of the configured sources provides it. An administrator can add one. */
+  formatsWithoutSource: string[]
+  /** The formats for which no database about this topic exists at all, so that no source would help. */
+  formatsWithoutDatabase: string[]
   /** All other gaps. `isFault`: a list is stale or unreadable. */
-  others: { reason: string; isFault: boolean }[]
+  otherGaps: { reason: string; isFault: boolean }[]
 }
 
 export const SOURCES_PAGE = '/admin/advisories'
 
-/** Images can hold packages of every ecosystem, so a repository of images needs advisories about all of them. */
+/** `stores`: the repositories that hold packages themselves, which virtual ones do not. */
 export function coverageIn(
   parts: TopicCoverageParts,
   stores: readonly RepositoryRecord[],
@@ -39,42 +42,62 @@ export function coverageIn(
 ): TopicCoverage {
   const { metadata, nowMs, advisories } = parts
   const sources: CoverageParts = { metadata, nowMs, lists: advisories.known.lists }
-  const { releases: named } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+  const least = topic === 'malware' ? topic : 'low'
   const withImages = hasImages(parts, stores)
   const found: TopicCoverage = {
     topic,
     covered: [],
     isAnyCovered: false,
-    unsourced: new Set(),
-    unnamed: [],
-    others: [],
+    formatsWithoutSource: [],
+    formatsWithoutDatabase: [],
+    otherGaps: [],
   }
   for (const format of parts.formats.filter(({ images }) => !images)) {
     const keys = stores.filter((one) => one.format === format.name).map(({ key }) => key)
-    if (keys.length === 0 && !(withImages && format.installed)) continue
-    // Databases of malware name no packages of distributions.
-    if (!format.advisories || (format.advisories.distribution && topic === 'malware')) {
-      if (keys.length > 0) found.unnamed.push(format.name)
+    // Images can hold installed packages of a format that has no repository here, and those need advisories, too.
+    const isOnlyInImages = keys.length === 0 && withImages && format.installed !== undefined
+    if (!hasDatabase(format, topic)) {
+      if (keys.length > 0) found.formatsWithoutDatabase.push(format.name)
       continue
     }
-    for (const key of keys.length > 0 ? keys : [undefined]) {
-      const releases = key !== undefined && Object.hasOwn(named, key) ? named[key] : ['*']
-      const answer = coverageOf(sources, format, { least: topic === 'malware' ? topic : 'low', releases })
+    for (const key of isOnlyInImages ? [undefined] : keys) {
+      const answer = coverageOf(sources, format, { least, releases: releasesIn(parts, key) })
       if (!answer.gap) {
         found.isAnyCovered = true
         if (key !== undefined) found.covered.push(key)
-      } else if (answer.gap.reason === noSourceFor(format.name)) found.unsourced.add(format.name)
-      else found.others.push({ reason: answer.gap.reason, isFault: answer.isFault })
+      } else if (answer.gap.reason !== noSourceFor(format.name))
+        found.otherGaps.push({ reason: answer.gap.reason, isFault: answer.isFault })
+      else if (!found.formatsWithoutSource.includes(format.name)) found.formatsWithoutSource.push(format.name)
     }
   }
   return { ...found, covered: found.covered.sort() }
 }
 
-export function coverageGaps({ topic, unsourced, others, unnamed }: TopicCoverage): GuardGap[] {
+/** Databases of malware list no packages of distributions. */
+function hasDatabase({ advisories }: Format, topic: TopicCoverage['topic']): boolean {
+  return advisories !== undefined && !(advisories.distribution && topic === 'malware')
+}
+
+/**
+ * Globs for the releases of a distribution that must be covered for a repository. Where the policy does not say which ones it holds, and
+ * for packages inside images, which have no `key`, any release is enough.
+ */
+function releasesIn({ metadata }: TopicCoverageParts, key: string | undefined): readonly string[] | undefined {
+  const { releases } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+  return key !== undefined && Object.hasOwn(releases, key) ? releases[key] : ['*']
+}
+
+/** The sentences with which the overview explains what is not covered. */
+export function coverageGaps(coverage: TopicCoverage): GuardGap[] {
+  const { topic, formatsWithoutSource, formatsWithoutDatabase, otherGaps } = coverage
   return [
-    ...gapAbout([...unsourced], SOURCES_PAGE, (names) => `${noSourceFor(names)}.`),
-    ...[...new Set(others.map(({ reason }) => `${reason}.`))].map((reason) => ({ reason, page: SOURCES_PAGE })),
-    ...gapAbout(unnamed, '/docs/protection/advisories', (names) => `No database of ${topic} exists for ${names}.`),
+    ...gapAbout(formatsWithoutSource, SOURCES_PAGE, (names) => `${noSourceFor(names)}.`),
+    ...[...new Set(otherGaps.map(({ reason }) => `${reason}.`))].map((reason) => ({ reason, page: SOURCES_PAGE })),
+    ...gapAbout(
+      formatsWithoutDatabase,
+      '/docs/protection/advisories',
+      (names) => `No database of ${topic} exists for ${names}.`,
+    ),
   ]
 }
 
