@@ -1,25 +1,29 @@
 /**
  * One blob on its way into this node, shared by all its readers. The plan decides which pieces to request from which source, and
  * piece-requests.ts fetches and verifies them. This class returns bytes in order while others still arrive. source-search.ts finds the
- * sources: the blob's home (the node that fetches it for the site or region), the primary, and finally every connected peer.
+ * sources: the blob's home (the node that fetches it for the site or region), the primary, the other peers, and finally a peer that reaches
+ * the primary in this node's place.
  *
  * A download, from beginning to end:
  *
  * 1. A client asks for a file that is not in the cache. ../../cache/blobs.ts starts a transfer, or joins the one that is running.
  * 2. transfer-peers.ts follows the blob's home, which homes.ts computes. ../serving/blob-server.ts there checks the node's rights, starts a
- *    transfer of its own, and sends updates.
- * 3. The home reads runs of pieces from the primary (primary-source.ts), and verifies them against the blob's leaf hashes.
- * 4. The updates name other nodes of the site that want the blob, and the node follows some of them.
- * 5. request-plan.ts decides which piece to request from which source. Pieces that only providers have are left to their owners.
- * 6. Each piece is verified, given to readers and peers, and written to disk, in this order (received-pieces.ts).
- * 7. If a source is late, a second one is asked. If the home fails, the next home is chosen; then come the primary and every other peer.
- *    Peers at other sites are used only while the primary fails.
- * 8. Without any source, the transfer keeps its pieces and searches again every second (standstill.ts). While the primary is
- *    away, it is probed about as often.
- * 9. If several nodes have turned to the primary, all but the one of the highest rank step down.
+ *    transfer of its own unless it has the blob, and sends updates.
+ * 3. The home first asks the next two homes whether they have the blob. In a region, it then follows a hub in the same way. The node that
+ *    has nobody to follow reads runs of pieces from the primary, and verifies them against the blob's leaf hashes (primary-source.ts).
+ * 4. The updates name other nodes of the site that want the blob, and the node follows up to twelve of them.
+ * 5. request-plan.ts decides which piece to request from which source. Only one node of the site, the piece's owner, requests a piece from
+ *    the home, and the others get it from that node (piece-owners.ts).
+ * 6. Each piece is verified, and can be given to readers and peers while it is still being written to disk (received-pieces.ts).
+ * 7. If a source is late, a second one is asked. A slow home is helped by the next one, which fetches from the blob's end (helping.ts).
+ *    If the home fails, the next home is chosen; then come the primary and the other peers. Except for the region's hubs, peers at other
+ *    sites are used only while the primary fails.
+ * 8. Without any source, a transfer that has no piece fails at once. Any other keeps its pieces and searches again every second, for up to
+ *    a minute (standstill.ts). While the primary is away, it is probed about as often.
+ * 9. If several nodes of a site have turned to the primary, all but the one of the highest rank step down.
  *
  * Behind a thin line, the home of a site may rebuild pieces instead of fetching them (rebuilder.ts).
- * Small blobs skip the transfer (piece-fetcher.ts).
+ * Blobs of one piece, and blobs that the cache cannot keep, skip the transfer (piece-fetcher.ts).
  */
 import { setMaxListeners } from 'node:events'
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'

@@ -4,15 +4,22 @@
  * A publish, from beginning to end:
  *
  * 1. The request finds its repository and route, and the gate checks the principal (protocol/registry/serving/registry.ts).
- * 2. The body is streamed into the content store, hashed in one pass, and synced. Small bodies that arrive together share one sync
- *    (protocol/stores/disk/writing.ts).
- * 3. The format checks it (formats/npm/publish.ts).
- * 4. The steps go to the ledger, which decides about proposals that arrive together in one batch, by rows in memory where possible
+ * 2. The format reads the body, and streams its files into the content store (formats/npm/publish.ts). They are hashed in one pass, and are
+ *    durable before anything names them. On a disk, small files that arrive together share one sync (protocol/stores/disk/writing.ts).
+ * 3. The format checks what it has read, and commits steps. If the principal is denied some paths of the repository, the steps are
+ *    checked against those (protocol/registry/access/denied-files.ts). They become a proposal (protocol/registry/kinds/hosted.ts).
+ * 4. Admission asks the repository's validators, which may refuse the version. If they or the repository's rules quarantine it, the mark
+ *    goes into the same proposal, so no machine has the files without it. Where a repository has no validators and has never quarantined
+ *    a version, the proposal passes unchanged (primary/packages/admission/admission.ts).
+ * 5. The ledger decides by reduce.ts about proposals that arrive together in one batch, with rows in memory where possible
  *    (primary/database/postgres/ledger.ts).
- * 5. One statement appends log entries and rows. Only then does the client get 201.
- * 6. The log is signed within 20 ms and sent to nodes, under load within 200 (primary/database/log/signer.ts, primary/fleet/feed.ts).
+ * 6. One statement appends log entries and rows. Only then does the client get its reply, with a notice if the version is quarantined.
+ * 7. The client does not wait for the log to be signed and sent to nodes. That happens about 20 ms later, or up to 200 ms while many
+ *    packages arrive (primary/database/log/signer.ts, primary/fleet/feed.ts).
  *
- * A node forwards a publish to the primary as it came, and replies once it has applied the change itself (node/pushes/forward.ts).
+ * A node forwards a publish to the primary as it came. It replies once it has applied the change itself, or after ten seconds with a
+ * warning (node/pushes/forward.ts). A name on lease is the exception: the node that has the lease is its ledger, and returns the proposal
+ * to the primary later (node/lease/leasing.ts).
  */
 
 import type { Change, ImportOrigin, LeasedProposal, Position, Step } from '../../contract/records/changes.js'
