@@ -24,7 +24,7 @@ export interface Context {
 }
 
 export type Row = (Measured | Skipped) & {
-  /** The part of a bench that can run alone. The published results have a paragraph for each. */
+  /** The part of a bench that can run alone. Published results have a paragraph for each. */
   section?: string
 }
 

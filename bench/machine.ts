@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { availableParallelism, cpus, release, totalmem } from 'node:os'
 import { fileURLToPath } from 'node:url'
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
 export interface Machine {
   cores: number
@@ -37,7 +37,7 @@ export function commit(checkout = ROOT): string {
   const git = (...args: string[]) => spawnSync('git', args, { cwd: checkout, encoding: 'utf8' }).stdout?.trim() ?? ''
   const head = git('rev-parse', '--short=8', 'HEAD')
   if (head === '') return 'no commit'
-  return `commit ${head}${git('status', '--porcelain', '--', '.', ':!bench/results.txt') === '' ? '' : ' with changes'}`
+  return `commit ${head}${git('status', '--porcelain', '--', '.', ':!bench/*results.txt') === '' ? '' : ' with changes'}`
 }
 
 export function describe(found: Machine): string {

@@ -18,43 +18,17 @@ export function table(results: readonly Reported[]): string {
   return columns([['bench', 'what', 'measured', 'must be', ''], ...lines])
 }
 
-/**
- * The file of published results, with those of this run in place of older ones. Each bench, or section of one, has a paragraph that names
- * the commit and the machine, because they can be repeated alone. A run that had to skip a row replaces no paragraph, since that row's
- * figure would vanish.
- */
-export function published(before: string, circumstances: string, results: readonly Reported[]): string {
-  const paragraphs = new Map(
-    before
-      .split('\n\n')
-      .filter((text) => text.trim() !== '')
-      .map((text) => [text.split(':')[0] ?? '', text.trimEnd()]),
-  )
-  for (const { bench, rows, failed } of results) {
-    const found = rows.filter((row) => !('skipped' in row))
-    if (failed !== undefined) continue
-    for (const section of new Set(found.map((row) => row.section))) {
-      const own = found.filter((row) => row.section === section)
-      const lines = columns(own.map((row) => [`  ${measured(row)}`, required(row), verdict(row), row.what]))
-      const name = section === undefined ? bench : `${bench} (${section})`
-      if (found.length === rows.length || !paragraphs.has(name))
-        paragraphs.set(name, `${name}: ${circumstances}\n${lines}`)
-    }
-  }
-  return `${[...paragraphs.values()].join('\n\n')}\n`
-}
-
 export function details(row: Row): string {
   if ('skipped' in row) return `${row.what}\n  skipped: ${row.skipped}`
   const series = Object.entries(row.raw).map(([name, values]) => `  ${name}: ${summary(values)}`)
   return [`${row.what}: ${measured(row)}`, ...series, ...row.notes.map((note) => `  ${note}`)].join('\n')
 }
 
-function measured(row: Row): string {
+export function measured(row: Row): string {
   return 'skipped' in row ? `skipped: ${row.skipped}` : `${figure(row.value)}${unitText(row.unit)}`
 }
 
-function required(row: Row): string {
+export function required(row: Row): string {
   if ('skipped' in row || !row.must) return ''
   const { be, value } = row.must
   return `${be === 'at least' ? '≥' : be === 'at most' ? '≤' : '<'} ${figure(value)}${unitText(row.unit)}`
@@ -78,7 +52,7 @@ function figure(value: number): string {
   return value.toLocaleString('en-US', { maximumFractionDigits: size >= 100 ? 0 : size >= 10 ? 1 : 3 })
 }
 
-function columns(lines: string[][]): string {
+export function columns(lines: string[][]): string {
   const widths = (lines[0] ?? []).map((_, column) => Math.max(...lines.map((line) => (line[column] ?? '').length)))
   return lines
     .map((line) =>

@@ -7,7 +7,7 @@ export interface RunOptions {
   quick: boolean
   full: boolean
   say(sentence: string): void
-  onResult(result: Reported): void
+  onResult(result: Reported): void | Promise<void>
   signal: AbortSignal
 }
 
@@ -17,7 +17,7 @@ export async function runBenches(chosen: readonly Bench[], options: RunOptions):
     if (options.signal.aborted) break
     const result = await runOne(bench, options)
     results.push(result)
-    options.onResult(result)
+    await options.onResult(result)
   }
   return results
 }

@@ -8,8 +8,6 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, normalize, relative } from 'node:path'
 import { describe, it } from 'node:test'
 import type { Command } from 'commander'
-import type { Row } from '../bench/bench.js'
-import { published } from '../bench/report.js'
 import { KEYS, variableOf } from '../deploy/config/table.js'
 import { program } from '../deploy/program.js'
 import { packageRoot } from '../deploy/root.js'
@@ -164,7 +162,8 @@ describe('the manual', () => {
   })
 
   it('gives the same headline figures as the results of the benches', () => {
-    const results = readFileSync(join(root, 'bench', 'results.txt'), 'utf8').split('\n')
+    const read = (name: string) => readFileSync(join(root, 'bench', name), 'utf8').split('\n')
+    const results = [...read('results.txt'), ...read('long-results.txt')]
     const rows = tableBelow('README.md', 'Headline figures')
     assert.ok(rows.length > 0)
     const wrong = rows.filter(
@@ -172,20 +171,6 @@ describe('the manual', () => {
         !results.some((line) => line.endsWith(`  ${what}`) && line.startsWith(`  ${measured} `)),
     )
     assert.deepEqual(wrong, [])
-  })
-
-  it('keeps the published figures of other benches when one is repeated, and those of a bench that skips a row', () => {
-    const row: Row = { what: 'time ÷ bound', value: 1.5, unit: 'x', raw: {}, notes: [] }
-    const skipped = { what: 'time', skipped: 'no nginx' }
-    const before = 'first: old machine\n  1  shown  time\n\nsecond: old machine\n  2  shown  time\n'
-    const results = [
-      { bench: 'first', seconds: 1, rows: [row] },
-      { bench: 'second', seconds: 1, rows: [row, skipped] },
-    ]
-    assert.equal(
-      published(before, 'new machine', results),
-      'first: new machine\n  1.5    shown  time ÷ bound\n\nsecond: old machine\n  2  shown  time\n',
-    )
   })
 
   it('leads from the first page to every other one', () => {
