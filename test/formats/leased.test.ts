@@ -2,6 +2,7 @@
  * Runs the script of every format at a node that holds the names on lease. Everything is read at the node and, after the node has returned
  * the changes, at the primary: both publish with the same code.
  */
+
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -14,16 +15,17 @@ import { World } from '../support/leased-node.js'
 import type { Send } from '../support/memory-fleet.js'
 import { WRAPPED_FILES } from '../support/package-files.js'
 import { ORIGIN } from '../support/request.js'
+import { kits } from './kits.js'
 import type { Place, Step } from './script.js'
 import { scripts } from './scripts.js'
 
 /**
- * Leases on all names while the node is cut off. For formats whose uploads have the name only in the body, also while it is connected, once
+ * Leases on all names while the node is cut off. For formats with an upload that has the name only in the body, also while it is connected, once
  * with a lease on all names and once on names that nobody uploads.
  */
-const CASES = scripts.flatMap((script) => [
+const CASES = kits.flatMap(({ script, routes: { traits = {} } }) => [
   { script, what: script.format, names: '*', cutOff: true },
-  ...(['cargo', 'helm', 'nuget', 'pypi'].includes(script.format)
+  ...(Object.values(traits).some(({ takesSample }) => takesSample)
     ? [
         { script, what: `${script.format}, connected`, names: '*', cutOff: false },
         { script, what: `${script.format}, connected, of other names`, names: 'zz*', cutOff: false },

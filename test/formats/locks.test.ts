@@ -1,4 +1,5 @@
 /** The lock files of every kit, valid and invalid, and what is the same for all formats. */
+
 import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -7,7 +8,7 @@ import { after, before, describe, it } from 'node:test'
 import { readLockFile } from '../../deploy/lock/lock-file.js'
 import { formats } from '../../formats/index.js'
 import { readersFor } from '../../protocol/format/lock-file.js'
-import { inShort, lockFilePath } from './kit-parts/lock-files.js'
+import { inShort, lockFilePath, savedOtherwise } from './kit-parts/lock-files.js'
 import { kits } from './kits.js'
 
 describe('reading lock files', () => {
@@ -47,9 +48,7 @@ describe('reading lock files', () => {
     for (const { format, lockFiles } of kits)
       for (const { name, text } of lockFiles?.().samples ?? []) {
         const wanted = await readLockFile(await write(name, text), { format })
-        const windows = Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
-        const saved = [windows, Buffer.from(windows).swap16(), `\ufeff${text}`, text.replaceAll('\n', '\r')]
-        for (const content of saved)
+        for (const content of savedOtherwise(text))
           assert.deepEqual(await readLockFile(await write(name, content), { format }), wanted, name)
       }
   })

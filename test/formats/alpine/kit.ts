@@ -1,7 +1,6 @@
 /** What the shared tests need to know about Alpine. */
 
 import { APK } from '../../clients/apk.js'
-import { untilDespiteErrors } from '../../support/fleet.js'
 import type { FormatKit } from '../kit.js'
 import { textOf } from '../kit-parts/client-visit.js'
 import { alpineRows } from './bad-inputs.js'
@@ -22,6 +21,8 @@ export const alpineKit: FormatKit = {
   readers,
   lockFiles,
   client: async (url, folder) => {
+    // That module loads the whole program, which most users of the kits do not need.
+    const { untilDespiteErrors } = await import('../../support/fleet.js')
     await untilDespiteErrors(async () => (await textOf(`${url}/keys.txt`)).startsWith('cairn-'))
     const key = (await textOf(`${url}/keys.txt`)).trim()
     const source = ['--root', folder, '--arch', 'x86_64', '--no-cache', '-X', `${url}/edge/main`]

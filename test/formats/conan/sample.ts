@@ -19,7 +19,7 @@ export const sample: SamplePackage = {
   },
   file: (name) => `/${name}/1.0.0/_/_/revisions/${conanOf(name).recipe.revision}/files/conanfile.py`,
   label: (name) => `${name} 1.0.0`,
-  // Binaries go with their recipe.
+  // Binaries are removed with their recipe, but return one by one.
   restoredApart: /\/packages\//,
 }
 

@@ -15,5 +15,5 @@ export const sample: SamplePackage = {
 }
 
 export const routes: RouteFacts = {
-  parameters: (flower) => ({ module: `example.com/${flower}`, file: 'v1.0.0.zip' }),
+  parameters: (name) => ({ module: `example.com/${name}`, file: 'v1.0.0.zip' }),
 }

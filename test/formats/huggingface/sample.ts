@@ -11,10 +11,10 @@ export const sample: SamplePackage = {
 }
 
 export const routes: RouteFacts = {
-  parameters: (flower) => ({
+  parameters: (name) => ({
     kind: 'models',
-    id: `acme/${flower}`,
-    name: `acme/${flower}`,
+    id: `acme/${name}`,
+    name: `acme/${name}`,
     revision: 'main',
     folder: 'main',
     file: 'main/file.txt',

@@ -46,3 +46,9 @@ export function inShort({ package: name, version, files }: LockedVersion): strin
   )
   return [name, version, ...sums.filter((sum) => sum !== '')].join(' ')
 }
+
+/** The same text as editors and shells may save it: in other encodings, and with other line ends. */
+export function savedOtherwise(text: string): (string | Buffer)[] {
+  const windows = Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
+  return [windows, Buffer.from(windows).swap16(), `\ufeff${text}`, text.replaceAll('\n', '\r')]
+}

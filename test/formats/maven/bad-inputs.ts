@@ -16,32 +16,33 @@ const inside = (more: string): string => pom(GROUP, 'app', '1.0', more)
 const before = (more: string): string => whole.replace('<project', `${more}<project`)
 const LAUGHS = Array.from({ length: 9 }, (_, i) => `<!ENTITY l${i + 1} "${`&l${i};`.repeat(10)}">`).join('')
 
-const poms: Row[] = [
-  ['J01 a document type', before('<!DOCTYPE project>')],
-  ['J01 an external entity', before('<!DOCTYPE project [<!ENTITY x SYSTEM "file:///etc/passwd">]>')],
-  ['J02 a billion laughs', before(`<!DOCTYPE project [<!ENTITY l0 "lol">${LAUGHS}]>`).replace('1.0', '&l9;')],
-  ['J02 quadratic blow-up', before(`<!DOCTYPE project [<!ENTITY x "${'x'.repeat(50_000)}">]>`)],
-  ['J04 parameter entities', before('<!DOCTYPE project [<!ENTITY % x SYSTEM "http://127.0.0.1:1/">%x;]>')],
-  ['J05 ten thousand levels', inside('<a>'.repeat(10_000) + '</a>'.repeat(10_000))],
+const poms = (): Row[] =>
   [
-    'J05 a hundred thousand attributes',
-    inside(`<a ${Array.from({ length: 100_000 }, (_, i) => `a${i}="x"`).join(' ')}/>`),
-  ],
-  ['J05 three hundred thousand elements', inside('<a/>'.repeat(300_000))],
-  ['J05 a text of five megabytes', inside(`<a>${'x'.repeat(5_000_000)}</a>`)],
-  ['J06 an open element', inside('<a>')],
-  ['J06 crossed elements', inside('<a><b></a></b>')],
-  ['J06 two roots', `${whole}<project/>`],
-  ['J06 NUL', inside('<a>\0</a>')],
-  ['J06 a reference to no character', inside('<a>&#0;</a>')],
-  ['J06 a text that is nothing', 'nothing'],
-  ['J07 UTF-7', whole.replace('UTF-8', 'UTF-7')],
-  ['J07 UTF-16 that says UTF-8', Buffer.from(whole, 'utf16le')],
-  ['J07 bytes that are not UTF-8', Buffer.concat([Buffer.from(whole), Buffer.from([0xff])])],
-  ['another group', pom('org.other', 'app', '1.0')],
-  ['another artifact', pom(GROUP, 'other', '1.0')],
-  ['another version', pom(GROUP, 'app', '2.0')],
-].map(([what, body]) => app(what as string, body as string | Buffer))
+    ['J01 a document type', before('<!DOCTYPE project>')],
+    ['J01 an external entity', before('<!DOCTYPE project [<!ENTITY x SYSTEM "file:///etc/passwd">]>')],
+    ['J02 a billion laughs', before(`<!DOCTYPE project [<!ENTITY l0 "lol">${LAUGHS}]>`).replace('1.0', '&l9;')],
+    ['J02 quadratic blow-up', before(`<!DOCTYPE project [<!ENTITY x "${'x'.repeat(50_000)}">]>`)],
+    ['J04 parameter entities', before('<!DOCTYPE project [<!ENTITY % x SYSTEM "http://127.0.0.1:1/">%x;]>')],
+    ['J05 ten thousand levels', inside('<a>'.repeat(10_000) + '</a>'.repeat(10_000))],
+    [
+      'J05 a hundred thousand attributes',
+      inside(`<a ${Array.from({ length: 100_000 }, (_, i) => `a${i}="x"`).join(' ')}/>`),
+    ],
+    ['J05 three hundred thousand elements', inside('<a/>'.repeat(300_000))],
+    ['J05 a text of five megabytes', inside(`<a>${'x'.repeat(5_000_000)}</a>`)],
+    ['J06 an open element', inside('<a>')],
+    ['J06 crossed elements', inside('<a><b></a></b>')],
+    ['J06 two roots', `${whole}<project/>`],
+    ['J06 NUL', inside('<a>\0</a>')],
+    ['J06 a reference to no character', inside('<a>&#0;</a>')],
+    ['J06 a text that is nothing', 'nothing'],
+    ['J07 UTF-7', whole.replace('UTF-8', 'UTF-7')],
+    ['J07 UTF-16 that says UTF-8', Buffer.from(whole, 'utf16le')],
+    ['J07 bytes that are not UTF-8', Buffer.concat([Buffer.from(whole), Buffer.from([0xff])])],
+    ['another group', pom('org.other', 'app', '1.0')],
+    ['another artifact', pom(GROUP, 'other', '1.0')],
+    ['another version', pom(GROUP, 'app', '2.0')],
+  ].map(([what, body]) => app(what as string, body as string | Buffer))
 
 const DESCRIPTOR = 'META-INF/maven/plugin.xml'
 const describing = (content: string | Buffer, says = {}): Buffer => jar([{ name: DESCRIPTOR, content, says }])
@@ -66,7 +67,7 @@ export const mavenRows: Table = {
     put('kept/1.0/kept-1.0.jar', 'what is kept'),
   ],
   rows: () => [
-    ...poms,
+    ...poms(),
     ...plugins,
     { what: 'a wrong checksum', send: () => put('kept/1.0/kept-1.0.jar.sha1', '0'.repeat(40)) },
     { what: 'a checksum that is none', send: () => put('kept/1.0/kept-1.0.jar.sha1', 'nonsense') },

@@ -11,5 +11,5 @@ export const sample: SamplePackage = {
 }
 
 export const routes: RouteFacts = {
-  parameters: (flower) => ({ path: `com/example/${flower}/1.0.0/${flower}-1.0.0.jar` }),
+  parameters: (name) => ({ path: `com/example/${name}/1.0.0/${name}-1.0.0.jar` }),
 }

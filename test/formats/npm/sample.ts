@@ -15,15 +15,15 @@ export const sample: SamplePackage = {
 }
 
 export const routes: RouteFacts = {
-  parameters: (flower) => ({
-    package: flower,
+  parameters: (name) => ({
+    package: name,
     version: '1.0.0',
-    file: `${flower}-1.0.0.tgz`,
+    file: `${name}-1.0.0.tgz`,
     rev: '1',
     tag: 'latest',
     user: 'reader',
     token: 'no-such-token',
-    spec: `${flower}@1.0.0`,
+    spec: `${name}@1.0.0`,
     registry: 'repository/elsewhere',
     scope: 'scope',
     team: 'team',

@@ -37,34 +37,35 @@ const archives: Row[] = [
 ]
 
 const content = part('form-data; name="content"; filename="any-1.0-py3-none-any.whl"', wheel(any).bytes)
-const forms: Row[] = [
-  ['no boundary', Buffer.from('x'), 'multipart/form-data'],
-  ['a boundary that never comes', uploadForm(wheel(any)), 'multipart/form-data; boundary=other'],
-  ['a boundary without end', uploadForm(wheel(any)), `multipart/form-data; boundary=${'b'.repeat(5000)}`],
-  ['no form at all', Buffer.from('{}'), 'application/json'],
-  ['an empty one', Buffer.alloc(0), FORM_TYPE],
-  ['one that is cut', uploadForm(wheel(any)).subarray(0, -10), FORM_TYPE],
-  ['one without a file', form([part('form-data; name=":action"', Buffer.from('file_upload'))]), FORM_TYPE],
-  ['two files', form([content, content]), FORM_TYPE],
+const forms = (): Row[] =>
   [
-    'ten thousand fields',
-    form(Array.from({ length: 10_000 }, (_, i) => part(`form-data; name="f${i}"`, Buffer.from('x')))),
-    FORM_TYPE,
-  ],
-  [
-    'a field of twenty megabytes',
-    form([part('form-data; name="description"', Buffer.alloc(20_000_000, 'x'))]),
-    FORM_TYPE,
-  ],
-  [
-    'a header of a megabyte',
-    Buffer.from(`--${BOUNDARY}\r\nX: ${'x'.repeat(1_000_000)}\r\n\r\nx\r\n--${BOUNDARY}--\r\n`),
-    FORM_TYPE,
-  ],
-].map(([what, body, type]) => ({
-  what: `a form: ${what as string}`,
-  send: () => posting(body as Buffer, type as string),
-}))
+    ['no boundary', Buffer.from('x'), 'multipart/form-data'],
+    ['a boundary that never comes', uploadForm(wheel(any)), 'multipart/form-data; boundary=other'],
+    ['a boundary without end', uploadForm(wheel(any)), `multipart/form-data; boundary=${'b'.repeat(5000)}`],
+    ['no form at all', Buffer.from('{}'), 'application/json'],
+    ['an empty one', Buffer.alloc(0), FORM_TYPE],
+    ['one that is cut', uploadForm(wheel(any)).subarray(0, -10), FORM_TYPE],
+    ['one without a file', form([part('form-data; name=":action"', Buffer.from('file_upload'))]), FORM_TYPE],
+    ['two files', form([content, content]), FORM_TYPE],
+    [
+      'ten thousand fields',
+      form(Array.from({ length: 10_000 }, (_, i) => part(`form-data; name="f${i}"`, Buffer.from('x')))),
+      FORM_TYPE,
+    ],
+    [
+      'a field of twenty megabytes',
+      form([part('form-data; name="description"', Buffer.alloc(20_000_000, 'x'))]),
+      FORM_TYPE,
+    ],
+    [
+      'a header of a megabyte',
+      Buffer.from(`--${BOUNDARY}\r\nX: ${'x'.repeat(1_000_000)}\r\n\r\nx\r\n--${BOUNDARY}--\r\n`),
+      FORM_TYPE,
+    ],
+  ].map(([what, body, type]) => ({
+    what: `a form: ${what as string}`,
+    send: () => posting(body as Buffer, type as string),
+  }))
 
 const versions = ['', ' ', 'latest', '1.0 0', '1..0', '1.0/../2', '1.0\n', `1.${'0.'.repeat(200)}0`, '1.0+../x', '१.0']
 const names = ['', '..', 'a/b', '-a', 'a-', 'раypal', 'a\u200bb', 'x'.repeat(101), 'x'.repeat(60_000)]
@@ -73,7 +74,7 @@ export const pypiRows: Table = {
   sentence: (body) => (JSON.parse(body) as { detail: string }).detail,
   rows: () => [
     ...archives,
-    ...forms,
+    ...forms(),
     ...versions.map((version) => uploaded(`K10 the version ${shown(version)}`, wheel({ ...any, version }))),
     ...names.map((name) => uploaded(`O07 the name ${shown(name)}`, wheel({ ...any, name }))),
     ...[

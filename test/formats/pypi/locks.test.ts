@@ -1,4 +1,5 @@
 /** The lock files of Python agree with each other, and requirements are read as pip reads them. */
+
 import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -6,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { readLockFile } from '../../../deploy/lock/lock-file.js'
 import { formats } from '../../../formats/index.js'
-import { inShort, lockFilePath } from '../kit-parts/lock-files.js'
+import { inShort, lockFilePath, savedOtherwise, writtenByTool } from '../kit-parts/lock-files.js'
 
 describe("reading Python's lock files", () => {
   let folder: string
@@ -31,6 +32,14 @@ describe("reading Python's lock files", () => {
       assert.deepEqual(await sumsOf(file, 'markupsafe'), sums, file)
     assert.equal((await sumsOf('uv.lock', 'zope-interface')).length, 2)
     assert.deepEqual(await sumsOf('requirements.txt', 'zope-interface'), await sumsOf('uv.lock', 'zope-interface'))
+  })
+
+  it('requirements.txt and poetry.lock mean the same in every encoding and with all line ends', async () => {
+    for (const name of ['requirements.txt', 'poetry.lock']) {
+      const wanted = await readLockFile(lockFilePath('pypi', name), { format: 'pypi' })
+      for (const content of savedOtherwise(writtenByTool('pypi', name).text))
+        assert.deepEqual(await readLockFile(await write(name, content), { format: 'pypi' }), wanted, name)
+    }
   })
 
   it('requirements are read as pip reads them, and each that names no version is reported', () => {
