@@ -6,10 +6,12 @@
  *
  * Most test processes load all kits. A kit therefore builds its packages inside functions. Only a few small ones may be constants.
  */
+
 import type { Table } from '../bad-inputs/rows.js'
 import type { FuzzTarget } from '../fuzz/target.js'
 import type { AdvisoryRange } from './kit-parts/advisory-range.js'
 import type { ClientVisit } from './kit-parts/client-visit.js'
+import type { ImportCases } from './kit-parts/imports.js'
 import type { LockFileCases } from './kit-parts/lock-files.js'
 import type { PublishingCases } from './kit-parts/publishing.js'
 import type { RouteFacts } from './kit-parts/routes.js'
@@ -35,6 +37,8 @@ export interface FormatKit {
   routes: RouteFacts
   /** Publishes with known results: facts, simultaneous publishes, a version that returns, a bundled package, and bare files. */
   publishing: PublishingCases
+  /** Files as another registry offers them. Tests: `import/formats import/own-protocol`. */
+  imports: ImportCases
   /**
    * How a real client fetches the sample package `moss`. `url` is that of a public repository at a node, without a trailing slash. `folder` is
    * the client's empty home. CI installs the client with the script test/formats/NAME/install-clients.sh, if there is one: see test/README.md.

@@ -32,13 +32,14 @@ describe('the kits of the formats', () => {
 
   it('each part that a kit lacks is named', () => {
     const alpine = BUILT_IN.find(({ name }) => name === 'alpine') ?? assert.fail()
-    const { format, script, sample, routes, publishing, client } = kitOf('alpine')
+    const { format, script, sample, routes, publishing, imports, client } = kitOf('alpine')
     const { bareFiles: _, ...withoutBareFiles } = publishing
     const { publish, list, listed } = publishing.crowd
     const bare: FormatKit = {
       format,
       script,
       sample,
+      imports,
       client,
       routes: { parameters: routes.parameters, traits: { 'GET /gone': {} } },
       publishing: { ...withoutBareFiles, crowd: { publish, list, listed } },

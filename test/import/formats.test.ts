@@ -2,157 +2,26 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
-import { gunzipSync, gzipSync } from 'node:zlib'
+import { gunzipSync } from 'node:zlib'
 import { formats } from '../../formats/index.js'
-import { apkOf } from '../support/apk-package.js'
+import { dependency, line } from '../formats/cargo/imported.js'
+import { binary } from '../formats/conan/imported.js'
+import { vendored } from '../formats/go/imported.js'
+import { sail } from '../formats/helm/imported.js'
+import { kitOf, kits } from '../formats/kits.js'
+import { image, outer, signature } from '../formats/oci/imported.js'
+import { python } from '../formats/pypi/imported.js'
 import { chart, provenance } from '../support/chart.js'
-import { composerZip } from '../support/composer-package.js'
-import { type ConanRevision, conanBinary, conanRecipe } from '../support/conan-package.js'
-import { condaOf } from '../support/conda-package.js'
-import { crateOf } from '../support/crate.js'
-import { debOf, uploadOf } from '../support/debian-package.js'
 import type { TestFleet } from '../support/fleet.js'
-import { gemOf } from '../support/gem.js'
-import { moduleZip } from '../support/go-module.js'
 import { importingFleet, TestImport } from '../support/importing.js'
-import { storePath } from '../support/lfs-object.js'
 import { packed } from '../support/npm-package.js'
-import { packageOf } from '../support/nuget-package.js'
-import { metadataOf, sdist, wheel } from '../support/python-package.js'
-import { rpmPackage } from '../support/rpm-package.js'
+import { wheel } from '../support/python-package.js'
 import { type ScriptedFile, ScriptedSource } from '../support/scripted-source.js'
-import { moduleTgz } from '../support/terraform.js'
 
 const DATE = '2019-03-04T05:06:07.000Z'
 const sha256 = (bytes: string | Uint8Array) => createHash('sha256').update(bytes).digest('hex')
-const pom = (version: string) =>
-  `<project><groupId>com.example</groupId><artifactId>lib</artifactId><version>${version}</version></project>`
-const npm = (name: string, version: string, more: Partial<ScriptedFile> = {}): ScriptedFile => ({
-  path: `${name}/-/${name}-${version}.tgz`,
-  bytes: packed({ name, version }),
-  ...more,
-})
 
-const described = (mediaType: string, bytes: string) => ({
-  mediaType,
-  digest: `sha256:${sha256(bytes)}`,
-  size: bytes.length,
-})
-const [IMAGE, INDEX] = ['manifest', 'index'].map((kind) => `application/vnd.oci.image.${kind}.v1+json`) as [
-  string,
-  string,
-]
-const manifestOf = (more: object) => JSON.stringify({ schemaVersion: 2, ...more })
-const config = described('application/vnd.oci.image.config.v1+json', '{}')
-const image = manifestOf({ mediaType: IMAGE, config, layers: [described('text/plain', 'layer')] })
-const signature = manifestOf({ mediaType: IMAGE, config, layers: [], subject: described(IMAGE, image) })
-const inner = manifestOf({ mediaType: INDEX, manifests: [described(IMAGE, image)] })
-const outer = manifestOf({ mediaType: INDEX, manifests: [described(INDEX, inner)] })
-const oci = (kind: string, bytes: string, more: Partial<ScriptedFile> = {}): ScriptedFile => ({
-  path: `team/boat/${kind}/sha256:${sha256(bytes)}`,
-  bytes,
-  ...more,
-})
-
-const recipe = conanRecipe('moss/1.0/_/_', '', [{ name: 'conandata.yml', content: 'a: 1' }])
-const binary = conanBinary(recipe, { os: 'Linux' })
-const torn = conanRecipe('torn/1.0/_/_', '', [{ name: 'conandata.yml', content: 'a: 1' }])
-const conan = ({ path, files }: ConanRevision): ScriptedFile[] =>
-  files.map(({ name, bytes }) => ({ path: `${path.slice('/v2/conans/'.length)}/files/${name}`, bytes }))
-
-const sail = { name: 'sail', version: '1.0.0' }
-const python = { name: 'left', version: '1.0' }
-const oddWheel = wheel({ name: 'odd', version: '1.0' }, { metadata: metadataOf({ name: 'other', version: '1.0' }) })
-const vendored = moduleZip({ module: 'example.com/old', version: 'v1.0.0', files: { 'vendor/a/b/c.go': 'package b' } })
-const line = { name: 'leaf', vers: '1.0.0', features: {}, features2: { fast: ['dep:alias'] } }
-const dependency = { name: 'alias', package: 'real', req: '^2', optional: true, registry: 'https://index.example/' }
-
-const FILES: Record<string, ScriptedFile[]> = {
-  generic: [{ path: 'docs/a b.txt', bytes: 'text', properties: { 'build name': 'nightly' }, deprecated: 'Old' }],
-  alpine: [{ path: 'edge/main/x86_64/moss-1.0-r0.apk', bytes: apkOf({ name: 'moss' }) }],
-  composer: [{ path: 'moss.zip', bytes: composerZip({ name: 'acme/moss' }), fields: { version: '1.0.0' } }],
-  conda: [{ path: 'noarch/moss-1.0.0-0.conda', bytes: condaOf({ name: 'moss' }).bytes }],
-  gitlfs: [{ path: storePath('moss'), bytes: 'moss' }],
-  huggingface: [{ path: 'acme/moss/resolve/main/config.json', bytes: '{}' }],
-  terraform: [{ path: 'acme/net/aws/1.0.0.tar.gz', bytes: moduleTgz() }],
-  npm: [
-    npm('left', '2.0.0', { tags: ['next'], deprecated: 'Too early' }),
-    npm('left', '1.0.0', {
-      tags: ['latest'],
-      entry: JSON.stringify({ name: 'left', version: '1.0.0', gitHead: 'abc' }),
-    }),
-    ...['1.10.0', '1.9.0'].map((version) => npm('untagged', version)),
-    npm('h~t', '0.0.1'),
-    { path: 'left', bytes: '{}' },
-  ],
-  maven: [
-    { path: 'com/example/lib/1.0/lib-1.0.jar', bytes: 'jar', properties: { team: 'a' } },
-    { path: 'com/example/lib/1.0/lib-1.0.jar.asc', bytes: 'signature' },
-    { path: 'com/example/lib/1.0/lib-1.0.jar.sha1', bytes: 'wrong' },
-    { path: 'com/example/lib/1.0/lib-1.0.pom', bytes: pom('1.0') },
-    { path: 'com/example/lib/1.1/lib-1.1.pom', bytes: pom('0.9') },
-    { path: 'com/example/lib/1.2/lib-1.2.jar', bytes: 'without a POM' },
-    { path: 'com/example/lib/1.3/lib-1.3.jar', bytes: 'a plugin that is no zip archive' },
-    {
-      path: 'com/example/lib/1.3/lib-1.3.pom',
-      bytes: pom('1.3').replace('</project>', '<packaging>maven-plugin</packaging></project>'),
-    },
-    { path: 'com/example/lib/2-SNAPSHOT/lib-2-20190304.050607-3.pom', bytes: pom('2-SNAPSHOT') },
-    { path: 'com/example/lib/maven-metadata.xml', bytes: '<metadata/>' },
-  ],
-  pypi: [
-    { path: `packages/${wheel(python).file}`, bytes: wheel(python).bytes, yanked: 'Broken', properties: { a: 'b' } },
-    { path: sdist(python).file, bytes: sdist(python).bytes, yanked: 'Broken' },
-    { path: oddWheel.file, bytes: oddWheel.bytes },
-  ],
-  cargo: [
-    {
-      path: 'leaf-1.0.0.crate',
-      bytes: crateOf({ name: 'leaf', vers: '1.0.0' }),
-      entry: JSON.stringify({ ...line, deps: [dependency] }),
-      yanked: '',
-    },
-  ],
-  nuget: [{ path: 'Left.1.0.0.nupkg', bytes: packageOf({ id: 'Left', version: '1.0.0' }), yanked: '' }],
-  rubygems: [
-    { path: 'gems/leaf-1.0.gem', bytes: gemOf({ name: 'leaf', version: '1.0' }) },
-    { path: 'gems/leaf-1.1.gem', bytes: gemOf({ name: 'leaf', version: '1.1' }), yanked: '' },
-    { path: 'specs.4.8.gz', bytes: 'index' },
-  ],
-  debian: [
-    ...['old', 'new'].map((suite) => ({
-      path: 'pool/l/leaf_1.0_amd64.deb',
-      bytes: debOf({ package: 'leaf' }),
-      fields: { suite, component: 'extra' },
-    })),
-    ...[...uploadOf('root')].map(([name, bytes]) => ({ path: `pool/r/${name}`, bytes, fields: { suite: 'old' } })),
-    { path: 'flat_1.0_amd64.deb', bytes: debOf({ package: 'flat' }), fields: { suite: '' } },
-  ],
-  rpm: [
-    { path: 'el9/leaf-1.0-1.noarch.rpm', bytes: rpmPackage({ name: 'leaf' }) },
-    { path: 'repodata/0a1b-comps.xml.gz', bytes: gzipSync('<comps></comps>') },
-    { path: 'repodata/repomd.xml', bytes: 'index' },
-  ],
-  helm: [
-    { path: 'sail-1.0.0.tgz.prov', bytes: provenance(sail, chart(sail)) },
-    { path: 'sail-1.0.0.tgz', bytes: chart(sail) },
-  ],
-  go: [
-    { path: 'example.com/!leaf/@v/v1.0.0.zip', bytes: moduleZip({ module: 'example.com/Leaf', version: 'v1.0.0' }) },
-    { path: 'example.com/!leaf/@v/v1.0.0.mod', bytes: 'module example.com/Leaf' },
-    { path: 'example.com/old/@v/v1.0.0.zip', bytes: vendored },
-  ],
-  conan: [
-    ...conan(binary),
-    ...conan(recipe),
-    ...conan(torn).map((file) => (file.path.endsWith('.tgz') ? { ...file, bytes: undefined } : file)),
-  ],
-  oci: [
-    oci('manifests', outer, { tags: ['1.0', 'latest'], publishedAt: '2018-01-01' }),
-    ...[inner, image, signature].map((manifest) => oci('manifests', manifest, { tags: [] })),
-    ...['{}', 'layer'].map((blob) => oci('blobs', blob)),
-  ],
-}
+const FILES = Object.fromEntries(kits.map(({ format, imports }) => [format, imports.files()]))
 
 describe('importing every format', () => {
   let fleet: TestFleet
@@ -193,7 +62,8 @@ describe('importing every format', () => {
   })
 
   it('the source of the import has files of every format', () => {
-    assert.deepEqual(Object.keys(FILES).sort(), formats.map(({ name }) => name).sort())
+    const offered = Object.keys(FILES).filter((format) => FILES[format]?.length)
+    assert.deepEqual(offered.sort(), formats.map(({ name }) => name).sort())
   })
 
   it('marks what a client could not publish today, and reports a Conan revision that lacks a file', async () => {
@@ -204,12 +74,8 @@ describe('importing every format', () => {
         'failed torn/1.0/_/_/conan_export.tgz',
         'failed torn/1.0/_/_/conanfile.py',
         'failed torn/1.0/_/_/conanmanifest.txt',
-        'marked com/example/lib/1.1/lib-1.1.pom',
-        'marked com/example/lib/1.3/lib-1.3.jar',
-        'marked example.com/old/@v/v1.0.0.zip',
-        'marked h~t/-/h~t-0.0.1.tgz',
-        `marked ${oddWheel.file}`,
-      ],
+        ...kits.flatMap(({ imports }) => imports.marked?.() ?? []).map((path) => `marked ${path}`),
+      ].sort(),
       JSON.stringify(report),
     )
     const { properties } = await artifact('npm', 'h~t/-/h~t-0.0.1.tgz')
@@ -278,12 +144,12 @@ describe('importing every format', () => {
   })
 
   it('serves a Go module with files that would be left out today byte for byte', async () => {
-    assert.deepEqual(Buffer.from(await (await ask('go', 'example.com/old/@v/v1.0.0.zip')).arrayBuffer()), vendored)
+    assert.deepEqual(Buffer.from(await (await ask('go', 'example.com/old/@v/v1.0.0.zip')).arrayBuffer()), vendored())
     assert.equal(Date.parse(JSON.parse(await read('go', 'example.com/!leaf/@v/v1.0.0.info')).Time), Date.parse(DATE))
   })
 
   it('keeps Conan revisions, nested indexes of images and their referrers', async () => {
-    assert.match(await read('conan', `${binary.path.slice(1)}/files`), /conan_package\.tgz/)
+    assert.match(await read('conan', `${binary().path.slice(1)}/files`), /conan_package\.tgz/)
     assert.equal(await read('oci', 'v2/team/boat/manifests/latest'), outer)
     assert.match(await read('oci', `v2/team/boat/referrers/sha256:${sha256(image)}`), new RegExp(sha256(signature)))
   })
@@ -331,35 +197,17 @@ describe('importing every format', () => {
   })
 
   it('follows files that the source has replaced, although clients may not replace them', async () => {
-    const more = [{ name: 'sail/other', content: 'other' }]
-    const rebuilt = chart(sail, more)
-    const other: Record<string, string | Uint8Array> = {
-      'docs/a b.txt': 'other',
-      'left/-/left-2.0.0.tgz': packed({ name: 'left', version: '2.0.0', description: 'other' }),
-      'com/example/lib/1.0/lib-1.0.jar': 'other',
-      'com/example/lib/1.0/lib-1.0.pom': `${pom('1.0')}\n`,
-      [`packages/${wheel(python).file}`]: wheel({ ...python, summary: 'other' }).bytes,
-      [sdist(python).file]: sdist({ ...python, summary: 'other' }).bytes,
-      'leaf-1.0.0.crate': crateOf({ name: 'leaf', vers: '1.0.0' }, [{ name: 'leaf-1.0.0/other', content: '' }]),
-      'Left.1.0.0.nupkg': packageOf({ id: 'Left', version: '1.0.0', description: 'other' }),
-      'gems/leaf-1.0.gem': gemOf({ name: 'leaf', version: '1.0' }, more),
-      'pool/l/leaf_1.0_amd64.deb': debOf({ package: 'leaf', more: 'Section: other\n' }),
-      'el9/leaf-1.0-1.noarch.rpm': rpmPackage({ name: 'leaf', summary: 'other' }),
-      'sail-1.0.0.tgz': rebuilt,
-      'sail-1.0.0.tgz.prov': provenance(sail, rebuilt),
-      'example.com/!leaf/@v/v1.0.0.zip': moduleZip({
-        module: 'example.com/Leaf',
-        version: 'v1.0.0',
-        files: { 'a.go': 'package a' },
-      }),
-    }
-    offer((_, file) => (file.path.startsWith('torn/') ? [] : [{ ...file, bytes: other[file.path] ?? file.bytes }]))
+    const other = Object.fromEntries(kits.map(({ format, imports }) => [format, imports.replaced?.() ?? {}]))
+    offer((format, file) =>
+      file.path.startsWith('torn/') ? [] : [{ ...file, bytes: other[format]?.[file.path] ?? file.bytes }],
+    )
     assert.deepEqual((await moving.round()).differences.first, [])
     const lists = Object.keys(FILES).map((format) =>
       fleet.api('GET', `/api/v1/repositories/old-${format}/artifacts?limit=1000`),
     )
     const listed = JSON.stringify(await Promise.all(lists))
-    for (const [path, bytes] of Object.entries(other)) assert.ok(listed.includes(sha256(bytes)), path)
+    for (const [path, bytes] of Object.values(other).flatMap((files) => Object.entries(files)))
+      assert.ok(listed.includes(sha256(bytes)), path)
     assert.match(await read('cargo', 'le/af/leaf'), /"yanked":true/)
     assert.match(await read('nuget', 'v3/registration/left/index.json'), /"listed":false/)
     assert.match(await read('npm', 'left'), /Too early/)
@@ -373,16 +221,13 @@ describe('importing every format', () => {
     assert.deepEqual(await moving.report(), [])
     // A model keeps its history.
     assert.equal((await ask('huggingface', 'acme/moss/resolve/main/config.json')).status, 404)
-    for (const format of Object.keys(FILES).filter((one) => one !== 'huggingface')) {
+    for (const { name: format, imports } of formats) {
+      if ((await imports?.())?.revisions) continue
       const { items } = (await fleet.api('GET', `/api/v1/repositories/old-${format}/artifacts`)) as {
         items: { path: string }[]
       }
-      const left = items
-        .map(({ path }) => path)
-        .filter(
-          (path) =>
-            !/Release|Packages|Sources|^key|by-hash|repodata|index|INDEX|\.pub$|specs|^versions|^names/.test(path),
-        )
+      const { generated } = kitOf(format).imports
+      const left = items.map(({ path }) => path).filter((path) => !generated?.test(path))
       assert.deepEqual(left, [], format)
     }
   })

@@ -4,11 +4,12 @@ import { spawn } from 'node:child_process'
 import { readdir, readFile, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { formats } from '../../formats/index.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { ExportLine } from '../../protocol/stores/export/manifest.js'
 import { built, type Client, missing, newHome, program, succeeds } from '../clients/client.js'
+import { kitOf } from '../formats/kits.js'
 import { about, CONFIG, digestOf, imageOf, indexOf } from '../formats/oci/images.js'
-import { scripts } from '../formats/scripts.js'
 import { chart, provenance } from '../support/chart.js'
 import { debOf, uploadOf } from '../support/debian-package.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
@@ -26,8 +27,6 @@ const CREATEREPO = program('createrepo_c')
 const HELM = built('helm')
 const RUBY = program('ruby')
 const DATE = new Date('2019-05-06T07:08:09.000Z')
-/** The files that people have published, as opposed to those that a registry makes of them. */
-const PUBLISHED = /\.(?:apk|conda|crate|deb|dsc|gem|nupkg|prov|rpm|tar\.gz|tgz|whl|py|txt|zip)$/
 
 describe("the import by a format's own protocol", () => {
   let fleet: TestFleet
@@ -50,10 +49,15 @@ describe("the import by a format's own protocol", () => {
     })
     after(() => other?.close())
 
-    for (const { format, writes } of scripts.filter(
-      ({ format }) =>
-        !['generic', 'gitlfs', 'go', 'huggingface', 'terraform', 'maven', 'npm', 'oci', 'debian'].includes(format),
-    ))
+    for (const { name: format, bareFiles } of formats.filter(({ inventory }) => inventory)) {
+      const {
+        script: { writes },
+        imports: { listing = {} },
+      } = kitOf(format)
+      if (listing === 'tested apart') continue
+      // People have published these files, as opposed to those that a registry makes of them.
+      const isPublished = (path: string) =>
+        listing.files?.test(path) ?? bareFiles?.endings.some((ending) => path.endsWith(ending))
       it(`brings the files of ${format} with their dates and yanks, one request at a time`, async () => {
         const key = `old-${format}`
         await other.api('POST', '/api/v1/repositories', { key, format, repo_type: 'local', is_public: true })
@@ -63,9 +67,7 @@ describe("the import by a format's own protocol", () => {
         for (const step of writes)
           await step.run({ writeTo: url, readFrom: url, send, authorization: other.admin, user })
         await other.api('PATCH', `/api/v1/repositories/${key}`, { is_public: false })
-        // No search shows a package whose versions are all unlisted, and nothing lists Alpine's folders.
-        const option = { nuget: 'names=Matrix.User', alpine: 'folders=v3.22/main' }[format]
-        const names = option ? ['--option', option] : []
+        const names = (listing.options ?? []).flatMap((option) => ['--option', option])
         const { plan } = await importAll(
           fleet,
           key,
@@ -81,7 +83,7 @@ describe("the import by a format's own protocol", () => {
             .flatMap((line) =>
               line.kind === 'version'
                 ? line.files
-                    .filter(({ path }) => PUBLISHED.test(path) && !path.includes('/uploads/'))
+                    .filter(({ path }) => isPublished(path) && !path.includes('/uploads/'))
                     .map((file) =>
                       [file.path, file.sha256, line.published_at.slice(0, 19), line.withdrawn ?? 'usable'].join(),
                     )
@@ -93,6 +95,7 @@ describe("the import by a format's own protocol", () => {
         assert.ok(original.length > 0)
         assert.deepEqual(await contents(fleet), original)
       })
+    }
 
     it('brings the images below a path with their referrers, by tokens', async () => {
       await other.api('POST', '/api/v1/repositories', { key: 'team', format: 'oci', repo_type: 'local' })

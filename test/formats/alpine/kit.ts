@@ -4,6 +4,7 @@ import { APK } from '../../clients/apk.js'
 import type { FormatKit } from '../kit.js'
 import { textOf } from '../kit-parts/client-visit.js'
 import { alpineRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { mergedIndex } from './merged-index.js'
 import { publishing } from './publishing.js'
@@ -14,6 +15,7 @@ import { alpineScript } from './script.js'
 export const alpineKit: FormatKit = {
   format: 'alpine',
   script: alpineScript,
+  imports,
   sample,
   routes,
   publishing,

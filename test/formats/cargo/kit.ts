@@ -1,7 +1,9 @@
 /** What the shared tests need to know about Cargo. */
+
 import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { cargoRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -11,6 +13,7 @@ import { cargoScript } from './script.js'
 export const cargoKit: FormatKit = {
   format: 'cargo',
   script: cargoScript,
+  imports,
   sample,
   routes,
   publishing,

@@ -1,7 +1,9 @@
 /** What the shared tests need to know about Composer. */
+
 import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { composerRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -11,6 +13,7 @@ import { composerScript } from './script.js'
 export const composerKit: FormatKit = {
   format: 'composer',
   script: composerScript,
+  imports,
   sample,
   routes,
   publishing,

@@ -1,7 +1,9 @@
 /** What the shared tests need to know about Conan. */
+
 import { ofPython } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { conanRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -11,6 +13,7 @@ import { conanScript } from './script.js'
 export const conanKit: FormatKit = {
   format: 'conan',
   script: conanScript,
+  imports,
   sample,
   routes,
   publishing,

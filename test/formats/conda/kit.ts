@@ -1,7 +1,9 @@
 /** What the shared tests need to know about conda. */
+
 import { built } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { condaRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -11,6 +13,7 @@ import { condaScript } from './script.js'
 export const condaKit: FormatKit = {
   format: 'conda',
   script: condaScript,
+  imports,
   sample,
   routes,
   publishing,

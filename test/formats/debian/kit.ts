@@ -5,6 +5,7 @@ import { aptRoot } from '../../support/apt-root.js'
 import type { FormatKit } from '../kit.js'
 import { textOf } from '../kit-parts/client-visit.js'
 import { debianRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { mergedIndex } from './merged-index.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -14,6 +15,7 @@ import { debianScript } from './script.js'
 export const debianKit: FormatKit = {
   format: 'debian',
   script: debianScript,
+  imports,
   sample,
   routes,
   publishing,

@@ -1,6 +1,8 @@
 /** What the shared tests need to know about generic files. */
+
 import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
+import { imports } from './imported.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
 import { routes, sample } from './sample.js'
@@ -9,6 +11,7 @@ import { genericScript } from './script.js'
 export const genericKit: FormatKit = {
   format: 'generic',
   script: genericScript,
+  imports,
   sample,
   routes,
   publishing,

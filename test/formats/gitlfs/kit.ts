@@ -3,6 +3,7 @@
 import { built } from '../../clients/client.js'
 import { pointerOf } from '../../support/lfs-object.js'
 import type { FormatKit } from '../kit.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { routes, sample } from './sample.js'
@@ -11,6 +12,7 @@ import { gitlfsScript } from './script.js'
 export const gitlfsKit: FormatKit = {
   format: 'gitlfs',
   script: gitlfsScript,
+  imports,
   sample,
   routes,
   publishing,

@@ -4,6 +4,7 @@ import { built } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { textOf } from '../kit-parts/client-visit.js'
 import { helmRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { mergedIndex } from './merged-index.js'
 import { publishing } from './publishing.js'
@@ -14,6 +15,7 @@ import { helmScript } from './script.js'
 export const helmKit: FormatKit = {
   format: 'helm',
   script: helmScript,
+  imports,
   sample,
   routes,
   publishing,

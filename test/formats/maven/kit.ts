@@ -6,6 +6,7 @@ import { packageRoot } from '../../../deploy/root.js'
 import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { mavenRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -17,6 +18,7 @@ const MAVEN_PLUGINS = join(packageRoot(), '.build', 'clients', 'maven-plugins')
 export const mavenKit: FormatKit = {
   format: 'maven',
   script: mavenScript,
+  imports,
   sample,
   routes,
   publishing,

@@ -1,7 +1,9 @@
 /** What the shared tests need to know about npm. */
+
 import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { npmRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -11,6 +13,7 @@ import { npmScript } from './script.js'
 export const npmKit: FormatKit = {
   format: 'npm',
   script: npmScript,
+  imports,
   sample,
   routes,
   publishing,

@@ -1,7 +1,9 @@
 /** What the shared tests need to know about NuGet. */
+
 import { built } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { nugetRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -13,6 +15,7 @@ const RESOURCES = '{"resources":[{"@id":"http://registry.test/all/","@type":"Reg
 export const nugetKit: FormatKit = {
   format: 'nuget',
   script: nugetScript,
+  imports,
   sample,
   routes,
   publishing,

@@ -1,7 +1,9 @@
 /** What the shared tests need to know about PyPI. */
+
 import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { pypiRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -11,6 +13,7 @@ import { pypiScript } from './script.js'
 export const pypiKit: FormatKit = {
   format: 'pypi',
   script: pypiScript,
+  imports,
   sample,
   routes,
   publishing,

@@ -4,6 +4,7 @@ import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { textOf } from '../kit-parts/client-visit.js'
 import { rpmRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { mergedIndex } from './merged-index.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -13,6 +14,7 @@ import { rpmScript } from './script.js'
 export const rpmKit: FormatKit = {
   format: 'rpm',
   script: rpmScript,
+  imports,
   sample,
   routes,
   publishing,

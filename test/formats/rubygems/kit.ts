@@ -1,8 +1,10 @@
 /** What the shared tests need to know about RubyGems. */
+
 import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { textOf } from '../kit-parts/client-visit.js'
 import { rubygemsRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -12,6 +14,7 @@ import { rubygemsScript } from './script.js'
 export const rubygemsKit: FormatKit = {
   format: 'rubygems',
   script: rubygemsScript,
+  imports,
   sample,
   routes,
   publishing,
