@@ -6,8 +6,8 @@
  *    and `npm test formats/kits` says which are missing. No other shared test changes.
  * 3. Write `test/clients/NAME.test.ts`, which tries everything that the real client can do, and `test/formats/NAME/install-clients.sh`, by which
  *    CI installs that client.
- * 4. Write the page `admin/manual/clients/NAME.md` with the marks `client` and `end`. `node dist/test/support/manual-screens.js` writes the lines of the
- *    client between them.
+ * 4. Write the page `admin/manual/clients/NAME.md`, with the marks `client` and `end` and a table "Reference". `npm run manual` writes the
+ *    lines of the client between the marks, and adds the format to the contents and to the comparison of formats.
  */
 import type { Format } from '../protocol/format/format.js'
 import { alpine } from './alpine.js'
