@@ -36,6 +36,30 @@ const FLOORS = [
   'network',
 ]
 
+/** The folders of node/, in the same order. */
+const NODE_FLOORS = [
+  'heartbeat',
+  'serving',
+  'repositories',
+  'sync',
+  'ahead',
+  'traffic',
+  'origin',
+  'outdated',
+  'advisories',
+  'lease',
+  'pushes',
+  'news',
+  'cache',
+  'patches',
+  'access',
+  'replica',
+  'membership',
+  'mesh',
+  'link',
+  'disk',
+]
+
 interface Source {
   path: string
   /** The modules that are loaded at run time. */
@@ -84,18 +108,18 @@ it('no folders of protocol/ import each other in a circle, types and subfolders 
   refuseCycles(graph)
 })
 
-it('folders of primary/ import only folders below them, types included', () => {
-  const floorOf = (path: string) => FLOORS.indexOf(path.split('/')[1] ?? '')
-  const wrong = sources
-    .filter(({ path }) => path.startsWith('primary/'))
-    .flatMap(({ path, files }) =>
+for (const [program, floors] of Object.entries({ primary: FLOORS, node: NODE_FLOORS }))
+  it(`folders of ${program}/ import only folders below them, types included`, () => {
+    const floorOf = (path: string) => floors.indexOf(path.split('/')[1] ?? '')
+    const own = sources.filter(({ path }) => top(path) === program)
+    const wrong = own.flatMap(({ path, files }) =>
       files
-        .filter((target) => target !== 'primary/feature.ts')
-        .filter((target) => target.startsWith('primary/') && floorOf(target) < floorOf(path))
+        .filter((target) => target !== `${program}/feature.ts`)
+        .filter((target) => top(target) === program && floorOf(target) < floorOf(path))
         .map((target) => `${path} -> ${target}`),
     )
-  assert.deepEqual(wrong, [])
-})
+    assert.deepEqual(wrong, [])
+  })
 
 it('primary/ has at most 14 folders, with at most 60 dependencies between them', () => {
   const folderOf = (path: string) => /^primary\/([^/]+)\//.exec(path)?.[1]
