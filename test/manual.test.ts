@@ -161,16 +161,15 @@ describe('the manual', () => {
     assert.deepEqual(missing, [])
   })
 
-  it('gives the same headline figures as the results of the benches', () => {
-    const read = (name: string) => readFileSync(join(root, 'bench', name), 'utf8').split('\n')
-    const results = [...read('results.txt'), ...read('long-results.txt')]
-    const rows = tableBelow('README.md', 'Headline figures')
-    assert.ok(rows.length > 0)
-    const wrong = rows.filter(
-      ([what = '', measured]) =>
-        !results.some((line) => line.endsWith(`  ${what}`) && line.startsWith(`  ${measured} `)),
-    )
-    assert.deepEqual(wrong, [])
+  it("gives the benches' figures in the README, rounded", () => {
+    // The text of such a link is the figure, and its title a part of the first row that has it.
+    const figures = [...pageAt('README.md').text.matchAll(/\[([\d.]+)\]\((bench\/[\w-]+\.txt) "([^"]+)"\)/g)]
+    assert.ok(figures.length >= 5)
+    for (const [, figure = '', file = '', what = ''] of figures) {
+      const rows = readFileSync(join(root, file), 'utf8').split('\n')
+      const measured = Number.parseFloat(rows.find((row) => row.includes(what)) ?? '')
+      assert.equal(figure, measured.toFixed(figure.split('.')[1]?.length ?? 0), what)
+    }
   })
 
   it('leads from the first page to every other one', () => {
@@ -213,12 +212,6 @@ function pageAt(path: string): Page {
   return pages.find((page) => page.path === path) ?? assert.fail(`There is no ${path}`)
 }
 
-/** The cells of the first table below a heading, without its head. */
-function tableBelow(path: string, heading: string): string[][] {
-  const [, section = ''] = pageAt(path).text.split(`## ${heading}\n`)
-  const [, , ...rows] = (section.split('\n## ')[0] ?? '').split('\n').filter((line) => line.startsWith('|'))
-  return rows.map(cellsOf)
-}
 
 function withoutCode(text: string): string {
   return text.replace(FENCED, '').replace(/`[^`\n]*`/g, 'code')
