@@ -1,7 +1,6 @@
 /** The interfaces for people and their tools, which show all features together: REST with the doctor, and the console. */
 
-import type { ConsoleSite } from '../admin/site.js'
-import { openConsoleSite } from '../admin/site.js'
+import { type ConsoleSite, openConsoleSite } from '../admin/site.js'
 import { formats } from '../formats/index.js'
 import { empty } from '../protocol/http/reply.js'
 import type { AppHandler } from '../protocol/process/app/app.js'
@@ -11,8 +10,7 @@ import type { Doctor } from '../protocol/rest/api/doctor.js'
 import type { Api } from '../protocol/rest/api/serve.js'
 import { isChecksumDeploy, withKnownBytes } from '../protocol/rest/foreign/artifactory/checksum-deploy.js'
 import { foreignInterfaces } from '../protocol/rest/foreign-interfaces.js'
-import type { PrimaryParts } from './features.js'
-import { FEATURES } from './features.js'
+import { FEATURES, type PrimaryParts } from './features.js'
 import { consoleAccounts } from './people/accounts/console-accounts.js'
 import { type PrimaryApiOptions, primaryApi } from './rest.js'
 

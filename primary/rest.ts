@@ -1,11 +1,15 @@
 /** The complete REST interface of the primary: the endpoints of all features, the overview of protection, the doctor, and the OpenAPI document. */
 
-import type { Doctor, WarningsParts } from '../protocol/rest/api/doctor.js'
-import { doctorEndpoint, thoroughDoctorEndpoint, warningsEndpoint } from '../protocol/rest/api/doctor.js'
+import {
+  type Doctor,
+  doctorEndpoint,
+  thoroughDoctorEndpoint,
+  type WarningsParts,
+  warningsEndpoint,
+} from '../protocol/rest/api/doctor.js'
 import type { ApiEndpoint } from '../protocol/rest/api/endpoint.js'
 import { openApiEndpoint } from '../protocol/rest/api/openapi.js'
-import type { Api } from '../protocol/rest/api/serve.js'
-import { serveApi } from '../protocol/rest/api/serve.js'
+import { type Api, serveApi } from '../protocol/rest/api/serve.js'
 import { FEATURES } from './features.js'
 import { type ProtectionOverviewParts, protectionOverviewEndpoints } from './protection/overview/overview.endpoints.js'
 

@@ -1,6 +1,5 @@
 /** A progress bar for a transfer, on one line of the terminal. Nothing is written if the output is no terminal. */
-import type { Terminal } from '../terminal.js'
-import { size } from '../terminal.js'
+import { size, type Terminal } from '../terminal.js'
 
 export interface TransferProgress {
   /** Shows the number of bytes transferred so far. */

@@ -8,8 +8,7 @@ import { createHash } from 'node:crypto'
 import { type FileHandle, open } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Client } from '../client.js'
-import { readText } from '../client.js'
+import { type Client, readText } from '../client.js'
 import { usageError } from '../exit-code.js'
 
 export interface SentFile {

@@ -11,8 +11,7 @@ import {
   withoutRepeats,
   withoutVersion,
 } from '../../protocol/format/lock-file.js'
-import type { Repository } from '../../protocol/format/repository.js'
-import { membersOf } from '../../protocol/format/repository.js'
+import { membersOf, type Repository } from '../../protocol/format/repository.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBeginning } from '../archive/beginning.js'
 import { isObject, parseJson, stringIn } from '../text/json.js'

@@ -1,6 +1,5 @@
 /** apk asks for a package of every architecture in noarch/, where it is stored. apko asks for it beside the index that lists it. */
-import type { Repository } from '../../protocol/format/repository.js'
-import { membersOf } from '../../protocol/format/repository.js'
+import { membersOf, type Repository } from '../../protocol/format/repository.js'
 import { architectureOf, forArchitecture, NOARCH } from './name.js'
 
 /** The path in noarch/ at which the requested package was published; undefined: it was not. No upstream is asked. */

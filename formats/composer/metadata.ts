@@ -2,8 +2,7 @@
 
 import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
-import type { Repository } from '../../protocol/format/repository.js'
-import { hasUpstream } from '../../protocol/format/repository.js'
+import { hasUpstream, type Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'

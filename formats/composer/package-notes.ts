@@ -3,8 +3,7 @@
  * only about packages whose documents have none. A document therefore leaves them out only if that service will answer.
  */
 
-import type { Repository } from '../../protocol/format/repository.js'
-import { membersOf, providersOf } from '../../protocol/format/repository.js'
+import { membersOf, providersOf, type Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { ignoreOutage } from '../../protocol/registry/kinds/checks.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'

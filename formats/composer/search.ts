@@ -1,8 +1,7 @@
 /** `composer search`, and the list of names for `--only-name`, `composer show --all` and imports. */
 
 import type { AskUpstream } from '../../protocol/format/consult.js'
-import type { Repository } from '../../protocol/format/repository.js'
-import { membersOf } from '../../protocol/format/repository.js'
+import { membersOf, type Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { newestOf } from '../../protocol/registry/catalogue/newest.js'

@@ -4,8 +4,7 @@
  */
 
 import type { VersionRecord } from '../../protocol/contract/records/packages.js'
-import type { Repository } from '../../protocol/format/repository.js'
-import { providersOf } from '../../protocol/format/repository.js'
+import { providersOf, type Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'

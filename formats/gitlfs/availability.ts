@@ -4,8 +4,7 @@
  */
 
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import type { Repository } from '../../protocol/format/repository.js'
-import { hasUpstream } from '../../protocol/format/repository.js'
+import { hasUpstream, type Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { ignoreOutage, isOutage } from '../../protocol/registry/kinds/checks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'

@@ -2,8 +2,7 @@
 
 import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import { ageHeaders } from '../../protocol/format/age-headers.js'
-import type { Repository } from '../../protocol/format/repository.js'
-import { providersOf } from '../../protocol/format/repository.js'
+import { providersOf, type Repository } from '../../protocol/format/repository.js'
 import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { EMPTY_COMMIT, emptyBranchesOf } from './empty-branches.js'

@@ -4,8 +4,7 @@ import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
 import { normalLicence } from '../../protocol/runtime/licences/normal.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
-import type { XmlNode } from '../text/xml.js'
-import { childrenNamed } from '../text/xml.js'
+import { childrenNamed, type XmlNode } from '../text/xml.js'
 
 export function facts({ meta }: Manifest): VersionFacts {
   return decodeFacts(fieldsIn(meta))

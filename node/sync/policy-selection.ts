@@ -1,7 +1,6 @@
 /** Which files of one repository a sync policy wants, and how new each one is. What versions and platforms are comes from the format. */
 
-import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../protocol/contract/records/packages.js'
 import { isSelective, type SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
 import type { Format } from '../../protocol/format/format.js'
 import { wantedPlatform } from '../../protocol/format/platform.js'

@@ -9,8 +9,7 @@
 
 import type { Change } from '../../protocol/contract/records/changes.js'
 import type { Digest, PackageFile, RecordedFile, StoredBlob } from '../../protocol/contract/records/files.js'
-import type { FileRecord, VersionKey } from '../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet, type VersionKey } from '../../protocol/contract/records/packages.js'
 import type { SyncPolicy, SyncShortage } from '../../protocol/contract/wire/sync-policy.js'
 import type { Format } from '../../protocol/format/format.js'
 import { folderOfPackage } from '../../protocol/registry/access/denied-files.js'

@@ -1,7 +1,6 @@
 /** The doctor's check of backups. */
 
-import type { Diagnosis } from '../../protocol/process/doctor/examine.js'
-import { failure, ok, timeSpan, warning } from '../../protocol/process/doctor/examine.js'
+import { type Diagnosis, failure, ok, timeSpan, warning } from '../../protocol/process/doctor/examine.js'
 import type { BackupWatch } from './jobs.js'
 
 const BACKUPS = '/admin/backups'

@@ -1,15 +1,13 @@
 /** Backups that a running primary makes, and the restore of single repositories from them. */
 
 import { errorFields } from '../../protocol/process/observe/log.js'
-import type { ProcessParts } from '../feature.js'
-import { feature } from '../feature.js'
+import { feature, type ProcessParts } from '../feature.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { OpenRepositories } from '../packages/repositories/open.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import { backupEndpoints } from './backups.endpoints.js'
 import { checkBackups } from './checks.js'
-import type { VaultJobsParts } from './jobs.js'
-import { BackupWatch, defineVaultJobs } from './jobs.js'
+import { BackupWatch, defineVaultJobs, type VaultJobsParts } from './jobs.js'
 import { RepositoryRestores } from './repository/job.js'
 import { dropRestored } from './restored/schema.js'
 import { backupsOfMachine } from './settings/saved.js'

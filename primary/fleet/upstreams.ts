@@ -1,8 +1,7 @@
 /** Lets nodes read remote repositories: they ask for an upstream's listing, and for files that are still arriving from there. */
 
 import type { Position } from '../../protocol/contract/records/changes.js'
-import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { decodeArrivingAsk } from '../../protocol/contract/wire/arriving.js'
 import { ageHeaders } from '../../protocol/format/age-headers.js'

@@ -1,7 +1,6 @@
 /** Lists the files that were published here since an import began, which are needed for moving back. */
 import { z } from 'zod'
-import type { FileRecord } from '../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../protocol/contract/records/packages.js'
 import type { publishedSince } from '../../protocol/rest/shapes/imports.js'
 import { firstPage } from '../../protocol/rest/shapes/page.js'
 import { cursorAt, placeOf } from '../../protocol/runtime/cursor.js'

@@ -1,10 +1,8 @@
 /** Long work in the background. Other features define their kinds of jobs while they are opened, and no job runs before all are open. */
 
 import type pg from 'pg'
-import type { Diagnosis } from '../../protocol/process/doctor/examine.js'
-import { orOk, warning } from '../../protocol/process/doctor/examine.js'
-import type { ProcessParts } from '../feature.js'
-import { feature } from '../feature.js'
+import { type Diagnosis, orOk, warning } from '../../protocol/process/doctor/examine.js'
+import { feature, type ProcessParts } from '../feature.js'
 import { jobEndpoints } from './jobs.endpoints.js'
 import { Jobs } from './jobs.js'
 import { planSchedules, UNPLANNED } from './rescued-schedules.js'

@@ -1,10 +1,8 @@
 /** People and machines that send requests, what they may do, and the audit trail of what they did. */
 
-import type { Diagnosis } from '../../protocol/process/doctor/examine.js'
-import { orOk, warning } from '../../protocol/process/doctor/examine.js'
+import { type Diagnosis, orOk, warning } from '../../protocol/process/doctor/examine.js'
 import { checkCertificate } from '../../protocol/process/doctor/machine.js'
-import type { ProcessParts } from '../feature.js'
-import { feature } from '../feature.js'
+import { feature, type ProcessParts } from '../feature.js'
 import { auditEndpoints } from './accounts/audit.endpoints.js'
 import { authEndpoints } from './accounts/auth.endpoints.js'
 import { sweepAtClockCorrections } from './accounts/clock-correction.js'
@@ -16,8 +14,7 @@ import { nameEndpoint } from './accounts/names.endpoints.js'
 import { passwordLinkEndpoints } from './accounts/password-links.endpoints.js'
 import { projectEndpoints } from './accounts/projects.endpoints.js'
 import { userEndpoints } from './accounts/users.endpoints.js'
-import type { AccessControl, AccessControlParts } from './open.js'
-import { openAccessControl } from './open.js'
+import { type AccessControl, type AccessControlParts, openAccessControl } from './open.js'
 import { tokenEndpoints } from './tokens.endpoints.js'
 
 const EXPIRING_MS = 60_000

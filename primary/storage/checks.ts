@@ -4,9 +4,9 @@ import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import pg from 'pg'
 import { parseNote } from '../../protocol/contract/log/checkpoint.js'
-import type { Diagnosis } from '../../protocol/process/doctor/examine.js'
 import {
   advice,
+  type Diagnosis,
   failedWith,
   failure,
   ok,

@@ -4,8 +4,7 @@ import { join } from 'node:path'
 import { waitingRoom } from '../../protocol/runtime/reading/waiting-room.js'
 import { withDiskSpace } from '../database/postgres/disk-space.js'
 import { readiness } from '../database/postgres/readiness.js'
-import type { ProcessParts } from '../feature.js'
-import { feature } from '../feature.js'
+import { feature, type ProcessParts } from '../feature.js'
 import {
   checkDatabase,
   checkDatabaseClock,
@@ -13,8 +12,7 @@ import {
   checkUnopenedDatabase,
   DATABASE_SILENT,
 } from './checks.js'
-import type { OpenStorageParts } from './open.js'
-import { openStorage } from './open.js'
+import { type OpenStorageParts, openStorage } from './open.js'
 
 async function open(parts: ProcessParts & OpenStorageParts) {
   const { settings, root, life } = parts

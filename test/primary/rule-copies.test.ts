@@ -6,8 +6,7 @@ import { Repositories } from '../../primary/packages/repositories/repositories.j
 import { copyingRules } from '../../primary/packages/repositories/rule-copies.js'
 import { checkedRules } from '../../primary/protection/rules/new-rule.js'
 import { RuleBook } from '../../primary/protection/rules/rule-book.js'
-import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
-import { NO_RULES } from '../../protocol/contract/records/repositories.js'
+import { NO_RULES, type RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { MetadataState } from '../../protocol/stores/metadata/state.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 

@@ -1,11 +1,9 @@
 /** What lets nodes give back a lost primary: the recovery key, the escrow, and the search for blobs that a rescue did not find. */
 
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { Escrow } from './escrow.js'
-import type { BlobRecovery } from './missing.js'
-import { fetchMissing } from './missing.js'
+import { type BlobRecovery, fetchMissing } from './missing.js'
 import { recoveryEndpoints } from './recovery.endpoints.js'
 import { retryWhenNodesJoin } from './report.js'
 import { logKeyEndpoints, signingKeyEndpoints } from './signing-keys.endpoints.js'

@@ -1,8 +1,7 @@
 /** The clock whose time the log has, and baselines: the signed rows from which new nodes start, so that they need not read the whole log. */
 
 import type { MetadataState } from '../../../protocol/stores/metadata/state.js'
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import { BaselinePublisher } from './baselines.js'
 import { confirmClockEndpoint } from './clock.endpoints.js'
 import { checkLeaps, leapSentence } from './clock-checks.js'

@@ -1,8 +1,7 @@
 /** An input or output of a build, with the version that it belongs to. Indexes and layers of images do not count as inputs or outputs. */
 
 import { packageKey } from '../../../protocol/contract/records/advisory.js'
-import type { VersionKey } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet, type VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'

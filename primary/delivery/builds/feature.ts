@@ -1,13 +1,11 @@
 /** Build records. They learn of publishes on their way to the ledger, so this feature is opened before admission. */
 
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import type { FindUsingBuilds } from '../../protection/who-uses/report.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { buildEndpoints } from './builds.endpoints.js'
 import { openBuilds } from './open.js'
-import type { BuildReaderParts } from './reader.js'
-import { BuildReader } from './reader.js'
+import { BuildReader, type BuildReaderParts } from './reader.js'
 import { usingBuilds } from './using-builds.js'
 
 const BUILDS = { is: 'lost', as: 'build records' } as const

@@ -1,8 +1,7 @@
 /** Makes a release out of the versions that somebody names. Nothing is committed here. */
 
 import type { Principal } from '../../../protocol/contract/records/principal.js'
-import type { StageRecord } from '../../../protocol/contract/records/releases.js'
-import { type ReleasedVersion, recordsOf } from '../../../protocol/contract/records/releases.js'
+import { type ReleasedVersion, recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { fingerprintOf, releasedVersion } from './contents.js'

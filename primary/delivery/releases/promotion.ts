@@ -1,8 +1,7 @@
 /** Decides whether a release may enter a stage, and with which steps. Nothing is committed here. */
 
 import type { Principal } from '../../../protocol/contract/records/principal.js'
-import type { StageRecord } from '../../../protocol/contract/records/releases.js'
-import { recordsOf } from '../../../protocol/contract/records/releases.js'
+import { recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
 import { rowKey } from '../../../protocol/contract/records/rows.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'

@@ -2,8 +2,7 @@
 
 import type { Action, UserRecord } from '../../../protocol/contract/records/people.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
-import type { StageRecord } from '../../../protocol/contract/records/releases.js'
-import { type ReleasedVersion, recordsOf } from '../../../protocol/contract/records/releases.js'
+import { type ReleasedVersion, recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { isWorkload } from '../../../protocol/registry/access/ownership.js'

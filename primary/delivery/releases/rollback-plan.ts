@@ -4,8 +4,7 @@
  */
 
 import type { Change, Step } from '../../../protocol/contract/records/changes.js'
-import type { VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet, type VersionKey, type VersionRecord } from '../../../protocol/contract/records/packages.js'
 import { type RowKey, rowKey } from '../../../protocol/contract/records/rows.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'

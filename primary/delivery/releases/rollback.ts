@@ -1,8 +1,7 @@
 /** Finds the promotion that a rollback takes back, and plans that for each of its repositories. Nothing is committed here. */
 
 import type { Principal } from '../../../protocol/contract/records/principal.js'
-import type { StageRecord } from '../../../protocol/contract/records/releases.js'
-import { recordsOf } from '../../../protocol/contract/records/releases.js'
+import { recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { ReleaseContext } from './context.js'
 import type { LoggedEntry, Release, StageStay } from './history.js'

@@ -1,8 +1,7 @@
 /** Compares the bytes that both registries serve at one address. */
 import { createHash } from 'node:crypto'
 import type { Digest } from '../../../protocol/contract/records/files.js'
-import type { FileRecord } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../../protocol/contract/records/packages.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import type { FindingPlace } from './findings.js'

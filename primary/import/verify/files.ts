@@ -4,8 +4,7 @@
  */
 
 import type { Digest } from '../../../protocol/contract/records/files.js'
-import type { FileRecord } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RevisionSupport } from '../../../protocol/format/imported-file.js'
 import type { Repository } from '../../../protocol/format/repository.js'
 import { encodePath } from '../../../protocol/http/path.js'

@@ -1,7 +1,6 @@
 /** A repository of the source together with the one that replaces it, and the addresses at which each is asked. */
 
-import type { Package } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet, type Package } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { ImportSupport } from '../../../protocol/format/imported-file.js'

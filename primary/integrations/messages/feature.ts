@@ -1,12 +1,10 @@
 /** Messages that people subscribe to, by e-mail or in a chat. */
 
 import { warning } from '../../../protocol/process/doctor/examine.js'
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import { mailServerEndpoints } from './mail-server.endpoints.js'
 import { MailSetup } from './mail-setup.js'
-import type { OpenMessagesParts } from './open.js'
-import { openMessages } from './open.js'
+import { type OpenMessagesParts, openMessages } from './open.js'
 import { subscriptionEndpoints } from './subscriptions.endpoints.js'
 
 const UNSENT = { is: 'lost', as: 'events and messages that were not sent yet, and which warnings were' } as const

@@ -3,8 +3,7 @@
 import { warning } from '../../../protocol/process/doctor/examine.js'
 import { AT_THE_END, hashOf } from '../../database/feature-state.js'
 import { feature } from '../../feature.js'
-import type { OpenPluginsParts } from './open.js'
-import { openPlugins } from './open.js'
+import { type OpenPluginsParts, openPlugins } from './open.js'
 import { pluginFactsEndpoint } from './plugin-facts.endpoints.js'
 import { pluginEndpoints } from './plugins.endpoints.js'
 

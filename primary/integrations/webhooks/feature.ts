@@ -1,12 +1,9 @@
 /** Webhooks, which send events to other programs. */
 
-import type { Diagnosis } from '../../../protocol/process/doctor/examine.js'
-import { warning } from '../../../protocol/process/doctor/examine.js'
+import { type Diagnosis, warning } from '../../../protocol/process/doctor/examine.js'
 import { AT_THE_END } from '../../database/feature-state.js'
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
-import type { OpenWebhooksParts } from './open.js'
-import { openWebhooks } from './open.js'
+import { feature, type ProcessParts } from '../../feature.js'
+import { type OpenWebhooksParts, openWebhooks } from './open.js'
 import { webhookEndpoints } from './webhooks.endpoints.js'
 import type { Webhooks } from './webhooks.js'
 

@@ -1,8 +1,13 @@
 /** Decides which records count as versions for validators and reviewers, and gives their display names. */
 
 import type { PackageFile, RecordedFile } from '../../../protocol/contract/records/files.js'
-import type { Manifest, ReviewNote, VersionKey, VersionReview } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import {
+  isIndexSet,
+  type Manifest,
+  type ReviewNote,
+  type VersionKey,
+  type VersionReview,
+} from '../../../protocol/contract/records/packages.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { reasonsOf } from '../../../protocol/registry/rules/review.js'
 

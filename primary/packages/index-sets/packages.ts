@@ -1,7 +1,6 @@
 /** The packages that the indexes of a repository list: its own, or those of its members as the virtual repository shows them. */
 
-import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet, type VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { IndexSetSupport } from '../../../protocol/format/index-set.js'
 import type { Repository, RepositoryMember } from '../../../protocol/format/repository.js'

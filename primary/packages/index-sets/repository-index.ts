@@ -4,8 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { HashName, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
-import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet, type VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type {
   DerivedFile,

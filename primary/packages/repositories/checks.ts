@@ -1,7 +1,6 @@
 /** The doctor's check that the database has every change, and the content store every file. */
 
-import type { Diagnosis } from '../../../protocol/process/doctor/examine.js'
-import { failure, ok } from '../../../protocol/process/doctor/examine.js'
+import { type Diagnosis, failure, ok } from '../../../protocol/process/doctor/examine.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import { knownDamage, lastCheck } from '../../storage/content/checks.js'
 import type { PrimaryStorage } from '../../storage/open.js'

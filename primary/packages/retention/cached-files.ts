@@ -5,8 +5,7 @@
 
 import type pg from 'pg'
 import type { Digest } from '../../../protocol/contract/records/files.js'
-import type { FileRecord } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { Retention } from '../../../protocol/registry/retention/retention.js'

@@ -1,9 +1,7 @@
 /** Retention rules, which remove old versions. */
 
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
-import type { OpenRetentionsParts } from './open.js'
-import { openRetentions } from './open.js'
+import { feature, type ProcessParts } from '../../feature.js'
+import { type OpenRetentionsParts, openRetentions } from './open.js'
 import { retentionEndpoints } from './retention.endpoints.js'
 
 const REMOVALS = { is: 'lost', as: 'the list of what retention removed' } as const

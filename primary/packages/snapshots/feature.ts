@@ -2,8 +2,7 @@
 
 import { formats } from '../../../formats/index.js'
 import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { OpenRepositories } from '../repositories/open.js'
 import { snapshotBlobs } from './kept-blobs.js'

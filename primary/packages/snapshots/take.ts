@@ -1,12 +1,12 @@
 /** Takes the snapshot of a repository (protocol/stores/snapshots/snapshot.ts). All members of a virtual one are read at the same moment. */
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
-import type {
-  FrozenRefusals,
-  RepositoryRecord,
-  RepositorySnapshot,
+import {
+  type FrozenRefusals,
+  NO_RULES,
+  type RepositoryRecord,
+  type RepositorySnapshot,
 } from '../../../protocol/contract/records/repositories.js'
-import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import { type Format, formatMissingError } from '../../../protocol/format/format.js'
 import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
 import { enforcedBlocks, hasReviews, withReviews } from '../../../protocol/registry/rules/review.js'

@@ -2,12 +2,10 @@
 
 import { failedWith } from '../../../protocol/process/doctor/examine.js'
 import { checkReverseProxy } from '../../../protocol/process/doctor/machine.js'
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import { checkOutgoingProxy, checkUpstreams } from './checks.js'
 import { observeUpstreams } from './metrics.js'
-import type { PrimaryUpstreamsParts } from './open.js'
-import { openUpstreams } from './open.js'
+import { openUpstreams, type PrimaryUpstreamsParts } from './open.js'
 import { upstreamOptions } from './options.js'
 import { upstreamEndpoints } from './upstreams.endpoints.js'
 

@@ -5,8 +5,7 @@
 
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
-import type { OriginCheck } from '../../../protocol/format/freshness.js'
-import { AWAY } from '../../../protocol/format/freshness.js'
+import { AWAY, type OriginCheck } from '../../../protocol/format/freshness.js'
 import type { DocumentRequest } from '../../../protocol/format/upstream.js'
 import { unlessLate } from '../../../protocol/registry/kinds/checks.js'
 import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'

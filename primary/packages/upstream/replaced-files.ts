@@ -5,8 +5,7 @@
 
 import type { PromisedHashes, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { ReadableListing } from '../../../protocol/contract/records/listing.js'
-import type { FileRecord } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
 import type { ListingCache } from '../../../protocol/registry/kinds/remote/listings.js'

@@ -1,7 +1,6 @@
 /** SCIM, through which a directory provisions accounts and groups. It has an interface of its own beside REST. */
 import { errorFields } from '../../../protocol/process/observe/log.js'
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { AccessControl } from '../open.js'
 import { openScim } from './scim.js'

@@ -3,8 +3,12 @@
  */
 
 import type { Change } from '../../../protocol/contract/records/changes.js'
-import type { FileRecord, Manifest, VersionKey } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import {
+  type FileRecord,
+  isIndexSet,
+  type Manifest,
+  type VersionKey,
+} from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'

@@ -5,8 +5,12 @@
  */
 
 import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
-import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../../protocol/contract/records/repositories.js'
-import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
+import {
+  type BlockRule,
+  NO_RULES,
+  type RepositoryRecord,
+  type RepositoryRules,
+} from '../../../protocol/contract/records/repositories.js'
 import type { RuleRecord } from '../../../protocol/contract/records/rules.js'
 import type { SafeguardsRecord } from '../../../protocol/contract/records/safeguards.js'
 import { withNestedMembers } from '../../../protocol/registry/kinds/nested.js'

@@ -7,8 +7,12 @@ import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
 import type { Step } from '../../../protocol/contract/records/changes.js'
-import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../../protocol/contract/records/repositories.js'
-import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
+import {
+  type BlockRule,
+  NO_RULES,
+  type RepositoryRecord,
+  type RepositoryRules,
+} from '../../../protocol/contract/records/repositories.js'
 import type { RuleRecord, RuleTerms } from '../../../protocol/contract/records/rules.js'
 import { platformMark } from '../../../protocol/registry/rules/platform-mark.js'
 import { ownBlocks } from '../../../protocol/registry/rules/review.js'

@@ -1,8 +1,7 @@
 /** Makes the guard that one rule would be in a repository, from the same judges that enforce rules. Only reports use it (report.ts). */
 
 import { DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
-import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
+import { NO_RULES, type RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { ReasonSource } from '../../../protocol/format/reason.js'
 import { Advisor } from '../../../protocol/registry/advisories/advisor.js'

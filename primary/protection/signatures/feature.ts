@@ -2,8 +2,7 @@
 
 import { feature } from '../../feature.js'
 import type { PrimaryUpstreams } from '../../packages/upstream/open.js'
-import type { OpenSignaturesParts } from './open.js'
-import { openSignatures } from './open.js'
+import { type OpenSignaturesParts, openSignatures } from './open.js'
 import { signaturePolicyEndpoints } from './policy.endpoints.js'
 import { trustRootEndpoints } from './trust-root.endpoints.js'
 import { signatureVerdictEndpoints } from './verdicts.endpoints.js'

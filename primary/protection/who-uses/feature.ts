@@ -1,11 +1,9 @@
 /** The answer to "who uses this package?", and the warnings to people who use a bad version. */
 
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import { usedPackagesIn } from './advisory-rights.js'
 import { affectedContentsIn } from './affected-contents.js'
-import type { WhoUsesParts } from './open.js'
-import { openWhoUses } from './open.js'
+import { openWhoUses, type WhoUsesParts } from './open.js'
 import { whoUsesEndpoints } from './who-uses.endpoints.js'
 
 const LOCK_FILES = { is: 'lost', as: 'saved lock files' } as const

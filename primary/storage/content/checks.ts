@@ -1,7 +1,6 @@
 /** The doctor's checks of the place where a primary keeps its files. */
 
-import type { Diagnosis } from '../../../protocol/process/doctor/examine.js'
-import { failedWith, failure, ok } from '../../../protocol/process/doctor/examine.js'
+import { type Diagnosis, failedWith, failure, ok } from '../../../protocol/process/doctor/examine.js'
 import type { PrimarySettings } from '../../../protocol/process/settings.js'
 import { damageSentence } from '../../../protocol/stores/packs/damage.js'
 import type { JobRecord } from '../../jobs/job-table.js'

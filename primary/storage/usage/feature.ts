@@ -1,8 +1,7 @@
 /** Statistics: what takes the space, what was downloaded and published lately, and when the disk will be full. */
 
 import { formats } from '../../../formats/index.js'
-import type { ProcessParts } from '../../feature.js'
-import { feature } from '../../feature.js'
+import { feature, type ProcessParts } from '../../feature.js'
 import type { PrimaryStorage } from '../open.js'
 import { activityEndpoints } from './activity.endpoints.js'
 import { diskEndpoint } from './disk.endpoints.js'

@@ -3,8 +3,7 @@
  * people know. The parts of an image are no publishes; its tags are.
  */
 import type pg from 'pg'
-import type { FileRecord, VersionKey } from '../../../protocol/contract/records/packages.js'
-import { isIndexSet } from '../../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet, type VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'

@@ -4,8 +4,7 @@
  */
 
 import { type ClientMatch, type ClientMatches, type ClientSearch, MAX_MATCHES } from '../../format/client-search.js'
-import type { Repository } from '../../format/repository.js'
-import { membersOf } from '../../format/repository.js'
+import { membersOf, type Repository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { Best } from './best.js'
 import type { Catalogue } from './catalogue.js'

@@ -5,8 +5,7 @@
 
 import type { RecordedFile } from '../../contract/records/files.js'
 import type { OfferedVersion } from '../../contract/records/listing.js'
-import type { VersionRecord } from '../../contract/records/packages.js'
-import { isIndexSet } from '../../contract/records/packages.js'
+import { isIndexSet, type VersionRecord } from '../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import type { OfferSupport } from '../../format/index-set.js'

@@ -7,8 +7,7 @@
  * A guess (remote/guessing.ts) asks before a client does. Its answer counts like any other, but its failure is forgotten.
  */
 import type { LRUCache } from 'lru-cache'
-import type { OriginCheck, UpstreamFreshness } from '../../format/freshness.js'
-import { AWAY } from '../../format/freshness.js'
+import { AWAY, type OriginCheck, type UpstreamFreshness } from '../../format/freshness.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { lru } from '../../runtime/lru.js'
 import { notGuessed } from './not-guessed.js'

@@ -5,8 +5,7 @@
 
 import type { Step } from '../../contract/records/changes.js'
 import type { RecordedFile } from '../../contract/records/files.js'
-import type { FileRecord, VersionRecord } from '../../contract/records/packages.js'
-import { isIndexSet } from '../../contract/records/packages.js'
+import { type FileRecord, isIndexSet, type VersionRecord } from '../../contract/records/packages.js'
 import type { RetentionPolicy, RetentionRule } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import type { Grammar } from '../../format/grammar.js'

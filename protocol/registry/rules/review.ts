@@ -8,8 +8,12 @@
  */
 
 import type { ReviewReason, VersionKey, VersionReview } from '../../contract/records/packages.js'
-import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../contract/records/repositories.js'
-import { NO_RULES } from '../../contract/records/repositories.js'
+import {
+  type BlockRule,
+  NO_RULES,
+  type RepositoryRecord,
+  type RepositoryRules,
+} from '../../contract/records/repositories.js'
 import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from '../../format/reason.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { withoutInherited } from '../../stores/metadata/inherited-rules.js'

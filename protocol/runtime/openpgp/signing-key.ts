@@ -4,8 +4,7 @@
  * bytes.
  */
 import { createHash } from 'node:crypto'
-import type { SigningKeyType } from './key-material.js'
-import { createKeyMaterial, type KeyMaterial, openKeyMaterial } from './key-material.js'
+import { createKeyMaterial, type KeyMaterial, openKeyMaterial, type SigningKeyType } from './key-material.js'
 import { armour, PacketTag, packet, subpacket, uint16, uint32 } from './packets.js'
 
 /** The form in which a key is stored. */

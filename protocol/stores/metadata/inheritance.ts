@@ -3,8 +3,12 @@
  * share their copies, so a change of the rules costs little for each repository.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../contract/records/repositories.js'
-import { NO_RULES } from '../../contract/records/repositories.js'
+import {
+  type BlockRule,
+  NO_RULES,
+  type RepositoryRecord,
+  type RepositoryRules,
+} from '../../contract/records/repositories.js'
 import type { RuleRecord } from '../../contract/records/rules.js'
 import { byCreation, copiesIn, fingerprintOf, reaches, withInherited, withoutInherited } from './inherited-rules.js'
 

@@ -11,8 +11,13 @@ import {
   isNote,
   type Position,
 } from '../../contract/records/changes.js'
-import type { FileRecord, Package, RemovedFile, VersionRecord } from '../../contract/records/packages.js'
-import { isIndexSet } from '../../contract/records/packages.js'
+import {
+  type FileRecord,
+  isIndexSet,
+  type Package,
+  type RemovedFile,
+  type VersionRecord,
+} from '../../contract/records/packages.js'
 import type { GrantRecord, Subject } from '../../contract/records/people.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type Rows, rowKey, type Tables } from '../../contract/records/rows.js'

@@ -1,8 +1,11 @@
 /** A fleet in memory with the channels `own`, `far` (a mirror of a scripted upstream) and `all`, which has both. */
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
-import type { RepositoryRecord, RepositoryRules } from '../../../protocol/contract/records/repositories.js'
-import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
+import {
+  NO_RULES,
+  type RepositoryRecord,
+  type RepositoryRules,
+} from '../../../protocol/contract/records/repositories.js'
 import { type BuiltConda, type CondaTables, filesOf, listedIn, repodataOf } from '../../support/conda-package.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../../support/upstream.js'

@@ -8,8 +8,7 @@ import {
   type OfferedVersion,
   type ReadableListing,
 } from '../../../contract/records/listing.js'
-import type { FileRecord, VersionRecord } from '../../../contract/records/packages.js'
-import { isIndexSet } from '../../../contract/records/packages.js'
+import { type FileRecord, isIndexSet, type VersionRecord } from '../../../contract/records/packages.js'
 import type { Outline } from '../../../format/sections.js'
 import type { Bytes } from '../../../runtime/bytes.js'
 import { collect } from '../../../runtime/chunks.js'

@@ -4,8 +4,13 @@
  */
 
 import type { RecordedFile } from '../../../contract/records/files.js'
-import type { FileRecord, Package, VersionKey, VersionRecord } from '../../../contract/records/packages.js'
-import { isIndexSet } from '../../../contract/records/packages.js'
+import {
+  type FileRecord,
+  isIndexSet,
+  type Package,
+  type VersionKey,
+  type VersionRecord,
+} from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
 import type { RemoteUpstream } from '../../../format/remote-upstream.js'
 import type { MemberRestriction, SingleRepository } from '../../../format/repository.js'

@@ -3,8 +3,7 @@
  * name as people know it, the dates of its files, and a licence or packages that only a file tells. It hides nothing itself.
  */
 import type { RecordedFile } from '../../../contract/records/files.js'
-import type { FileRecord, VersionKey } from '../../../contract/records/packages.js'
-import { isIndexSet } from '../../../contract/records/packages.js'
+import { type FileRecord, isIndexSet, type VersionKey } from '../../../contract/records/packages.js'
 import type { DatedFile, FileDates } from '../../../format/file-dates.js'
 import type { Grammar } from '../../../format/grammar.js'
 import {

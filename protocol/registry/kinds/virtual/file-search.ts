@@ -2,8 +2,7 @@
  * Finds the member of a virtual repository that provides a path: the repository's own indexes, then the local members, then the remote
  * ones. No upstream is asked for a path that belongs to a private name, or mentions one.
  */
-import type { FileRecord } from '../../../contract/records/packages.js'
-import { isIndexSet } from '../../../contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../../contract/records/packages.js'
 import { AWAY } from '../../../format/freshness.js'
 import type { SingleRepository } from '../../../format/repository.js'
 import type { Arrival } from '../../../stores/arrival.js'

@@ -1,7 +1,6 @@
 /** Files as Nexus's assets, and versions as its components. An image is one component for each of its tags. */
 
-import type { FileRecord } from '../../../contract/records/packages.js'
-import { isIndexSet } from '../../../contract/records/packages.js'
+import { type FileRecord, isIndexSet } from '../../../contract/records/packages.js'
 import type { NexusCoordinates } from '../../../format/nexus-naming.js'
 import { hasTagsForVersions } from '../../../format/tagged.js'
 import { contentTypeOf } from '../../../http/mime.js'

@@ -8,8 +8,7 @@ import {
   reject,
 } from '../../../../primary/packages/admission/decisions.js'
 import type { AdmissionCandidate, ValidatorVerdict } from '../../../../primary/packages/admission/validator.js'
-import type { RepositoryRecord } from '../../../../protocol/contract/records/repositories.js'
-import { NO_RULES } from '../../../../protocol/contract/records/repositories.js'
+import { NO_RULES, type RepositoryRecord } from '../../../../protocol/contract/records/repositories.js'
 import { serve } from '../../../../protocol/http/engine/server.js'
 import { withReviews } from '../../../../protocol/registry/rules/review.js'
 import { MemoryFleet, type Send } from '../../../support/memory-fleet.js'
