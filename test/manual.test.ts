@@ -212,7 +212,6 @@ function pageAt(path: string): Page {
   return pages.find((page) => page.path === path) ?? assert.fail(`There is no ${path}`)
 }
 
-
 function withoutCode(text: string): string {
   return text.replace(FENCED, '').replace(/`[^`\n]*`/g, 'code')
 }
