@@ -1,4 +1,7 @@
-/** In the calls of Nexus, the scope of a package is its group. */
+/**
+ * Names npm packages in the REST calls of Nexus that Cairn answers. The scope is the group: `@acme/tool` has the group `acme` and the name
+ * `tool`. A package without a scope has an empty group.
+ */
 import { hasSuffix, type NexusNaming } from '../../protocol/format/nexus-naming.js'
 
 export const nexus: NexusNaming = {

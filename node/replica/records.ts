@@ -47,7 +47,7 @@ export interface RecordsOptions {
   borrowed?: RepositoryRows
   /** Serializes all writes to the records. */
   turn: SerialQueue
-  belief: TrustedLog
+  trust: TrustedLog
 }
 
 /** Rows that can also be found by the digest of a file. */
@@ -271,7 +271,7 @@ export class Records {
   }
 
   async #commit({ changes, operations, stand, frontier, sync }: Step): Promise<void> {
-    await this.#options.belief.learn(changes)
+    await this.#options.trust.learn(changes)
     if (stand.epoch > this.#stand.epoch) await this.#leaveEpoch()
     failpoint('before-apply')
     await this.#write(operations, sync)
@@ -425,7 +425,7 @@ export class Records {
    */
   async replay(end?: ReplayEnd): Promise<void> {
     const next = await this.#beginGeneration()
-    await next.replay(this.#log, this.#options.belief.keys, (operations) => this.#db.batch(operations), end)
+    await next.replay(this.#log, this.#options.trust.keys, (operations) => this.#db.batch(operations), end)
     if (this.#stop.signal.aborted) return
     const { rows, stand } = next
     const isThere = stand.number === end?.number
@@ -513,7 +513,7 @@ export class Records {
   /** Takes the recovery key from the records, in case its own file was lost or is older. */
   async #learnRecovery(): Promise<void> {
     const recovery = this.state.access('recovery', 'key')
-    if (recovery) await this.#options.belief.learnRecovery(recovery)
+    if (recovery) await this.#options.trust.learnRecovery(recovery)
   }
 }
 

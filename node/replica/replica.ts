@@ -1,7 +1,7 @@
 /**
  * A node's copy of the log and of the records that result from it. Changes are applied exactly once and in order, and only if the entries
- * lead, leaf by leaf, from the log applied so far to the root of a checkpoint that the primary signed. belief.ts decides which checkpoints
- * are trusted; records.ts stores the data. The replica follows an epoch that the operator's recovery key began: entries after
+ * lead, leaf by leaf, from the log applied so far to the root of a checkpoint that the primary signed. log-trust.ts decides which
+ * checkpoints are trusted; records.ts stores the data. The replica follows an epoch that the operator's recovery key began: entries after
  * the point where it begins are rolled back, and saved to a file if they were applied and can be read.
  */
 
@@ -28,10 +28,10 @@ import type { RangeLog } from '../../protocol/stores/proofs/ranges.js'
 import { stalenessBound } from '../../protocol/stores/snapshots/snapshot.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
-import { LogTrust, type LogTrustOptions, type VerifiedNote } from './belief.js'
 import type { SignedCheckpoint } from './highest.js'
 import { LateFiles } from './late-files.js'
 import type { StoredNote, Tail } from './log-store.js'
+import { LogTrust, type LogTrustOptions, type VerifiedNote } from './log-trust.js'
 import { type BaselineStart, Records, type RepositoryRows } from './records.js'
 import type { GivenRows } from './rows-in-memory.js'
 import type { StoppedRepositories } from './stopped.js'
@@ -47,7 +47,7 @@ export interface ReplicaOptions extends LogTrustOptions {
 }
 
 export class Replica {
-  readonly #belief: LogTrust
+  readonly #trust: LogTrust
   readonly #records: Records
   readonly #files: LateFiles
   readonly #timers: TimerClock
@@ -55,8 +55,8 @@ export class Replica {
   readonly #waiting = new Set<() => void>()
   readonly #epochListeners = new Set<() => void>()
 
-  private constructor(belief: LogTrust, records: Records, files: LateFiles, turn: SerialQueue, timers: TimerClock) {
-    this.#belief = belief
+  private constructor(trust: LogTrust, records: Records, files: LateFiles, turn: SerialQueue, timers: TimerClock) {
+    this.#trust = trust
     this.#records = records
     this.#files = files
     this.#turn = turn
@@ -66,16 +66,16 @@ export class Replica {
   static async open(options: ReplicaOptions): Promise<Replica> {
     const turn = new SerialQueue()
     const files = new LateFiles(options.disk ?? machineDisk)
-    const belief = await LogTrust.open({ ...options, disk: files.disk })
-    const records = await Records.open({ ...options, belief, turn })
-    const replica = new Replica(belief, records, files, turn, options.timers ?? wallClock)
+    const trust = await LogTrust.open({ ...options, disk: files.disk })
+    const records = await Records.open({ ...options, trust, turn })
+    const replica = new Replica(trust, records, files, turn, options.timers ?? wallClock)
     await replica.#follow()
     return replica
   }
 
   /** Reads every row once in the background, and rebuilds them if any is damaged or lost. */
   start(): void {
-    this.#belief.knowledge.start()
+    this.#trust.knowledge.start()
     this.#records.start()
   }
 
@@ -91,7 +91,7 @@ export class Replica {
 
   async close(): Promise<void> {
     this.#records.stop()
-    await this.#turn.run(async () => this.#belief.knowledge.close())
+    await this.#turn.run(async () => this.#trust.knowledge.close())
     await this.#records.close()
   }
 
@@ -117,12 +117,12 @@ export class Replica {
 
   /** The goal of catching up: the newest checkpoint ever accepted, with its note. */
   get target(): SignedCheckpoint | undefined {
-    return this.#belief.highest
+    return this.#trust.highest
   }
 
   /** Two statements of the primary that contradict each other. Since then, nothing that it signs is believed. */
   get contradiction(): Contradiction | undefined {
-    return this.#belief.contradiction
+    return this.#trust.contradiction
   }
 
   /** Repositories whose changes are not applied until this node is updated. */
@@ -150,7 +150,7 @@ export class Replica {
   /** True while the records contain changes that a new epoch has taken back. */
   get isUndoing(): boolean {
     const { epoch, number } = this.head
-    return (this.#belief.begun(epoch).kept?.checkpoint.number ?? number) < number
+    return (this.#trust.validUpTo(epoch)?.checkpoint.number ?? number) < number
   }
 
   /** The listener is called as soon as a new epoch is known, before anything is undone. */
@@ -160,7 +160,7 @@ export class Replica {
 
   /** True if this node has all records that it ever had. False after it joined, and after it lost some, until they have arrived. */
   get isComplete(): boolean {
-    return this.#belief.knowledge.isReached(this.head)
+    return this.#trust.knowledge.isReached(this.head)
   }
 
   /** True while the rows of repositories are read at the primary, so that the node cannot serve without it. */
@@ -170,40 +170,40 @@ export class Replica {
 
   /** False if nobody knows how long this node was off. `nowMs` is then an estimate. */
   get isTimeKnown(): boolean {
-    return this.#belief.knowledge.isTimeKnown
+    return this.#trust.knowledge.isTimeKnown
   }
 
   /** The time according to the primary, continued by the monotonic clock. Milliseconds since 1970. */
   get nowMs(): number {
-    return this.#belief.knowledge.nowMs
+    return this.#trust.knowledge.nowMs
   }
 
   /** Time since the last news of the primary, from any source. Unlimited while changes that this node knows of are not applied. */
   get ageMs(): number {
-    return this.#belief.knowledge.ageMs(this.head)
+    return this.#trust.knowledge.ageMs(this.head)
   }
 
   /** Why a repository is not served for now: this node's knowledge is older than the repository allows. */
   stale(record: RepositoryRecord): string | undefined {
     const maxStalenessSeconds = stalenessBound(record)
     if (maxStalenessSeconds === undefined || this.ageMs <= maxStalenessSeconds * 1000) return undefined
-    const { asOf } = this.#belief.knowledge
+    const { asOf } = this.#trust.knowledge
     return `This node has had no news of the primary since ${asOf}; it serves ${record.key} for at most ${maxStalenessSeconds} seconds without news.`
   }
 
   /** The operator's recovery key that this node trusts. */
   get recovery(): PublicHalves | undefined {
-    return this.#belief.recovery
+    return this.#trust.recovery
   }
 
   /** The keys of the log that are known so far. */
   get keys(): LogKeys {
-    return this.#belief.keys
+    return this.#trust.keys
   }
 
   /** Notes that begin all keys and epochs after the first ones, in order, for peers. */
   get beginnings(): readonly string[] {
-    return this.#belief.beginnings
+    return this.#trust.beginnings
   }
 
   /**
@@ -392,14 +392,14 @@ export class Replica {
   }
 
   async #receive(items: LogItem[], note: string, live: boolean, beginnings: readonly string[]): Promise<BatchResult> {
-    for await (const _ of this.#belief.begin(beginnings, this.#records)) {
+    for await (const _ of this.#trust.begin(beginnings, this.#records)) {
       for (const listener of this.#epochListeners) listener()
       await this.#follow()
     }
-    const { checkpoint, isPast } = this.#belief.read(note)
+    const { checkpoint, isPast } = this.#trust.read(note)
     if (isPast) return this.#judgePast(checkpoint)
     const signed = { checkpoint, note }
-    await this.#belief.judge(signed, this.#records)
+    await this.#trust.judge(signed, this.#records)
     const { number, epoch } = this.head
     const notes = [{ number: checkpoint.number, note }]
     // If the new epoch begins exactly where this replica is, only the epoch changes.
@@ -411,22 +411,22 @@ export class Replica {
     }
     const fresh = items.filter((item) => item.number > number && item.number <= checkpoint.number)
     if (fresh[0]?.number !== number + 1 || fresh.length !== checkpoint.number - number) {
-      await this.#belief.remember(signed)
+      await this.#trust.remember(signed)
       return 'behind'
     }
     const leaves = fresh.map(leafOf)
-    const roots = rootsOf(this.#records.frontier, leaves, [checkpoint, ...this.#belief.landmarks])
+    const roots = rootsOf(this.#records.frontier, leaves, [checkpoint, ...this.#trust.landmarks])
     if (Buffer.compare(roots.get(checkpoint.number) ?? Buffer.of(), checkpoint.root) !== 0) {
       // The sender may have altered the entries, so this is evidence against nobody.
       const sentence = `Changes up to ${checkpoint.number} do not lead to the root that the primary signed`
-      throw this.#belief.reported(new RegistryError('corrupt', sentence))
+      throw this.#trust.withAlarm(new RegistryError('corrupt', sentence))
     }
-    await this.#belief.refuseUncontained(signed, roots)
+    await this.#trust.requireLandmarks(signed, roots)
     try {
       await this.#records.apply({ items: fresh, leaves, epoch: checkpoint.epoch, notes, sync: true })
     } catch (error) {
       // The node must remember that it is behind.
-      if (isRefusal(error)) await this.#belief.remember(signed)
+      if (isRefusal(error)) await this.#trust.remember(signed)
       throw error
     }
     await this.#arrive(signed, live)
@@ -446,17 +446,17 @@ export class Replica {
   }
 
   async #extend(range: ProvedRange, note: string, within: string | undefined): Promise<BatchResult> {
-    const { checkpoint } = this.#belief.read(note)
+    const { checkpoint } = this.#trust.read(note)
     const signed = { checkpoint, note }
     const { log, start, end, before } = range
     if (log.length !== checkpoint.number || Buffer.compare(log.root, checkpoint.root) !== 0)
       throw new RegistryError('corrupt', 'These entries were proved to be of another log')
-    await this.#belief.judge(signed, this.#records)
+    await this.#trust.judge(signed, this.#records)
     const { number } = this.head
     if (end <= number) return 'known'
     if (start > number) return 'behind'
     if (!this.#records.frontier.begins(before))
-      await this.#belief.accuse(
+      await this.#trust.accuse(
         signed,
         `The signed log of length ${log.length} does not contain this node's log of length ${number}`,
       )
@@ -465,13 +465,13 @@ export class Replica {
     const items = isWhole ? fresh : fresh.slice(0, wholeLength(fresh))
     if (items.length === 0) return 'behind'
     const leaves = range.leaves.slice(number - start, number - start + items.length)
-    const inner = this.#belief.readAny(within)
+    const inner = this.#trust.readAny(within)
     const roots = rootsOf(this.#records.frontier, leaves, [
-      ...this.#belief.landmarks,
+      ...this.#trust.landmarks,
       ...(inner ? [inner.checkpoint] : []),
     ])
     const notes = inner?.checkpoint.epoch === checkpoint.epoch ? await this.#kept(inner, roots) : []
-    await this.#belief.refuseUncontained(signed, roots)
+    await this.#trust.requireLandmarks(signed, roots)
     if (isWhole) notes.push({ number: end, note })
     await this.#records.applyMany({ items, leaves, epoch: checkpoint.epoch, notes, sync: isWhole })
     if (isWhole) await this.#arrive(signed, false)
@@ -487,23 +487,24 @@ export class Replica {
     if (Buffer.compare(root, checkpoint.root) === 0) return [{ number: checkpoint.number, note }]
     if (isPast) return []
     const sentence = `Two different logs of length ${checkpoint.number} are signed: the log was forked`
-    return this.#belief.accuse({ checkpoint, note }, sentence)
+    return this.#trust.accuse({ checkpoint, note }, sentence)
   }
 
   /** Moves to the position that the newest beginning requires. This also completes the move after a crash. */
   async #follow(): Promise<void> {
     const { epoch, number } = this.head
-    const { newest, kept } = this.#belief.begun(epoch)
+    const newest = this.#trust.newestEpoch
     if (!newest) return
+    const kept = this.#trust.validUpTo(epoch)
     if (kept && kept.checkpoint.number < number) await this.#records.takeBack(kept)
-    await this.#belief.remember(newest)
+    await this.#trust.remember(newest)
     this.#wake()
   }
 
   async #arrive(signed: SignedCheckpoint, live: boolean): Promise<void> {
-    await this.#belief.remember(signed)
-    this.#belief.knowledge.update(signed.checkpoint, live, this.state.access('clock', 'correction'))
-    await this.#belief.knowledge.saveIfDue()
+    await this.#trust.remember(signed)
+    this.#trust.knowledge.update(signed.checkpoint, live, this.state.access('clock', 'correction'))
+    await this.#trust.knowledge.saveIfDue()
     this.#wake()
   }
 

@@ -1,7 +1,7 @@
 /**
- * Nodes that join by themselves, with the secret that they share with the primary (protocol/registry/access/join-secret.ts). They are ordinary
- * members, except that they also leave by themselves: when they have been silent for an hour, or a node of the same name has replaced them.
- * Leaving bars nobody. A node that returns joins again, under the same id.
+ * Admits nodes that join without a token, by the secret that they share with the primary (protocol/registry/access/join-secret.ts). They
+ * are ordinary members, except that they are removed automatically: when they have been silent for an hour, or a node of the same name has
+ * replaced them. Such a removal is not a revocation. A node that returns joins again, under the same id.
  */
 
 import type pg from 'pg'
@@ -36,7 +36,7 @@ export interface SelfJoinedOptions {
 
 type JoiningNode = Parameters<Nodes['redeem']>[1]
 
-const GONE_MS = 3_600_000
+const MAX_SILENCE_MS = 3_600_000
 
 export class SelfJoinedNodes {
   readonly #options: SelfJoinedOptions
@@ -49,18 +49,23 @@ export class SelfJoinedNodes {
     this.#startedMs = options.nowMs()
   }
 
-  /** The keys that a join token would pin, and the proof that a holder of the secret names them. */
+  /** The primary's keys, which a join token would otherwise pin. `proof` shows the node that they come from a holder of the secret. */
   keys(): PinnedKeys & { proof: string } {
     const { logKey, tlsPin } = this.#options.primary
     return { logKey, tlsPin, proof: primaryProof(this.#options.secret, { logKey, tlsPin }) }
   }
 
-  /** undefined: the proof was not made with the shared secret. Throws `unauthenticated` for a node that an administrator has removed. */
+  /**
+   * Makes the node a member. Returns undefined if `proof` was not made with the shared secret. Throws `unauthenticated` for a node that an
+   * administrator has removed.
+   */
   admit(proof: string, node: JoiningNode): Promise<NodeRecord> | undefined {
     const { secret, pool, nodes, nowMs } = this.#options
     if (!isSameSecret(proof, nodeProof(secret, node.publicKey))) return undefined
     const id = selfJoinedId(node.publicKey)
     return this.#turn.run(async () => {
+      // The node joins in the usual way, by a join token that is made here with the proof as its secret. The token has already expired,
+      // so only the public key that is stored with it can redeem it.
       const { rows } = await pool.query<{ revoked: boolean }>(
         `insert into node_join (id, secret_hash, name, repositories, created_at, expires_at, public_key)
          values ($1, $2, $3, '{*}', $4, $4, $5) on conflict (id) do update set secret_hash = excluded.secret_hash returning revoked`,
@@ -71,28 +76,29 @@ export class SelfJoinedNodes {
     })
   }
 
-  /** Takes the nodes that are gone off the list, and returns their names. */
+  /** Removes the self-joined nodes that are silent or replaced, and returns their names. */
   forgetGone(): Promise<string[]> {
     return this.#turn.run(async () => {
       const all = await this.#options.nodes.list()
-      const gone = all.filter((node) => hasJoinedItself(node.id) && this.#isGone(node) && !this.#hasRole(node))
+      const gone = all.filter((node) => hasJoinedItself(node.id) && this.#isGone(node) && !this.#isConfigured(node))
       for (const { id } of gone) await this.#forget(id)
       return gone.map(({ name }) => name)
     })
   }
 
+  /** A revoked node never counts as gone: its row must stay, or it could join again. */
   #isGone({ state, replacedBy, heardAt, createdAt }: NodeView): boolean {
     const silentMs = this.#options.nowMs() - Math.max(Date.parse(heardAt ?? createdAt), this.#startedMs)
-    return state !== 'revoked' && (replacedBy !== undefined || silentMs > GONE_MS)
+    return state !== 'revoked' && (replacedBy !== undefined || silentMs > MAX_SILENCE_MS)
   }
 
-  /** What an administrator has decided about a node would be lost with it. */
-  #hasRole({ id, witness, policies, repositories }: NodeView): boolean {
+  /** A node for which an administrator has set something is kept, since removing it would lose those settings. */
+  #isConfigured({ id, witness, policies, repositories }: NodeView): boolean {
     const hasLease = this.#options.metadata.accessAll('lease').some(({ node }) => node === id)
     return hasLease || witness || policies.length > 0 || !repositories.includes('*')
   }
 
-  /** The record goes first: as long as the rows are there, an interrupted attempt is repeated. */
+  /** Removes the node's record before its rows in the tables, so that the next run still finds the node if this one is interrupted. */
   async #forget(id: string): Promise<void> {
     const { ledger, pool } = this.#options
     await ledger.commit({

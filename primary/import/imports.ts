@@ -1,6 +1,13 @@
 /**
- * Imports, as REST and the jobs use them. An import has one job at a time, which plans or copies, so the limit of its plan holds for all
- * requests to its source.
+ * The operations on imports from other registries, for the REST endpoints and the job runner. An import goes through these steps:
+ *
+ * 1. `plan` starts a job (`runPlan`) that surveys the source and writes a draft of the plan, which an administrator may edit.
+ * 2. `apply` puts the plan in force, creates its repositories, and starts the first round.
+ * 3. A round (`runRound`) is a job that copies what has changed at the source. Each repository's journal records what became of its files.
+ * 4. `report` lists what still differs from the source, and `accept` marks differences as intended. The import is finished once a round
+ *    with `last` has run and every difference is accepted.
+ *
+ * An import has one job at a time, so the limits in its plan hold for all requests to its source.
  */
 import type { z } from 'zod'
 import type { ImportStatus, importReport } from '../../protocol/rest/shapes/imports.js'
@@ -16,23 +23,19 @@ import { obstaclesToSwitch, PEOPLE } from './differences.js'
 import { type ImportRecord, ImportTable } from './import-table.js'
 import { PLAN_JOB, type PlanInput, planInput, ROUND_JOB, type RoundInput, type RoundOptions } from './job-inputs.js'
 import type { Journal } from './journal.js'
-import { mapRepositories } from './mapping.js'
 import type { ImportParts } from './parts.js'
 import type { SecretsRequest, SecretsSummary } from './people/secrets.js'
-import { importSecrets, surveyPeople } from './people/step.js'
-import { checkPlan, type ImportPlan, invalidPlan, wantedIn } from './plan.js'
+import { importSecrets } from './people/step.js'
+import { type ImportPlan, invalidPlan } from './plan.js'
 import { parsePlan } from './plan.reader.js'
-import { planText, saidIn, withAccepted } from './plan-text.js'
+import { saidIn, withAccepted } from './plan-text.js'
+import { draftBasis, draftPlan } from './planning.js'
 import { RoundProgress } from './progress.js'
 import { countDifferences, type ListPage, type ReportParts, reportOf } from './report.js'
 import { plannedJournals, runRound } from './round.js'
 import { sourceKinds } from './source-kinds.js'
-import { AgreedSettings } from './source-settings.js'
 import { type ImportSummary, isBusy, repositoryStatus, summaryOf, whyIncomplete } from './status.js'
-import { survey } from './survey.js'
-import { validatorsNote } from './validators.js'
 import { type VerifyRequest, verify } from './verify/verification.js'
-import { ImportVisibility } from './visibility.js'
 import { publishedHere } from './way-back.js'
 
 export interface PlanApproval {
@@ -46,11 +49,12 @@ export class Imports {
   readonly kinds = sourceKinds.map(({ name, title }) => ({ name, title }))
   readonly #parts: ImportParts
   readonly #table: ImportTable
-  readonly #turn = new SerialQueue()
+  /** Changes to imports are made one at a time. */
+  readonly #changes = new SerialQueue()
   /** The progress of the jobs that run in this process, by import. */
   readonly #running = new Map<string, RoundProgress>()
-  /** Jobs and verifications take turns at the source of each import. */
-  readonly #sourceTurns = new Map<string, Slots>()
+  /** One lock for each import, so that only one job or verification reads its source at a time. */
+  readonly #sourceLocks = new Map<string, Slots>()
 
   constructor(parts: ImportParts) {
     this.#parts = parts
@@ -69,8 +73,8 @@ export class Imports {
     const summary = await this.summary(name)
     const record = await this.#existing(name)
     const text = record.draft ?? record.plan
-    const reported = await this.#reported(record)
-    const { openIn, ...differences } = await countDifferences(reported)
+    const reportParts = await this.#reportParts(record)
+    const { openIn, ...differences } = await countDifferences(reportParts)
     const statusOf = (journal: Journal) => repositoryStatus(this.#parts, journal, openIn.get(journal.head.source) ?? 0)
     return {
       ...summary,
@@ -78,28 +82,28 @@ export class Imports {
       plan: text ?? null,
       survey: record.survey ?? null,
       secrets: text === undefined ? [] : await wantedSecrets(this.#parts, await parsePlan(text)),
-      repositories: await Promise.all(reported.journals.map(statusOf)),
+      repositories: await Promise.all(reportParts.journals.map(statusOf)),
       differences,
     }
   }
 
   /** Starts a job that writes a plan. An applied plan stays in force until the new one is applied. */
   plan(input: PlanInput, credential: UpstreamCredential | undefined, by: string): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#changes.run(async () => {
       const { name, source } = input
       await checkSource(this.#parts, source)
       const [before] = await this.#table.list(name)
       if (before?.plan !== undefined && (await parsePlan(before.plan)).source.address !== source.address)
         throw new RegistryError('conflict', `The import ${name} has another source; choose another name`)
       await this.#requireIdle(before)
-      await this.#table.ensure(name, boundTo(source.address, credential))
+      await this.#table.ensure(name, credentialForOrigin(source.address, credential))
       await this.#table.setJob(name, (await this.#parts.jobs.add(PLAN_JOB, input, by)).id)
     })
   }
 
-  /** Makes the repositories, and starts a round. */
+  /** Puts a plan in force, creates its repositories, and starts a round. */
   apply(name: string, { plan: given, credential, secrets = {} }: PlanApproval, by: string): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#changes.run(async () => {
       const { metadata, nowMs } = this.#parts
       const [before] = await this.#table.list(name)
       const text = given ?? before?.draft ?? before?.plan
@@ -109,7 +113,7 @@ export class Imports {
       await checkSource(this.#parts, plan.source)
       checkApplicable(this.#parts, plan, secrets)
       await this.#requireIdle(before)
-      await this.#table.ensure(name, boundTo(plan.source.address, credential))
+      await this.#table.ensure(name, credentialForOrigin(plan.source.address, credential))
       const applied = before?.plan === undefined ? undefined : await parsePlan(before.plan)
       await applyRepositories(this.#parts, plan, applied, secrets, by)
       await this.#table.setPlan(name, text, { at: new Date(nowMs()).toISOString(), number: metadata.head.number })
@@ -117,14 +121,13 @@ export class Imports {
     })
   }
 
+  /** Starts a round of the applied plan. */
   round(name: string, options: RoundOptions, by: string): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#changes.run(async () => {
       const record = await this.#existing(name)
+      const { repositories } = await appliedPlan(record)
       const { repository } = options.retry ?? {}
-      if (
-        !(await appliedPlan(record)).repositories.some(({ from }) => from === (repository ?? from)) &&
-        repository !== undefined
-      )
+      if (repository !== undefined && !repositories.some(({ from }) => from === repository))
         throw new RegistryError('missing', `The plan of ${name} has no repository ${repository}`)
       if (options.last && options.quick) throw new RegistryError('invalid', 'The last round must list everything')
       await this.#requireIdle(record)
@@ -132,9 +135,12 @@ export class Imports {
     })
   }
 
-  /** Adds names to the list `accept`, or takes them out of it, in the applied plan and in one that waits for confirmation. */
+  /**
+   * Accepts differences from the source by adding their names to the plan's list `accept`. With `isUndone`, it takes the names out again.
+   * Both the applied plan and a draft are changed.
+   */
   accept(name: string, names: readonly string[], isUndone: boolean): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#changes.run(async () => {
       const record = await this.#existing(name)
       const { accept, repositories } = await appliedPlan(record)
       if (isBusy(await this.#jobOf(record))) throw busyError(name)
@@ -150,7 +156,7 @@ export class Imports {
       }
       const changed = isUndone ? accept.filter((one) => !names.includes(one)) : [...new Set([...accept, ...names])]
       const text = withAccepted(record.plan ?? '', changed)
-      // The list may have grown too long.
+      // Parsing throws if the list has grown too long.
       await parsePlan(text)
       await this.#table.setTexts(name, text, record.draft && withAccepted(record.draft, changed))
     })
@@ -158,7 +164,7 @@ export class Imports {
 
   /** Ends the present job. The next round goes on where it ended. */
   stop(name: string): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#changes.run(async () => {
       const job = await this.#jobOf(await this.#existing(name))
       if (job) await this.#parts.jobs.cancel(job.id)
     })
@@ -166,29 +172,34 @@ export class Imports {
 
   /** Forgets plan, journal and credential. What was imported stays. */
   remove(name: string): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#changes.run(async () => {
       await this.#requireIdle(await this.#existing(name))
       await this.#table.remove(name)
     })
   }
 
-  /** Takes password hashes or tokens for the accounts that the import has created. */
+  /** Imports password hashes or tokens for the accounts that the import has created. */
   async secrets(name: string, request: SecretsRequest, by: string): Promise<SecretsSummary> {
     return importSecrets(this.#parts, await appliedPlan(await this.#existing(name)), request, by)
   }
 
+  /** Lists how the repositories here differ from the source. */
   async report(name: string, page: ListPage): Promise<z.output<typeof importReport>> {
     const record = await this.#existing(name)
     const incomplete = whyIncomplete(record, await this.#jobOf(record))
-    return { ...(await reportOf(await this.#reported(record), page)), incomplete }
+    return { ...(await reportOf(await this.#reportParts(record), page)), incomplete }
   }
 
+  /** Lists what has been published here since the import began. */
   async publishedSince(name: string, page: ListPage): ReturnType<typeof publishedHere> {
     const record = await this.#existing(name)
     return publishedHere(this.#parts, record, await this.#journals(record), page)
   }
 
-  /** A replay continues an earlier request, so it waits for a round that has begun in between. */
+  /**
+   * Compares what clients get here with what they get from the source. This is refused while a job runs, except for a replay of logged reads
+   * (`options.reads`): a log arrives in many requests, so a later one waits for a round that has begun in between.
+   */
   async verify(name: string, request: VerifyRequest): Promise<void> {
     const record = await this.#existing(name)
     const plan = await appliedPlan(record)
@@ -199,62 +210,38 @@ export class Imports {
     const losses = record.differences.filter(({ repository }) => repository === PEOPLE)
     await verify(
       this.#parts,
-      { plan, losses, credential: await this.#table.credential(name), turn: this.#sourceTurn(name) },
+      { plan, losses, credential: await this.#table.credential(name), turn: this.#sourceLock(name) },
       request,
     )
   }
 
-  async runPlan({ name, source: given, limits: asked }: PlanInput, job: RunningJob): Promise<JobData> {
+  /** The work of the job that `plan` starts. */
+  async runPlan(input: PlanInput, job: RunningJob): Promise<JobData> {
+    const { name } = input
     const { signal } = job
-    const { plan: applied } = await this.#ownedBy(job, name)
-    const earlier = checkPlan(
-      applied === undefined
-        ? { name, source: { ...given, kind: '' }, validate: true, repositories: [] }
-        : await parsePlan(applied),
-    )
-    const { kind: named = earlier.source.kind || undefined } = given
-    const options = given.options ? { ...earlier.source.options, ...given.options } : earlier.source.options
-    const wanted = { ...given, kind: named, options }
-    const limits = { ...earlier.limits, ...asked, requests: asked?.requests ?? earlier.limits.requests }
-    const access = { source: wanted, limits, credential: await this.#table.credential(name), signal }
-    const planning = this.#tracked(name, job, (progress) =>
+    const record = await this.#recordOfCurrentJob(job, name)
+    const basis = await draftBasis(input, record.plan)
+    const credential = await this.#table.credential(name)
+    const access = { source: basis.source, limits: basis.limits, credential, signal }
+    const planning = this.#runAtSource(name, job, (progress) =>
       withSource(this.#parts, access, async (source, kind) => {
-        const [offered, visibility] = [await source.repositories(), await ImportVisibility.of(this.#parts, name)]
-        const agreed = await AgreedSettings.of(this.#parts, name, earlier.repositories)
-        const mapped = mapRepositories(this.#parts, offered, earlier.repositories, visibility, agreed)
-        await agreed.save()
-        await visibility.notePlanned(offered, earlier.repositories)
-        const product = source.product ?? kind.title
-        const found = await survey(this.#parts, { source, product, limits, progress, signal }, mapped)
-        // Rounds go on naming a repository that has vanished, until an administrator decides about it.
-        const names = new Set(offered.map((one) => one.name))
-        const vanished = wantedIn(earlier).filter(
-          ({ from, key }) => !names.has(from) && this.#parts.metadata.repository(key),
-        )
-        found.notes.push(
-          ...vanished.map(({ from, key }) => `The source no longer has ${from}, and ${key} is still here.`),
-        )
-        const repositories = [...mapped.map(({ planned }) => planned), ...vanished]
-        const plan = checkPlan({ ...earlier, source: { ...wanted, kind: kind.name }, limits, repositories })
-        const people = await surveyPeople(this.#parts, source, plan)
-        found.notes.push(validatorsNote(this.#parts, plan), ...people.notes)
-        // A temporary refusal must not stop an applied import from following the source's rights.
-        const bringsPeople = applied === undefined ? people.canCome : plan.people
-        await this.#table.setDraft(name, planText({ ...plan, people: bringsPeople }, found), found)
-        return { files: found.files, bytes: found.bytes }
+        const { text, surveyed } = await draftPlan(this.#parts, basis, { source, kind, progress, signal })
+        await this.#table.setDraft(name, text, surveyed)
+        return { files: surveyed.files, bytes: surveyed.bytes }
       }),
     )
-    // Somebody waits for the plan, so the job is not postponed.
+    // Somebody waits for the plan, so every failure gets a kind that ends the job instead of postponing it.
     return planning.catch((error: unknown) => {
       throw error instanceof RegistryError ? new RegistryError('upstream', error.message, { cause: error }) : error
     })
   }
 
+  /** The work of a round's job. It records the result, and schedules the next round if the plan asks for regular ones. */
   async runRound(input: RoundInput, job: RunningJob): Promise<JobData> {
     const { metadata, nowMs } = this.#parts
     const { name, round } = input
     const { signal, by } = job
-    const record = await this.#ownedBy(job, name)
+    const record = await this.#recordOfCurrentJob(job, name)
     const plan = await appliedPlan(record)
     const user = metadata.access('user', by)
     if (!user || user.disabled)
@@ -263,19 +250,19 @@ export class Imports {
     const access = { ...plan, credential: await this.#table.credential(name), signal }
     const isPlanned = saidIn(record.plan ?? '')
     const knownLosses = new Set(record.differences.flatMap((one) => (one.repository === PEOPLE ? one.reason : [])))
-    const { notes, differences, ...counts } = await this.#tracked(name, job, (progress) =>
+    const { notes, differences, ...counts } = await this.#runAtSource(name, job, (progress) =>
       withSource(this.#parts, access, (source) =>
         runRound(this.#parts, { source, input, plan, principal, progress, signal, job, isPlanned, knownLosses }),
       ),
     )
-    // A retry completes the last round that it follows directly.
+    // A retry counts as the last round if it directly follows a round that was marked as the last one.
     const [previous] = record.rounds
     const isLast = input.retry ? previous?.is_last === true && previous.round >= round - 1 : input.last === true
     if (isLast) differences.push(...(await obstaclesToSwitch(this.#parts, plan)))
     const compared = { ...record, differences }
-    const { open } = await countDifferences(await this.#reported(compared))
+    const { open } = await countDifferences(await this.#reportParts(compared))
     const seconds = Math.round((nowMs() - Date.parse((await this.#jobOf(record))?.startedAt ?? '')) / 1000) || 0
-    await this.#turn.run(async () => {
+    await this.#changes.run(async () => {
       signal.throwIfAborted()
       await this.#table.addRound(compared, {
         round,
@@ -292,7 +279,8 @@ export class Imports {
     return counts
   }
 
-  async #tracked<T>(name: string, job: RunningJob, work: (progress: RoundProgress) => Promise<T>): Promise<T> {
+  /** Runs a job's work while holding the lock of the source, and shows its progress in the job and in the import's summary. */
+  async #runAtSource<T>(name: string, job: RunningJob, work: (progress: RoundProgress) => Promise<T>): Promise<T> {
     const progress: RoundProgress = new RoundProgress(this.#parts.nowMs, () => {
       const { done, total } = progress.status
       // A new position shows the job runner that this run has made progress, however often it is interrupted.
@@ -301,20 +289,20 @@ export class Imports {
         total ? { left: total.files - done.files } : undefined,
       )
     })
-    await this.#sourceTurn(name).enter(job.signal)
+    await this.#sourceLock(name).enter(job.signal)
     this.#running.set(name, progress)
     try {
       return await work(progress)
     } finally {
       this.#running.delete(name)
-      this.#sourceTurn(name).leave()
+      this.#sourceLock(name).leave()
     }
   }
 
-  #sourceTurn(name: string): Slots {
-    const turn = this.#sourceTurns.get(name) ?? new Slots(1, Number.POSITIVE_INFINITY)
-    this.#sourceTurns.set(name, turn)
-    return turn
+  #sourceLock(name: string): Slots {
+    const lock = this.#sourceLocks.get(name) ?? new Slots(1, Number.POSITIVE_INFINITY)
+    this.#sourceLocks.set(name, lock)
+    return lock
   }
 
   async #startRound(name: string, options: RoundOptions, by: string, dueAt?: string): Promise<void> {
@@ -323,13 +311,13 @@ export class Imports {
   }
 
   /** Throws `conflict` for a job that a newer one has replaced, or that was started directly instead of through the import. */
-  async #ownedBy({ id }: RunningJob, name: string): Promise<ImportRecord> {
-    const record = await this.#turn.run(() => this.#existing(name))
+  async #recordOfCurrentJob({ id }: RunningJob, name: string): Promise<ImportRecord> {
+    const record = await this.#changes.run(() => this.#existing(name))
     if (record.job === id) return record
     throw new RegistryError('conflict', `Job ${id} is not the present one of the import ${name}; use cairn import`)
   }
 
-  /** Throws if a job is running. A round that is merely scheduled gives way. */
+  /** Throws `conflict` if a job is running. A job that has not started, such as a scheduled round, is cancelled. */
   async #requireIdle(record: ImportRecord | undefined): Promise<void> {
     const job = record && (await this.#jobOf(record))
     if (record && job?.state === 'running') throw busyError(record.name)
@@ -338,15 +326,16 @@ export class Imports {
 
   async #summary(before: ImportRecord): Promise<ImportSummary> {
     const job = await this.#jobOf(before)
-    // A job that has just ended has changed the record.
+    // The job may have ended and changed the record since `before` was read, so the record is read again.
     const [record = before] = isBusy(job) ? [] : await this.#table.list(before.name)
     const summary = await summaryOf(this.#parts, record, job, this.#running.get(record.name)?.status)
-    // An acceptance can be taken back after the last round.
-    const isReopened = summary.state === 'finished' && (await countDifferences(await this.#reported(record))).open > 0
+    // A finished import has open differences again if an acceptance was taken back after the last round.
+    const isReopened =
+      summary.state === 'finished' && (await countDifferences(await this.#reportParts(record))).open > 0
     return isReopened ? { ...summary, state: 'copied' } : summary
   }
 
-  async #reported(record: ImportRecord): Promise<ReportParts> {
+  async #reportParts(record: ImportRecord): Promise<ReportParts> {
     const plan = record.plan === undefined ? { name: record.name, accept: [] } : await parsePlan(record.plan)
     return { pool: this.#parts.pool, plan, journals: await this.#journals(record), differences: record.differences }
   }
@@ -355,7 +344,7 @@ export class Imports {
     return plan === undefined ? [] : plannedJournals(this.#parts, await parsePlan(plan))
   }
 
-  /** Jobs are forgotten some months after their end. */
+  /** undefined: the import has no job, or its job ended months ago and has been forgotten. */
   async #jobOf({ job }: ImportRecord): Promise<JobRecord | undefined> {
     return this.#parts.jobs.get(job ?? '').catch((error: unknown) => {
       if (error instanceof RegistryError && error.kind === 'missing') return undefined
@@ -381,7 +370,11 @@ function busyError(name: string): RegistryError {
   })
 }
 
-function boundTo(address: string, credential: UpstreamCredential | undefined): OriginCredential | undefined {
+/** Binds a credential to the origin of the source's URL. undefined: there is no credential, or the source is a folder. */
+function credentialForOrigin(
+  address: string,
+  credential: UpstreamCredential | undefined,
+): OriginCredential | undefined {
   const url = urlOf(address)
   return url && credential && { origin: url.origin, credential }
 }

@@ -1,4 +1,7 @@
-/** The storage of a primary: its keys, the database with its records, the content store, and the signed log. */
+/**
+ * Opens the storage of a primary: its keys, the database with its records, the content store, and the signed log. Each part needs those
+ * that were opened before it, and registers with `life` to be closed. A database whose log was signed with other keys is refused.
+ */
 
 import { join } from 'node:path'
 import type pg from 'pg'
@@ -21,7 +24,7 @@ import { Signer } from '../database/log/signer.js'
 import { SigningKeys } from '../database/log/signing.js'
 import { LogTail } from '../database/log/tail.js'
 import { newestCheckpoint } from '../database/postgres/contents.js'
-import { PostgresLedger } from '../database/postgres/ledger.js'
+import { type LocalLog, PostgresLedger } from '../database/postgres/ledger.js'
 import { migrate } from '../database/postgres/migrate.js'
 import { openPool, type PoolAdmission } from '../database/postgres/pool.js'
 import { RecentRows } from '../database/postgres/recent-rows.js'
@@ -38,10 +41,11 @@ import { packagesOf } from './usage/known-packages.js'
 import { StoredUsage } from './usage/stored-usage.js'
 
 const POOL_CONNECTIONS = 16
-const OLD_COPY_MS = 3_600_000
+/** How often the primary checks whether the backup of the last upgrade is old enough to be removed. */
+const UPGRADE_BACKUP_CHECK_MS = 3_600_000
 /** How long requests and tasks may go on after the primary begins to stop. Then the connections to the database are cut. */
 const STOP_MS = 10_000
-const RESTORED =
+const LOG_RESTORED_ALARM =
   'the database had lost its last changes, as after a failover; they were written back. Passwords, second factors, sign-on links and sessions that changed just before may be as they were'
 
 export interface PrimaryStorage {
@@ -60,7 +64,7 @@ export interface PrimaryStorage {
   /** Fetches pieces of blobs that are missing or damaged here from the connected nodes. */
   pieceRequests: PieceRequests
   blobs: ContentStore
-  /** Where the bytes of `blobs` are, and can be. */
+  /** The content store together with its possible places: the disk and buckets. */
   content: OpenedContent
   signing: SigningKeys
   signer: Signer
@@ -70,6 +74,7 @@ export interface PrimaryStorage {
 /** What differs when several primaries share a database. */
 interface SharedDatabase {
   admission: PoolAdmission
+  /** Copies new keys from the folder to the database for the other primaries, and returns the keys. */
   shareKeys: () => Promise<PrimaryKeys>
 }
 
@@ -80,11 +85,12 @@ export interface OpenStorageParts {
   /** Default: a new one. */
   clock?: PrimaryClock
   now: () => string
+  /** undefined: this primary has the database to itself. */
   role: SharedDatabase | undefined
   tracing?: Tracing | undefined
 }
 
-/** `root`: the package's folder. */
+/** `root` is the folder in which Cairn is installed, which contains `migrations/`. */
 export async function openStorage(
   settings: PrimarySettings,
   root: string,
@@ -96,14 +102,15 @@ export async function openStorage(
 
   const database = await openDatabase(settings, root, { declared, log, life }, role?.admission)
   const pool = tracing?.database(database) ?? database
-  // The signer would notice wrong keys only after a bucket has been claimed with them.
-  const signed = parseNote(await newestCheckpoint(pool))
-  if (signed && signed.fleet !== keys.fleet) throw foreignKeysError(keysDir)
+  // The signer checks the keys too, but only after `openContent` has claimed a bucket for the fleet that they name.
+  const lastSigned = parseNote(await newestCheckpoint(pool))
+  if (lastSigned && lastSigned.fleet !== keys.fleet) throw foreignKeysError(keysDir)
   life.regularly(
     clock.whenSure(() => dropOldCopy(pool, clock.nowMs())),
-    OLD_COPY_MS,
+    UPGRADE_BACKUP_CHECK_MS,
     'the backup of the last upgrade was not removed',
   )
+
   const recent = new RecentRows()
   const rows = new PostgresRows(pool, recent)
   const state = await MetadataState.open(rows, await readHead(pool))
@@ -117,11 +124,12 @@ export async function openStorage(
   const tail = await LogTail.open(join(settings.data, 'log'), keys.fleet)
   await clock.resume({
     file: join(settings.data, 'log', 'clock.json'),
-    lastMs: signed && realMs(signed.time, state.access('clock', 'correction')),
+    lastMs: lastSigned && realMs(lastSigned.time, state.access('clock', 'correction')),
     onLeap: (leapMs) => log.error({ alarm: true }, `${leapSentence(leapMs)}. ${LEAP_REMEDY}`),
     onError: (error) => log.warn(errorFields(error), 'the time that the clock has skipped was not written down'),
   })
   life.onClose(() => clock.close())
+
   const logReader = new LogReader({
     pool,
     metadata: state,
@@ -134,15 +142,17 @@ export async function openStorage(
   life.following(() => logReader.idle())
   followTiles(logReader)
   const usage = new StoredUsage({ pool, logReader, metadata: state, packageOf: packagesOf(state), nowMs: clock.nowMs })
-  const kept = {
+
+  // If the database has lost its newest changes, the ledger writes them back from the tail of the log on this machine's disk.
+  const localLog: LocalLog = {
     end: () => tail.end?.checkpoint,
     restore: async () => {
       const changes = await restoreLog({ pool, tail, keys: signing.publicKeys, metadata: state })
-      if (changes.length > 0) log.error({ alarm: true, from: changes[0], to: changes.at(-1) }, RESTORED)
+      if (changes.length > 0) log.error({ alarm: true, from: changes[0], to: changes.at(-1) }, LOG_RESTORED_ALARM)
       return changes.length > 0
     },
   }
-  const ledger = new PostgresLedger(pool, state, now, kept, usage, recent)
+  const ledger = new PostgresLedger(pool, state, now, localLog, usage, recent)
   life.onClose(() => ledger.close())
   await ledger
     .check()
@@ -199,7 +209,10 @@ function foreignKeysError(keysDir: string, cause?: unknown): RegistryError {
   return new RegistryError('corrupt', sentence, { cause, code: 'foreign_log' })
 }
 
-/** Connects to the database, starts the embedded one if there is no other, and migrates it to this program's schema. */
+/**
+ * Connects to the database, and migrates it to this program's schema. If the settings name no database, the embedded one is started.
+ * Only a primary that shares its database passes `admission`. Without it, a database that such primaries are using is refused.
+ */
 export async function openDatabase(
   settings: PrimarySettings,
   root: string,
@@ -212,13 +225,13 @@ export async function openDatabase(
   const url = supervisor?.url ?? settings.databaseUrl ?? ''
   const onLost = (error: Error) => log.warn(errorFields(error), 'a database connection was lost')
   // A database server that does not answer must not keep this process from ending.
-  const late = new AbortController()
-  life.ending.addEventListener('abort', () => setTimeout(() => late.abort(), STOP_MS).unref())
+  const stopDeadline = new AbortController()
+  life.ending.addEventListener('abort', () => setTimeout(() => stopDeadline.abort(), STOP_MS).unref())
   const pool = openPool({
     url,
     connections: POOL_CONNECTIONS,
     onLost,
-    signal: late.signal,
+    signal: stopDeadline.signal,
     admission,
     ...(supervisor && { whyAway: () => supervisor.failure }),
   })

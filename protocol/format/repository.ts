@@ -2,8 +2,8 @@
  * The interface through which formats read, the same at the primary and at nodes. Hosted, remote and virtual repositories implement it
  * (registry/kinds/), and know nothing about formats.
  *
- * Every member is required. What only some repositories can do is in three objects, whose members are all required, too: `upstream`,
- * `screen` and `virtual`. A wrapper must therefore say what becomes of each guard, or it does not compile.
+ * Every member is required. What only some repositories can do is grouped in `upstream`, `screen` and `virtual`, each of which is either
+ * undefined or complete. A repository that wraps another one therefore cannot drop a check by omitting a member: it would not compile.
  */
 
 import type { PromisedHashes, RecordedFile } from '../contract/records/files.js'

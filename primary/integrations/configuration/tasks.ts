@@ -1,4 +1,10 @@
-/** Runs the calls of a rehearsal in an order that the handlers accept, and records that order. */
+/**
+ * Finds an order in which the REST handlers accept the calls that apply a configuration. It finds that order by trial, during the rehearsal:
+ * the calls run against a copy of the configuration that is thrown away, and those that succeed are recorded for the real run.
+ *
+ * A restriction is a deny or a rule. It is created before the grants that it narrows, and removed after them, so that an interrupted run
+ * never leaves a grant without its restriction.
+ */
 
 import type { OperationCall } from '../../../protocol/rest/resources/section.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -12,15 +18,15 @@ import type { Operations } from './operations.js'
 export interface ResourceTask {
   section: BoundSection
   name: string
-  /** undefined: the resource is pruned. */
+  /** The resource as the configuration file describes it; undefined: it is pruned. */
   entry: FileEntry | undefined
-  /** undefined: the resource is created. */
+  /** The resource as it exists; undefined: it is created. */
   stored: StoredResource | undefined
   /** The fields that are sent. */
   fields: string[]
   /** The calls that have not succeeded yet. */
   calls: OperationCall[]
-  /** The answer to the first of them. */
+  /** Why the first of these calls was refused, or was not sent. */
   refusal?: string | undefined
 }
 
@@ -30,9 +36,8 @@ export interface RehearsedCall {
 }
 
 /**
- * A task that is refused is tried again as long as others succeed, since one of them may create what it needs or free a name. Removals wait
- * until nothing else can go on, and each section is settled before the next one begins. Denies come before the grants that they narrow and go
- * after them, in case the run is interrupted. `spared`: removals that are never run, and whose denies and rules therefore stay.
+ * Runs the tasks, and returns the calls that succeeded, in order. A task that cannot be finished is left with its `refusal`. `spared` are
+ * removals that are never run, so the restrictions on their resources stay, too.
  */
 export async function runTasks(
   tasks: ResourceTask[],
@@ -40,64 +45,100 @@ export async function runTasks(
   operations: Operations,
   by: string,
 ): Promise<RehearsedCall[]> {
-  const journal: RehearsedCall[] = []
-  /** Tasks that failed because of another machine, which would only cost another deadline. */
-  const hopeless = new Set<ResourceTask>()
+  const runner = new TaskRunner(tasks, spared, operations, by)
 
-  const removals = [...tasks.filter(({ entry }) => !entry), ...spared]
-  const removalsByName = new Map(removals.map((task) => [`${task.section.declared.name} ${task.name}`, task]))
-  /** A pattern stands for the first kept resource that it matches. */
-  const removalOf = (section: string, name: string): ResourceTask | undefined =>
-    name.includes('*')
-      ? removals.find((one) => one.calls.length > 0 && one.section.declared.name === section && matches(name, one.name))
-      : removalsByName.get(`${section} ${name}`)
-  const whyNeeded = (task: ResourceTask) => {
-    const pruned = restrictedBy(task)
-      ?.map(([section, name]) => (typeof name === 'string' ? removalOf(section, name) : undefined))
-      .filter((other) => other !== undefined)
-    // A restriction has no effect any more once one of the resources that it names is gone.
-    const first = pruned?.every(({ calls }) => calls.length > 0) ? pruned[0] : undefined
-    const remedy = first && spared.includes(first) ? '. To prune it all the same, add --lift' : ''
-    return first && `It restricts the ${first.section.title(first.name)}, which is kept${remedy}`
+  // Resources are created and changed one section after another, with the restrictions of each section first.
+  const described = tasks.filter((task) => !isRemoval(task))
+  for (const section of new Set(described.map((task) => task.section))) {
+    const own = described.filter((task) => task.section === section)
+    await runner.settle([...own.filter(isRestriction), ...own.filter((task) => !isRestriction(task))])
+  }
+  // A refused task may have needed something from a later section.
+  await runner.settle(described)
+  if (!runner.hasRemovals) return runner.succeeded
+
+  // Removals wait until nothing else can go on, and those of restrictions come last.
+  await runner.settle(tasks.filter((task) => !(isRemoval(task) && isRestriction(task))))
+  await runner.settle(tasks)
+  return runner.succeeded
+}
+
+class TaskRunner {
+  readonly succeeded: RehearsedCall[] = []
+  readonly #operations: Operations
+  readonly #by: string
+  readonly #spared: ResourceTask[]
+  /** All removals, including the spared ones. */
+  readonly #removals: ResourceTask[]
+  readonly #removalsByName: Map<string, ResourceTask>
+  /** Tasks that failed because of another machine. They are not retried, since each attempt could wait for another timeout. */
+  readonly #abandoned = new Set<ResourceTask>()
+
+  constructor(tasks: ResourceTask[], spared: ResourceTask[], operations: Operations, by: string) {
+    this.#operations = operations
+    this.#by = by
+    this.#spared = spared
+    this.#removals = [...tasks.filter(isRemoval), ...spared]
+    this.#removalsByName = new Map(this.#removals.map((task) => [`${task.section.declared.name} ${task.name}`, task]))
   }
 
-  const attempt = async (task: ResourceTask) => {
-    const { section, entry, stored, calls } = task
+  get hasRemovals(): boolean {
+    return this.#removals.length > 0
+  }
+
+  /** Retries refused tasks for as long as any call succeeds, since that call may have created what they need, or freed a name. */
+  async settle(tasks: readonly ResourceTask[]): Promise<void> {
+    let countBefore: number
+    do {
+      countBefore = this.succeeded.length
+      for (const task of tasks) if (isUnfinished(task) && !this.#abandoned.has(task)) await this.#attempt(task)
+    } while (this.succeeded.length > countBefore)
+  }
+
+  /** Sends the task's remaining calls until one is refused. */
+  async #attempt(task: ResourceTask): Promise<void> {
+    const { section, stored, calls } = task
     task.refusal =
-      !entry && stored ? (whyNeeded(task) ?? (await section.declared.whyKept?.(stored.values, by))) : undefined
+      isRemoval(task) && stored
+        ? (this.#whyRestrictionStays(task) ?? (await section.declared.whyKept?.(stored.values, this.#by)))
+        : undefined
+    if (task.refusal) return
     try {
-      for (const call of task.refusal ? [] : [...calls]) {
+      for (const call of [...calls]) {
         if (pace.isDue) await pace.rest()
-        await operations.change(call)
-        journal.push({ task, call })
+        await this.#operations.change(call)
+        this.succeeded.push({ task, call })
         calls.shift()
       }
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
       task.refusal = error.message.replace(/^The body is not right\. /, '')
-      if (error.kind === 'unavailable' || error.kind === 'upstream') hopeless.add(task)
-    }
-  }
-  const settle = async (some: readonly ResourceTask[]) => {
-    for (let done = -1; done < journal.length; ) {
-      done = journal.length
-      for (const task of some) if (task.calls.length > 0 && !hopeless.has(task)) await attempt(task)
+      if (error.kind === 'unavailable' || error.kind === 'upstream') this.#abandoned.add(task)
     }
   }
 
-  const described = tasks.filter(({ entry }) => entry)
-  for (const section of new Set(described.map((task) => task.section))) {
-    const own = described.filter((task) => task.section === section)
-    await settle([...own.filter(restrictedBy), ...own.filter((task) => !restrictedBy(task))])
+  /** A restriction must stay while it restricts a resource whose removal is spared or has not succeeded. undefined: it may be removed. */
+  #whyRestrictionStays(task: ResourceTask): string | undefined {
+    const targetRemovals = targetsOf(task)
+      ?.map(([section, name]) => (typeof name === 'string' ? this.#removalOf(section, name) : undefined))
+      .filter((removal) => removal !== undefined)
+    // A restriction has no effect any more once one of the resources that it names is gone.
+    const kept = targetRemovals?.every(isUnfinished) ? targetRemovals[0] : undefined
+    if (!kept) return undefined
+    const remedy = this.#spared.includes(kept) ? '. To prune it all the same, add --lift' : ''
+    return `It restricts the ${kept.section.title(kept.name)}, which is kept${remedy}`
   }
-  await settle(described)
-  if (removals.length === 0) return journal
-  await settle(tasks.filter((task) => task.entry || !restrictedBy(task)))
-  await settle(tasks)
-  return journal
+
+  /** If `name` is a pattern, returns the first unfinished removal that it matches. */
+  #removalOf(section: string, name: string): ResourceTask | undefined {
+    if (!name.includes('*')) return this.#removalsByName.get(`${section} ${name}`)
+    return this.#removals.find(
+      (one) => isUnfinished(one) && one.section.declared.name === section && matches(name, one.name),
+    )
+  }
 }
 
-/** The candidates whose resources a deny or a rule among `others` names. */
+/** Returns the candidates that a deny or a rule among `others` restricts or protects, by name or by pattern. */
 export function namedAmong<T extends Pick<ResourceTask, 'section' | 'name'>>(
   candidates: readonly T[],
   others: readonly ResourceTask[],
@@ -112,6 +153,19 @@ export function namedAmong<T extends Pick<ResourceTask, 'section' | 'name'>>(
   })
 }
 
-function restrictedBy({ section, entry, stored }: ResourceTask): [section: string, name: unknown][] | undefined {
+function isRemoval({ entry }: ResourceTask): boolean {
+  return !entry
+}
+
+function isUnfinished({ calls }: ResourceTask): boolean {
+  return calls.length > 0
+}
+
+function isRestriction(task: ResourceTask): boolean {
+  return targetsOf(task) !== undefined
+}
+
+/** The resources that the task's deny or rule restricts; undefined: its resource is no restriction. */
+function targetsOf({ section, entry, stored }: ResourceTask): [section: string, name: unknown][] | undefined {
   return section.declared.restricts?.(entry?.values ?? stored?.values ?? {})
 }

@@ -1,4 +1,8 @@
-/** Takes the snapshot of a repository (protocol/stores/snapshots/snapshot.ts). All members of a virtual one are read at the same moment. */
+/**
+ * Takes the snapshot of a repository (protocol/stores/snapshots/snapshot.ts): freezes its rows and its reasons for refusing versions, and
+ * adds a read-only repository that serves them. Each member of a virtual repository gets a snapshot of its own. All of them are read in one
+ * transaction, so that they show the same moment.
+ */
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
 import {
@@ -51,7 +55,7 @@ export interface TakenSnapshot {
 
 export type TakeSnapshot = (source: RepositoryRecord, draft: SnapshotDraft, by: string) => Promise<TakenSnapshot>
 
-const KEY_LENGTH = 63
+const MAX_KEY_LENGTH = 63
 const HASH_LENGTH = 8
 
 export async function takeSnapshot(
@@ -64,34 +68,40 @@ export async function takeSnapshot(
   if (source.snapshot) throw new RegistryError('invalid', `${source.key} is a snapshot already`)
   if (!formats.some(({ name }) => name === source.format)) throw formatMissingError(source)
   const members = membersBelow(source, metadata)
-  const keys = new Map([[source.key, key], ...members.map((one): [string, string] => [one.key, partKey(key, one.key)])])
-  for (const one of keys.values()) repositories.checkKey(one)
-  // Indexes follow publishes with a delay.
+  const snapshotKeys = new Map([
+    [source.key, key],
+    ...members.map((one): [string, string] => [one.key, memberSnapshotKey(key, one.key)]),
+  ])
+  for (const one of snapshotKeys.values()) repositories.checkKey(one)
+
+  // Indexes follow publishes with a delay, so the indexer must catch up both before and after the missing indexes are built.
   const caughtUp = () => Promise.all([source, ...members].map(({ scope }) => indexer.caughtUp(scope)))
   await caughtUp()
   await completeIndexes(parts, source)
   await caughtUp()
   const warning = await unreadSetsWarning(parts, source)
 
-  const [whole, ...others] = await inTransaction(pool, async (client) => {
+  const { ofSource, ofMembers } = await inTransaction(pool, async (client) => {
     await client.query('set transaction isolation level repeatable read read only')
     const createdAt = now()
-    const frozen = async (one: RepositoryRecord, more: Pick<RepositorySnapshot, 'partOf'>) => {
-      const [rows, refusals] = [await freeze(client, blobs, one), await refusalsIn(one, parts)]
-      const snapshot = { source: { key: one.key, scope: one.scope }, rows, refusals, ...more }
-      return { record: { ...recordFor(one, keys), description, createdAt, snapshot }, source: one }
+    const snapshotOf = async (one: RepositoryRecord, membership: Pick<RepositorySnapshot, 'partOf'>) => {
+      const rows = await freeze(client, blobs, one)
+      const refusals = await refusalsIn(one, parts)
+      const snapshot = { source: { key: one.key, scope: one.scope }, rows, refusals, ...membership }
+      return { record: { ...recordFor(one, snapshotKeys), description, createdAt, snapshot }, source: one }
     }
-    const taken = []
-    for (const member of members) taken.push(await frozen(member, { partOf: key }))
-    return [await frozen(source, {}), ...taken] as const
+    const ofMembers = []
+    for (const member of members) ofMembers.push(await snapshotOf(member, { partOf: key }))
+    return { ofSource: await snapshotOf(source, {}), ofMembers }
   })
-  await repositories.addSnapshots([...others, whole], by)
-  return { record: whole.record, warning }
+  await repositories.addSnapshots([...ofMembers, ofSource], by)
+  return { record: ofSource.record, warning }
 }
 
-/** The members of a virtual repository and of those in it. Members that are snapshots stay as they are. */
+/** The members of a virtual repository, at any depth. Members that are snapshots are left out, since they can be used as they are. */
 function membersBelow(source: RepositoryRecord, metadata: Pick<Metadata, 'repository'>): RepositoryRecord[] {
   const found = new Set([source])
+  // The loop also visits the members that it adds.
   for (const { members } of found)
     for (const key of members) {
       const member = metadata.repository(key)
@@ -100,21 +110,26 @@ function membersBelow(source: RepositoryRecord, metadata: Pick<Metadata, 'reposi
   return [...found].slice(1)
 }
 
-function partKey(whole: string, member: string): string {
-  const key = `${whole}.${member}`
-  if (key.length <= KEY_LENGTH) return key
-  return key.slice(0, KEY_LENGTH - HASH_LENGTH) + sha256(key).slice(0, HASH_LENGTH)
+/** `SNAPSHOT.MEMBER`. A key that would be too long is cut, and ends in a hash that keeps it distinct. */
+function memberSnapshotKey(snapshotKey: string, memberKey: string): string {
+  const key = `${snapshotKey}.${memberKey}`
+  if (key.length <= MAX_KEY_LENGTH) return key
+  return key.slice(0, MAX_KEY_LENGTH - HASH_LENGTH) + sha256(key).slice(0, HASH_LENGTH)
 }
 
-/** Rights and later blocks are added by followers.ts. `keys`: the keys of the snapshots by those of their sources. */
+/**
+ * The repository record of a snapshot of `source`. Rights and later blocks are added by followers.ts. `snapshotKeys` maps the key of each
+ * source to the key of its snapshot.
+ */
 function recordFor(
   source: RepositoryRecord,
-  keys: ReadonlyMap<string, string>,
+  snapshotKeys: ReadonlyMap<string, string>,
 ): Omit<RepositoryRecord, 'description' | 'createdAt'> {
   const { format, type, upstream, mirrors, settings, priorities, rules, signatures } = source
-  const key = keys.get(source.key) ?? source.key
+  const key = snapshotKeys.get(source.key) ?? source.key
+  // Only these rules become the snapshot's own. What the others refuse is frozen by `refusalsIn`.
   const { reservedNames, mergedNames, holdsNew } = withoutInherited(rules ?? NO_RULES)
-  const lasting = { ...NO_RULES, reservedNames, mergedNames, ...(holdsNew && { holdsNew }) }
+  const ownRules = { ...NO_RULES, reservedNames, mergedNames, ...(holdsNew && { holdsNew }) }
   return {
     scope: randomUUID(),
     key,
@@ -123,19 +138,21 @@ function recordFor(
     type,
     public: false,
     redeploy: false,
+    // Nodes that are too old to know snapshots refuse the repository, instead of serving it as an empty one.
     maxStalenessSeconds: NOT_FOR_OLDER_NODES,
-    members: source.members.map((member) => keys.get(member) ?? member),
+    members: source.members.map((member) => snapshotKeys.get(member) ?? member),
     ...(priorities && { priorities }),
     ...(source.mergesUpstreams && { mergesUpstreams: true }),
     ...(upstream !== undefined && { upstream }),
     ...(mirrors && { mirrors }),
     ...(settings && { settings }),
-    // Files that arrive later must be signed as they had to be.
+    // Files that the snapshot fetches from the upstream later need the same signatures as in the source.
     ...(signatures && type === 'remote' && { signatures }),
-    ...(rules && { rules: hasReviews(source) ? withReviews(lasting) : lasting }),
+    ...(rules && { rules: hasReviews(source) ? withReviews(ownRules) : ownRules }),
   }
 }
 
+/** The rules, safeguards and advisories by which `source` refuses versions at this moment. */
 async function refusalsIn(source: RepositoryRecord, parts: SnapshotParts): Promise<FrozenRefusals> {
   const { metadata, formats, advisories, registry, now } = parts
   const { rules, type } = source

@@ -1,6 +1,7 @@
 /**
  * Answers a request on this machine, once its repository, route and caller are known (registry.ts). `answer` lists the steps. It is the only
- * way to a format's handler, so the gate decides about every request that reaches one.
+ * way to the handlers of a repository's routes, and asks the gate before it runs one, except for a route with `checksAccess`, whose handler
+ * asks the gate itself. A format's routes outside of any repository, such as its login, are answered by root-routes.ts.
  */
 import type { Reply } from '../../http/reply.js'
 import { isRead } from '../../http/request.js'

@@ -1,10 +1,13 @@
 /**
- * Answers requests for repositories, in the same way at the primary and at a node. Every request takes these steps:
+ * Answers requests for repositories, in the same way at the primary and at a node. A client's request takes these steps:
  *
- * 1. `handle` repeats a reply that is still right (hot.ts). A node whose records may be outdated decides whether it may use them (outdated.ts).
- * 2. `#answer` resolves the address to a repository and a route (addresses.ts, resolver.ts), and identifies the caller (callers.ts).
- * 3. `#answerSeen` hands a virtual repository's changes to a member (publish-member.ts), and a node's to the primary (forwarding.ts).
- * 4. local-answers.ts asks the gate, and runs the format's handler.
+ * 1. `handle` repeats an earlier reply that is still right (hot.ts). A node whose records may lack a restriction repeats none, and first
+ *    decides whether it may answer from them (outdated.ts).
+ * 2. `#route` finds the repository's address (addresses.ts). A format's routes outside of any repository end here (root-routes.ts).
+ * 3. `#answer` resolves the address to a repository and a route (resolver.ts), and identifies the caller (callers.ts).
+ * 4. `#answerSeen` hands a write to a virtual repository to one of its members (publish-member.ts). At a node, it forwards the requests
+ *    that only the primary can answer, such as most writes (forwarding.ts).
+ * 5. local-answers.ts asks the gate, and runs the format's handler.
  */
 
 import type { Digest } from '../../contract/records/files.js'

@@ -1,6 +1,6 @@
 /**
- * Traces are off unless the usual OTEL_* variables name a collector. Then `openTracing` returns undefined, nothing in `traces/` is loaded,
- * and the parts are put together without wrappers.
+ * Traces are off unless the usual OTEL_* variables name a collector. Then `openTracing` returns undefined, nothing else in `traces/` is
+ * loaded, and the parts are put together without wrappers.
  */
 import type { Lifetime } from '../../../runtime/lifetime.js'
 import { errorFields, type Logger } from '../log.js'

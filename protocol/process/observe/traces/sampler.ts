@@ -1,53 +1,57 @@
 /**
- * Decides which requests are traced, as OTEL_TRACES_SAMPLER and OTEL_TRACES_SAMPLER_ARG say. The SDK's samplers need a new trace id for
- * each request; this one needs a random number.
+ * Decides which requests are traced, as OTEL_TRACES_SAMPLER and OTEL_TRACES_SAMPLER_ARG say. It replaces the samplers of OpenTelemetry's
+ * SDK, which need a new trace id for every request, traced or not. This one needs only a random number.
  *
- * Anybody can send a `traceparent` that asks for a trace, also through a node. So callers get a limited number of traces per second, and
- * beyond it the operator's ratio applies.
+ * Anybody can send a `traceparent` that asks for a trace, also through a node. A token bucket therefore limits how many traces all callers
+ * together can ask for. When it is empty, the operator's ratio applies.
  */
 import { type SpanContext, TraceFlags } from '@opentelemetry/api'
 import { RegistryError } from '../../../runtime/errors.js'
 import type { TraceEnvironment } from '../tracing.js'
 
-const ASKED_PER_SECOND = 100
+const TOKENS_PER_SECOND = 100
 /** One install in a traced CI job makes this many requests at once. */
-const ASKED_AT_ONCE = 2_000
+const MAX_TOKENS = 2_000
 const PARENT_BASED = 'parentbased_'
 
 export class Sampler {
+  /** The share of requests that are traced where no caller decides, from 0 to 1. */
   readonly ratio: number
   readonly #obeysClients: boolean
   readonly #random: () => number
   readonly #nowMs: () => number
-  #allowance = ASKED_AT_ONCE
-  #countedMs: number
+  #tokens = MAX_TOKENS
+  #refilledAtMs: number
 
-  /** Throws `invalid`. */
+  /** Throws `invalid` for an unknown sampler, or a ratio outside of 0 to 1. */
   constructor(environment: TraceEnvironment, random: () => number, nowMs: () => number) {
     const name = environment.OTEL_TRACES_SAMPLER || 'parentbased_always_on'
     this.#obeysClients = name.startsWith(PARENT_BASED)
     this.ratio = ratioOf(name.replace(PARENT_BASED, ''), environment.OTEL_TRACES_SAMPLER_ARG)
     this.#random = random
     this.#nowMs = nowMs
-    this.#countedMs = nowMs()
+    this.#refilledAtMs = nowMs()
   }
 
-  /** The decision of a node counts with every sampler, so that traces stay whole. */
+  /**
+   * Whether to trace a request. `parent` carries the caller's own decision. A client's decision is followed only by the `parentbased_`
+   * samplers. A node's is followed by all of them, so that a trace across machines has no gaps.
+   */
   takes(parent: SpanContext | undefined, callers: 'clients' | 'nodes'): boolean {
     if (parent && (this.#obeysClients || callers === 'nodes')) {
       if ((parent.traceFlags & TraceFlags.SAMPLED) === 0) return false
-      if (this.#allows()) return true
+      if (this.#takeToken()) return true
     }
     return this.#random() < this.ratio
   }
 
-  #allows(): boolean {
+  #takeToken(): boolean {
     const nowMs = this.#nowMs()
-    const earned = (Math.max(0, nowMs - this.#countedMs) * ASKED_PER_SECOND) / 1000
-    this.#allowance = Math.min(ASKED_AT_ONCE, this.#allowance + earned)
-    this.#countedMs = nowMs
-    if (this.#allowance < 1) return false
-    this.#allowance--
+    const earned = (Math.max(0, nowMs - this.#refilledAtMs) * TOKENS_PER_SECOND) / 1000
+    this.#tokens = Math.min(MAX_TOKENS, this.#tokens + earned)
+    this.#refilledAtMs = nowMs
+    if (this.#tokens < 1) return false
+    this.#tokens--
     return true
   }
 }

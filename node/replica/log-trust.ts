@@ -1,7 +1,17 @@
 /**
- * What a node believes about the signers of the log. This is kept in files beside its records, so that neither a lost tail nor an old copy
- * of the records rolls it back. Every checkpoint must be consistent with the log held here and with the highest checkpoint. After a
- * contradiction nothing is believed until the operator's recovery key begins a new epoch.
+ * Decides which checkpoints of the log a node trusts. What it has learned is kept in files beside the node's records, so that neither the
+ * loss of the newest records nor an old copy of them rolls it back.
+ *
+ * A note is the signed text of a checkpoint. A beginning is a note that introduces a new key of the log or a new epoch. For each note that
+ * arrives, the replica (replica.ts) calls:
+ *
+ * 1. `begin`, to accept the beginnings that came with the note.
+ * 2. `read`, to verify its signature.
+ * 3. `judge` and `requireLandmarks`, to check that it is consistent with the log stored here and with the highest checkpoint.
+ * 4. `remember`, to store it if it is the highest one.
+ *
+ * Two signed notes that contradict each other prove that the log was forked. After that, no note is trusted until the operator's recovery
+ * key begins a new epoch.
  */
 
 import { type EpochBeginning, lastValidOf } from '../../protocol/contract/log/beginning.js'
@@ -44,7 +54,8 @@ export interface VerifiedNote extends SignedCheckpoint {
   isPast: boolean
 }
 
-interface Files {
+/** The parts of the state, each with a file of its own. */
+interface TrustFiles {
   keys: KnownKeys
   highest: Highest
   evidence: Evidence
@@ -53,6 +64,7 @@ interface Files {
 }
 
 export class LogTrust {
+  /** The age of the node's data, and the time according to signed checkpoints. */
   readonly knowledge: Knowledge
   readonly #keys: KnownKeys
   readonly #highest: Highest
@@ -60,7 +72,7 @@ export class LogTrust {
   readonly #epochs: Epochs
   readonly #onAlarm: (sentence: string) => void
 
-  private constructor({ keys, highest, evidence, knowledge, epochs }: Files, onAlarm: (sentence: string) => void) {
+  private constructor({ keys, highest, evidence, knowledge, epochs }: TrustFiles, onAlarm: (sentence: string) => void) {
     this.knowledge = knowledge
     this.#keys = keys
     this.#highest = highest
@@ -88,6 +100,7 @@ export class LogTrust {
     return this.#evidence.found
   }
 
+  /** The public part of the operator's recovery key; undefined until the log has named one. */
   get recovery(): PublicHalves | undefined {
     return this.#epochs.recovery
   }
@@ -102,10 +115,10 @@ export class LogTrust {
     return [...this.keys.successions, ...this.#epochs.beginnings].map(({ note }) => note)
   }
 
-  /** Checkpoints that the log must contain: the highest one, and the beginnings of epochs, unless a later epoch took them back. */
+  /** Checkpoints that the log must contain: the highest one, and the beginnings of epochs, unless a later epoch has revoked them. */
   get landmarks(): Checkpoint[] {
     const signed = [...(this.highest ? [this.highest] : []), ...this.#epochs.beginnings]
-    return signed.map(({ checkpoint }) => checkpoint).filter((checkpoint) => !this.#isTakenBack(checkpoint))
+    return signed.map(({ checkpoint }) => checkpoint).filter((checkpoint) => !this.#isRevoked(checkpoint))
   }
 
   /** Throws `corrupt` for a note that the primary did not sign, and for every note after a contradiction. */
@@ -125,26 +138,26 @@ export class LogTrust {
   }
 
   /** Throws `corrupt` for a checkpoint of an epoch that this node does not follow, and for one that contradicts what is known. */
-  async judge(signed: SignedCheckpoint, held: StoredTree): Promise<void> {
+  async judge(signed: SignedCheckpoint, stored: StoredTree): Promise<void> {
     const { checkpoint } = signed
-    this.#refuseEpoch(checkpoint)
+    this.#requireFollowedEpoch(checkpoint)
     const highest = this.highest?.checkpoint
     if (!highest) return
-    const sentence = contradicts(checkpoint, highest) ?? (await contradictsStored(checkpoint, held))
+    const sentence = contradicts(checkpoint, highest) ?? (await contradictsStored(checkpoint, stored))
     if (sentence !== undefined) await this.accuse(signed, sentence)
   }
 
-  /** `roots`: roots of the signed log by length. Throws if the log does not contain the checkpoints that it must. */
-  async refuseUncontained(signed: SignedCheckpoint, roots: ReadonlyMap<number, Uint8Array>): Promise<void> {
+  /** Throws `corrupt` if the signed log does not contain one of the `landmarks`. `roots` are that log's roots by length. */
+  async requireLandmarks(signed: SignedCheckpoint, roots: ReadonlyMap<number, Uint8Array>): Promise<void> {
     const { number } = signed.checkpoint
-    for (const one of this.landmarks) {
-      const passed = roots.get(one.number)
-      if (passed && Buffer.compare(passed, one.root) !== 0)
-        await this.accuse(signed, `A log of ${number} is signed that does not contain one of ${one.number}`)
+    for (const landmark of this.landmarks) {
+      const root = roots.get(landmark.number)
+      if (root && Buffer.compare(root, landmark.root) !== 0)
+        await this.accuse(signed, `A log of ${number} is signed that does not contain one of ${landmark.number}`)
     }
   }
 
-  /** Stores both notes as evidence, and throws. */
+  /** Stores this note and the highest one as evidence of a contradiction, raises an alarm, and throws. */
   async accuse({ note }: SignedCheckpoint, sentence: string): Promise<never> {
     const notes: Contradiction['notes'] = [this.highest?.note ?? '', note]
     await this.#evidence.keep({ sentence, notes, at: new Date().toISOString() })
@@ -152,8 +165,8 @@ export class LogTrust {
     throw contradictionError({ sentence })
   }
 
-  /** Reports the error to the operator as well. */
-  reported(error: unknown): unknown {
+  /** Raises an alarm for a `RegistryError`. Returns the error, for the caller to throw. */
+  withAlarm(error: unknown): unknown {
     if (error instanceof RegistryError) this.#onAlarm(error.message)
     return error
   }
@@ -163,7 +176,7 @@ export class LogTrust {
     return this.#highest.remember(signed)
   }
 
-  /** Learns keys from changes that are about to be applied. */
+  /** Learns recovery keys and new keys of the log from changes that are about to be applied. */
   async learn(changes: readonly { change: Change }[]): Promise<void> {
     for (const { change } of changes) {
       if (change.kind !== 'access' || !change.record) continue
@@ -177,16 +190,16 @@ export class LogTrust {
   }
 
   /**
-   * Accepts keys that their predecessors named, and epochs that the recovery key began. It yields each new epoch, and the caller brings its
-   * records there before the next one. Throws `corrupt` for any other note, and then nothing changes.
+   * Accepts keys that their predecessors named, and epochs that the recovery key began. It yields each new epoch, so that the caller can
+   * move its records to that epoch before the next one. Throws `corrupt` for any other note, and then nothing changes.
    */
-  async *begin(notes: readonly string[], held: StoredTree): AsyncGenerator<EpochBeginning, void, undefined> {
+  async *begin(notes: readonly string[], stored: StoredTree): AsyncGenerator<EpochBeginning, void, undefined> {
     await this.#learnKeys(notes.filter(isSuccession))
     for (const note of notes) {
       if (isSuccession(note)) continue
-      const beginning = this.#proved(note, held.head.number === 0)
+      const beginning = this.#verifyBeginning(note, stored.head.number === 0)
       if (!beginning) continue
-      await this.#refuseOther(beginning, held)
+      await this.#requireSameLog(beginning, stored)
       await this.#evidence.settle()
       await this.#epochs.follow(beginning)
       await this.#keys.returnTo(note)
@@ -196,57 +209,62 @@ export class LogTrust {
     }
   }
 
-  /** The newest beginning, and the one up to which the log of the given epoch remains valid. */
-  begun(epoch: number): { newest?: EpochBeginning | undefined; kept?: EpochBeginning | undefined } {
-    const { beginnings } = this.#epochs
-    return { newest: beginnings.at(-1), kept: lastValidOf(epoch, beginnings) }
+  /** The beginning of the newest epoch; undefined during the first epoch. */
+  get newestEpoch(): EpochBeginning | undefined {
+    return this.#epochs.beginnings.at(-1)
+  }
+
+  /** The beginning of a later epoch that revokes the entries of `epoch` beyond its length; undefined: all of them are valid. */
+  validUpTo(epoch: number): EpochBeginning | undefined {
+    return lastValidOf(epoch, this.#epochs.beginnings)
   }
 
   async #learnKeys(notes: readonly string[]): Promise<void> {
     const isNew = await this.#keys.learn(notes).catch((error: unknown) => {
-      throw this.reported(error)
+      throw this.withAlarm(error)
     })
     if (isNew) this.#onAlarm('The log is signed with another key, which the one before named')
   }
 
-  #proved(note: string, isNew: boolean): EpochBeginning | undefined {
+  /** Throws `corrupt` for a new epoch that the recovery key did not begin. undefined: the epoch is not new to this node. */
+  #verifyBeginning(note: string, isLogEmpty: boolean): EpochBeginning | undefined {
     try {
-      return this.#epochs.prove(note, isNew)
+      return this.#epochs.prove(note, isLogEmpty)
     } catch (error) {
-      throw this.reported(error)
+      throw this.withAlarm(error)
     }
   }
 
   /** Throws if the log that the epoch continues is not the one that is stored here. */
-  async #refuseOther({ checkpoint }: EpochBeginning, held: StoredTree): Promise<void> {
-    // A node that has lost its file of epochs hears again of beginnings that its own epoch may have taken back.
-    if (checkpoint.epoch < held.head.epoch) return
-    if ((await contradictsStored(checkpoint, held)) === undefined) return
+  async #requireSameLog({ checkpoint }: EpochBeginning, stored: StoredTree): Promise<void> {
+    // A node that has lost its file of epochs hears again of beginnings that its own epoch may have revoked.
+    if (checkpoint.epoch < stored.head.epoch) return
+    if ((await contradictsStored(checkpoint, stored)) === undefined) return
     const sentence = `Epoch ${checkpoint.epoch} goes on from another log than the one that is held here`
-    throw this.reported(new RegistryError('corrupt', sentence))
+    throw this.withAlarm(new RegistryError('corrupt', sentence))
   }
 
-  #isTakenBack({ epoch, number }: Position): boolean {
-    const { kept } = this.begun(epoch)
-    return kept !== undefined && number > kept.checkpoint.number
+  #isRevoked({ epoch, number }: Position): boolean {
+    const end = this.validUpTo(epoch)
+    return end !== undefined && number > end.checkpoint.number
   }
 
-  #refuseEpoch({ epoch, number }: Checkpoint): void {
+  #requireFollowedEpoch({ epoch, number }: Checkpoint): void {
     // A peer that has not heard of the new epoch yet passes on the old one's checkpoints.
-    if (this.#isTakenBack({ epoch, number }))
+    if (this.#isRevoked({ epoch, number }))
       throw new RegistryError('corrupt', `A checkpoint of the ended epoch ${epoch} was offered`, {
         code: 'epoch_ended',
       })
     if (epoch <= this.#epochs.current) return
     const sentence = `A checkpoint of epoch ${epoch} was offered, which the recovery key did not begin`
-    throw this.reported(new RegistryError('corrupt', sentence, { code: 'epoch_unproved' }))
+    throw this.withAlarm(new RegistryError('corrupt', sentence, { code: 'epoch_unproved' }))
   }
 }
 
 /** Checks that a signed shorter log is a prefix of the one held here. Returns a message if it is not. */
-async function contradictsStored({ number, root }: Checkpoint, held: StoredTree): Promise<string | undefined> {
+async function contradictsStored({ number, root }: Checkpoint, stored: StoredTree): Promise<string | undefined> {
   // If entries are damaged here, the checkpoint is judged after they have been restored.
-  const own = number === 0 ? undefined : await held.rootAt(number)
+  const own = number === 0 ? undefined : await stored.rootAt(number)
   return own === undefined || Buffer.compare(own, root) === 0
     ? undefined
     : `Two different logs of length ${number} are signed: the log was forked`
