@@ -19,7 +19,12 @@ try {
     outDir: all,
     typeRoots: [join(root, 'node_modules', '@types')],
   }
-  const project = { extends: join(root, 'tsconfig.json'), compilerOptions, include: [join(root, `${ENTRY}.ts`)], exclude: [] }
+  const project = {
+    extends: join(root, 'tsconfig.json'),
+    compilerOptions,
+    include: [join(root, `${ENTRY}.ts`)],
+    exclude: [],
+  }
   writeFileSync(join(all, 'tsconfig.json'), JSON.stringify(project))
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   execFileSync(process.execPath, [compiler, '-p', all], { stdio: 'inherit' })

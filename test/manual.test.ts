@@ -281,13 +281,6 @@ function everyCommand(command: Command): Command[] {
   return [command, ...command.commands.flatMap(everyCommand)]
 }
 
-function cellsOf(line: string): string[] {
-  return line
-    .split(/(?<!\\)\|/)
-    .slice(1, -1)
-    .map((cell) => cell.trim())
-}
-
 /** Below /api/v1, as the sources of the endpoints have them. */
 function restPaths(): string[] {
   const described = RESOURCES.flatMap((one) => Object.keys(one.operations).map((name) => operationOf(one, name).path))

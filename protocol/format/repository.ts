@@ -74,6 +74,8 @@ export interface SingleRepository extends Repository {
   readonly restriction: MemberRestriction | undefined
   /** Such a member with all its paths, unless it is stale. Replies with its files are shared with the readers of that. */
   readonly whole: SingleRepository | undefined
+  /** Set in a member of a virtual repository whose data is too old to be served. Its records must not be read in another way either. */
+  readonly isOutdated: boolean
   held(): SingleRepository
   /** The version that a file belongs to, or would belong to if the origin had it. Does not request the file from the origin. */
   owner(path: string): Promise<FileOwner | undefined>

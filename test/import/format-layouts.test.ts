@@ -51,3 +51,13 @@ it("conda's indexes are passed over in every compression, whichever source lists
     assert.deepEqual(isPassedOver(`noarch/repodata.json${ending}`), [true, true], ending)
   assert.deepEqual(isPassedOver('noarch/moss-1.0-0.conda'), [false, false])
 })
+
+it('a module whose import support fails to load does not stop the imports of other formats', async () => {
+  const broken = { name: 'broken', hashes: [], routes: [], imports: () => Promise.reject(new Error('no such file')) }
+  const working = { name: 'working', hashes: [], routes: [], imports: async () => ({ products: {} }) }
+  const loaded = await loadImports([broken, working])
+  assert.deepEqual(
+    loaded.map(({ imports }) => imports),
+    [{}, { products: {} }],
+  )
+})

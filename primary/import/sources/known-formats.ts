@@ -10,9 +10,10 @@ export interface FormatWithImports {
   imports: ImportSupport
 }
 
-/** Loads what every format says. */
-export function loadImports(): Promise<FormatWithImports[]> {
-  return Promise.all(formats.map(async (format) => ({ format, imports: (await format.imports?.()) ?? {} })))
+/** Loads what every format says. A module that fails here stops only imports into its own format, which load it again (destination.ts). */
+export function loadImports(known: readonly Format[] = formats): Promise<FormatWithImports[]> {
+  const load = async (format: Format) => format.imports?.()
+  return Promise.all(known.map(async (format) => ({ format, imports: (await load(format).catch(() => ({}))) ?? {} })))
 }
 
 /** How other products name and store the formats. A format that Cairn does not have gets the defaults. */

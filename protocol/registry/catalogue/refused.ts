@@ -58,14 +58,15 @@ export function reservedName(name: string): VersionRefusal {
   return { rule: 'reserved', reason: `${name} is reserved: it is never looked up at an upstream` }
 }
 
-/** The screened members that answer for a name, or else those that must not look it up. */
+/** The screened members that answer for a name, or else those that must not look it up. Callers read their records directly. */
 export async function answeringFor(
   view: { repository: Repository; answering(name: string): Promise<readonly SingleRepository[]> },
   name: string,
 ): Promise<SingleRepository[]> {
   const answering = await view.answering(name)
-  if (answering.length > 0) return answering.filter(({ screen }) => screen)
-  return membersOf(view.repository).filter(({ screen }) => screen?.reserves(name))
+  const members =
+    answering.length > 0 ? answering : membersOf(view.repository).filter(({ screen }) => screen?.reserves(name))
+  return members.filter(({ screen, isOutdated }) => screen && !isOutdated)
 }
 
 /** Whether versions in the repository could be refused, so that the catalogue alone does not tell which may be used. */

@@ -1,6 +1,6 @@
 /**
- * The adapter for format modules that were written when `Repository` had the members of `upstream`, `screen` and `virtual` itself. Every
- * kind extends `WithFormerMembers`, so such a module still finds them. They are in no type that Cairn's own code sees; only the published
+ * The adapter for format modules that were written when `Repository` had the members of `upstream`, `screen` and `virtual` itself. Each
+ * kind calls `keepFormerMembers`, so such a module still finds them. They are in no type that Cairn's own code sees; only the published
  * types add them (deploy/format-modules/types.ts).
  */
 import type { Repository } from '../../format/repository.js'
@@ -33,22 +33,17 @@ export const FORMER_MEMBERS = {
   ],
 } as const
 
-type FormerOwners = Pick<Repository, keyof typeof FORMER_MEMBERS>
+type FormerOwner = keyof typeof FORMER_MEMBERS
 
-export abstract class WithFormerMembers implements FormerOwners {
-  abstract readonly upstream: Repository['upstream']
-  abstract readonly screen: Repository['screen']
-  abstract readonly virtual: Repository['virtual']
-
-  static {
-    for (const owner of ['upstream', 'screen', 'virtual'] as const)
-      for (const name of FORMER_MEMBERS[owner])
-        Object.defineProperty(WithFormerMembers.prototype, name, {
-          get(this: FormerOwners): unknown {
-            const object = this[owner]
-            const value: unknown = object && Reflect.get(object, name)
-            return typeof value === 'function' ? value.bind(object) : value
-          },
-        })
-  }
+/** `owners`: the objects that this kind can have. A module may tell the kinds apart by `'members' in repository`. */
+export function keepFormerMembers({ prototype }: { prototype: Repository }, ...owners: FormerOwner[]): void {
+  for (const owner of owners)
+    for (const name of FORMER_MEMBERS[owner])
+      Object.defineProperty(prototype, name, {
+        get(this: Repository): unknown {
+          const object = this[owner]
+          const value: unknown = object && Reflect.get(object, name)
+          return typeof value === 'function' ? value.bind(object) : value
+        },
+      })
 }

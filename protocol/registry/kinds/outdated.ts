@@ -7,10 +7,14 @@
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { MemberRestriction, SingleRepository } from '../../format/repository.js'
 import type { RegistryError } from '../../runtime/errors.js'
-import { WithFormerMembers } from './former-members.js'
+import { keepFormerMembers } from './former-members.js'
 import { UNKNOWN } from './recorded.js'
 
-export class OutdatedRepository extends WithFormerMembers implements SingleRepository {
+export class OutdatedRepository implements SingleRepository {
+  static {
+    keepFormerMembers(OutdatedRepository, 'upstream')
+  }
+
   readonly key: string
   readonly record: RepositoryRecord
   readonly target = undefined
@@ -19,17 +23,23 @@ export class OutdatedRepository extends WithFormerMembers implements SingleRepos
   readonly virtual = undefined
   readonly restriction: MemberRestriction | undefined
   readonly whole = undefined
+  readonly isOutdated = true
   readonly licenceOf = undefined
   readonly #inner: SingleRepository
   readonly #refusal: RegistryError
 
   constructor(inner: SingleRepository, refusal: RegistryError) {
-    super()
     this.key = inner.key
     this.record = inner.record
     this.#inner = inner
     this.#refusal = refusal
-    this.upstream = inner.upstream && { ...inner.upstream, freshness: () => undefined, revalidating: () => this }
+    this.upstream = inner.upstream && {
+      ...inner.upstream,
+      freshness: () => undefined,
+      revalidating: () => this,
+      // The refusal is no outage of the upstream, so a later member must not answer in its place.
+      unlessAway: (answer) => answer,
+    }
     this.screen = inner.screen
     this.restriction = inner.restriction
   }

@@ -13,7 +13,6 @@ import type { Blobs } from '../../stores/blobs/store.js'
 import type { Metadata, PageRequest } from '../../stores/metadata/metadata.js'
 import type { PublishTarget } from '../../stores/publish-target.js'
 import type { PublishedLicenceReader } from './file-facts.js'
-import { WithFormerMembers } from './former-members.js'
 import { RecordedOutline } from './recorded-outline.js'
 
 /** The stamp of a name without any records. */
@@ -22,7 +21,7 @@ export const UNKNOWN = '0'
 /** The part of a blob store that reads. */
 export type ReadableBlobs = Pick<Blobs, 'open' | 'has' | 'ready'>
 
-export class RecordedRepository extends WithFormerMembers implements SingleRepository {
+export class RecordedRepository implements SingleRepository {
   readonly key: string
   readonly record: RepositoryRecord
   readonly upstream: SingleRepository['upstream']
@@ -30,6 +29,7 @@ export class RecordedRepository extends WithFormerMembers implements SingleRepos
   readonly virtual = undefined
   readonly restriction = undefined
   readonly whole = undefined
+  readonly isOutdated = false
   readonly licenceOf: SingleRepository['licenceOf']
   protected readonly metadata: Metadata
   protected readonly blobs: ReadableBlobs
@@ -44,7 +44,6 @@ export class RecordedRepository extends WithFormerMembers implements SingleRepos
     nameOf: Grammar['name'] = (name) => name,
     readLicence?: PublishedLicenceReader,
   ) {
-    super()
     this.licenceOf = readLicence && ((file) => readLicence(this, file))
     this.key = record.key
     this.record = record

@@ -280,7 +280,8 @@ async function withLicenceOfFiles(
   // Some listings name no files, and each version has a folder.
   const folder = versionFolder?.(version)
   const prefix = folder?.prefix ?? `${grammar?.path?.(version.package)}/${version.version}/`
-  const isOwn = ({ path }: { path: string }) => folder?.includes(path) ?? true
+  const isOwn = ({ path }: { path: string }) =>
+    (folder?.includes(path) ?? true) && repository.restriction?.showsFile(path) !== false
   const file = listed.find(Boolean) ?? (await metadata.files(record.scope, { prefix, limit: 20 })).find(isOwn)
   return file && repository.screen?.withLicence(version, file)
 }

@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test'
 import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import type { Repository, SingleRepository } from '../../../protocol/format/repository.js'
 import { ALL_PATHS, withDenies } from '../../../protocol/registry/access/path-rights.js'
+import { answeringFor } from '../../../protocol/registry/catalogue/refused.js'
 import { OutdatedRepository } from '../../../protocol/registry/kinds/outdated.js'
 import { RestrictedRepository } from '../../../protocol/registry/kinds/screened/restricted.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -42,9 +43,13 @@ function restricted(member: SingleRepository): SingleRepository {
   return new RestrictedRepository(member, withDenies(ALL_PATHS, ['secret/']), layout)
 }
 
+function outdated(member: SingleRepository): SingleRepository {
+  return new OutdatedRepository(member, new RegistryError('unavailable', 'It is too old'))
+}
+
 const WRAPPERS: Record<string, (member: SingleRepository) => SingleRepository> = {
   'of which some paths are denied': restricted,
-  'that is stale': (member) => new OutdatedRepository(member, new RegistryError('unavailable', 'It is too old')),
+  'that is stale': outdated,
 }
 
 for (const [what, wrap] of Object.entries(WRAPPERS))
@@ -63,6 +68,22 @@ it('the upstream of a member is told neither a denied name nor a reserved one', 
     upstream.asked.map(({ path }) => path),
     ['/theirs'],
   )
+})
+
+it('a stale member gives its refusal as the answer, and its records are not read for refused versions', async () => {
+  const member = outdated(fleet.primary.screened(recordOf('far')))
+  await assert.rejects(async () => member.upstream?.unlessAway(member.outline('')), /It is too old/)
+  assert.deepEqual(await answeringFor({ repository: member, answering: async () => [] }, 'ours'), [])
+})
+
+it('no verdict is drawn from a file that is denied', async () => {
+  const file = (await fleet.primary.recorded(recordOf('own')).file('left/-/left-1.0.0.tgz')) ?? assert.fail()
+  const whole = fleet.primary.screened(recordOf('own'))
+  const withLicence = async () => ({ ...BLOCKED, licenceInFile: () => 'MIT' })
+  const reading = Object.create(whole, { screen: { value: { withLicence } } }) as SingleRepository
+  const licenceOf = async (path: string) =>
+    (await restricted(reading).screen?.withLicence(BLOCKED, { ...file, path }))?.licenceInFile?.()
+  assert.deepEqual([await licenceOf(file.path), await licenceOf('secret/file')], ['MIT', undefined])
 })
 
 describe('a format module that was written for an earlier release', () => {
@@ -94,7 +115,7 @@ describe('a format module that was written for an earlier release', () => {
   })
 
   it('finds none of them in a hosted repository without rules', () => {
-    const { members, answering, judge, packageOf, revalidating } = open('plain')
-    assert.deepEqual([members, answering, judge, packageOf, revalidating].filter(Boolean), [])
+    const found = ['members', 'answering', 'judge', 'packageOf', 'revalidating'].filter((name) => name in open('plain'))
+    assert.deepEqual(found, [])
   })
 })

@@ -32,6 +32,7 @@ import { withholds } from '../../../stores/metadata/review-mark.js'
 import { hasReviews } from '../../rules/review.js'
 import { unlessLate } from '../checks.js'
 import { fileDatesOf, type ListedDates } from '../dates.js'
+import { keepFormerMembers } from '../former-members.js'
 import type { RepositoryOrigin } from '../origin.js'
 import { onlyHere, type ReadableBlobs, RecordedRepository } from '../recorded.js'
 import { DateQuestions } from './date-questions.js'
@@ -57,6 +58,10 @@ const NOWHERE: RepositoryOrigin = {
 }
 
 export class RemoteRepository extends RecordedRepository {
+  static {
+    keepFormerMembers(RemoteRepository, 'upstream')
+  }
+
   override readonly upstream: RemoteUpstream<SingleRepository>
   override readonly licenceOf: SingleRepository['licenceOf']
   readonly #parts: RemoteParts | undefined

@@ -22,7 +22,7 @@ import type { Arrival } from '../../../stores/arrival.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
 import { beginsWith } from '../../access/path.js'
 import { allowsFolder, type PathRights } from '../../access/path-rights.js'
-import { WithFormerMembers } from '../former-members.js'
+import { keepFormerMembers } from '../former-members.js'
 import { UNKNOWN } from '../recorded.js'
 import { fill } from './fill.js'
 
@@ -33,7 +33,11 @@ export interface PackageLayout {
   mentioned: ((path: string) => readonly string[]) | undefined
 }
 
-export class RestrictedRepository extends WithFormerMembers implements SingleRepository, MemberRestriction {
+export class RestrictedRepository implements SingleRepository, MemberRestriction {
+  static {
+    keepFormerMembers(RestrictedRepository, 'upstream', 'screen')
+  }
+
   readonly key: string
   readonly record: RepositoryRecord
   readonly target = undefined
@@ -43,11 +47,11 @@ export class RestrictedRepository extends WithFormerMembers implements SingleRep
   readonly licenceOf: SingleRepository['licenceOf']
   readonly restriction: MemberRestriction = this
   readonly whole: SingleRepository
+  readonly isOutdated = false
   readonly #rights: PathRights
   readonly #layout: PackageLayout
 
   constructor(whole: SingleRepository, rights: PathRights, layout: PackageLayout) {
-    super()
     this.key = whole.key
     this.record = whole.record
     this.whole = whole
@@ -230,8 +234,10 @@ export class RestrictedRepository extends WithFormerMembers implements SingleRep
       concerns: (name, ageMs) => screen?.concerns(name, ageMs) === true,
       judge: (version, atMs) => screen?.judge(version, atMs),
       judgeOf: async (name) => screen?.judgeOf(name) ?? (() => undefined),
-      withLicence: async (version, file) => screen?.withLicence(version, file) ?? version,
-      withPackages: async (version, file) => screen?.withPackages(version, file) ?? version,
+      withLicence: async (version, file) =>
+        screen && this.showsFile(file.path) ? screen.withLicence(version, file) : version,
+      withPackages: async (version, file) =>
+        screen && this.showsFile(file.path) ? screen.withPackages(version, file) : version,
       blocks: async (file) => screen?.blocks(file) ?? false,
       withheldTag: async (name, tag) => {
         const withheld = this.#hides(name) ? undefined : await screen?.withheldTag(name, tag)

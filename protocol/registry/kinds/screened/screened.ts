@@ -19,7 +19,7 @@ import type { Arrival } from '../../../stores/arrival.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
 import type { PublishTarget } from '../../../stores/publish-target.js'
 import { RememberedReasons } from '../../rules/remembering.js'
-import { WithFormerMembers } from '../former-members.js'
+import { keepFormerMembers } from '../former-members.js'
 import { AllowedFiles } from './allowed-files.js'
 import { fill } from './fill.js'
 import { withheldFiles } from './joined-files.js'
@@ -28,7 +28,11 @@ import { ScreenedOutlines } from './outline.js'
 import { RuleScreen, unlicensed } from './rule-screen.js'
 import { AllowedVersionCounts } from './version-counts.js'
 
-export class ScreenedRepository extends WithFormerMembers implements SingleRepository {
+export class ScreenedRepository implements SingleRepository {
+  static {
+    keepFormerMembers(ScreenedRepository, 'upstream', 'screen')
+  }
+
   readonly key: string
   readonly record: RepositoryRecord
   readonly upstream: SingleRepository['upstream']
@@ -36,6 +40,7 @@ export class ScreenedRepository extends WithFormerMembers implements SingleRepos
   readonly virtual = undefined
   readonly restriction = undefined
   readonly whole = undefined
+  readonly isOutdated = false
   readonly licenceOf: SingleRepository['licenceOf']
   /** The verdicts on single records. */
   protected readonly rules: RuleScreen
@@ -49,7 +54,6 @@ export class ScreenedRepository extends WithFormerMembers implements SingleRepos
   #outlines: ScreenedOutlines | undefined
 
   constructor(inner: SingleRepository, reasons: ReasonSource, grammar: Grammar, nowMs: () => number) {
-    super()
     this.key = inner.key
     this.record = inner.record
     this.#inner = inner

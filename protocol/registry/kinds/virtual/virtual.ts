@@ -12,7 +12,7 @@ import type { Bytes } from '../../../runtime/bytes.js'
 import type { RegistryError } from '../../../runtime/errors.js'
 import type { Arrival } from '../../../stores/arrival.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
-import { WithFormerMembers } from '../former-members.js'
+import { keepFormerMembers } from '../former-members.js'
 import { searchFile } from './file-search.js'
 import { type Find, MemberChoice, refusalIn, type VirtualParts } from './member-choice.js'
 import { MemberReads } from './member-reads.js'
@@ -22,7 +22,11 @@ import { leftOutWarning, MergedSets } from './merged-sets.js'
 import { mergedOutline } from './outline.js'
 import { mergedStamp } from './stamps.js'
 
-export class VirtualRepository extends WithFormerMembers implements Repository {
+export class VirtualRepository implements Repository {
+  static {
+    keepFormerMembers(VirtualRepository, 'upstream', 'virtual')
+  }
+
   readonly key: string
   readonly record: RepositoryRecord
   readonly target = undefined
@@ -35,7 +39,6 @@ export class VirtualRepository extends WithFormerMembers implements Repository {
   #files: MergedFiles | undefined
 
   constructor(record: RepositoryRecord, parts: VirtualParts) {
-    super()
     this.key = record.key
     this.record = record
     this.#parts = parts
