@@ -87,7 +87,7 @@ export class Imports {
     }
   }
 
-  /** Starts a job that writes a plan. An applied plan stays in force until the new one is applied. */
+  /** Starts a job that writes a plan. An applied plan stays in force until the new one is applied, but its scheduled round is cancelled. */
   plan(input: PlanInput, credential: UpstreamCredential | undefined, by: string): Promise<void> {
     return this.#changes.run(async () => {
       const { name, source } = input
