@@ -39,9 +39,15 @@ export interface UpstreamProtocol {
     /**
      * Throws `upstream` or `invalid` for a malformed document. If the upstream does not tell when a version was published, its
      * `publishedAt` is empty, and its files tell the date (kinds/dates.ts). `urls`: addresses of files by path, as given in the
-     * document.
+     * document. `recorded` spares the requests for versions that an earlier call has described. It is absent at the first call for a
+     * package, and with `askMore` or `parts`.
      */
-    parse(name: string, document: Uint8Array, upstream: DocumentSource): MaybePromise<UpstreamListing>
+    parse(
+      name: string,
+      document: Uint8Array,
+      upstream: DocumentSource,
+      recorded?: FindRecordedEntry,
+    ): MaybePromise<UpstreamListing>
     /**
      * Like `parse`, for documents that are too large for memory. `read` streams the document from its beginning and can be called
      * repeatedly. Without this function, such documents are refused.
@@ -265,7 +271,15 @@ export interface UpstreamListing extends PackageListing {
    * The upstream withdrew the package for a reason that concerns everybody: nothing of it is offered, and files held here are not served.
    */
   withdrawn?: boolean
+  /**
+   * The listing may change while the first document stays the same, as when that names further pages in its body. The next check then
+   * reads the document without a condition. This has no effect with `askMore` or `parts`.
+   */
+  isUnconditional?: boolean
 }
+
+/** Returns the `meta` of a version in the listing that was recorded last; undefined: it lacks the version, or is from another upstream. */
+export type FindRecordedEntry = (version: string) => Promise<string | undefined>
 
 /** `versions` can be read once. Afterwards `urls` has the addresses of all their files. */
 export interface LargeUpstreamListing extends Omit<PackageListing, 'versions'> {
@@ -285,15 +299,18 @@ export interface DocumentSource {
   /** The document's own URL after all redirects. */
   readonly url: string
   /**
-   * Reads another small document of this upstream; undefined: it does not exist. A cached copy younger than `maxAgeSeconds` is good
-   * enough. With `summarize`, the document may be large, and only its summary is cached and returned.
+   * Reads another small document of this upstream; undefined: it does not exist, or access is refused. A cached copy younger than
+   * `maxAgeSeconds` is good enough. With `summarize`, the document may be large, and only its summary is cached and returned.
    */
   read(path: string, maxAgeSeconds: number, summarize?: SummarizeDocument): Promise<Uint8Array | undefined>
   /** Headers of the reply that contained the document; names in lowercase. */
   readonly headers: ReadonlyMap<string, string>
   /** The pages that follow the document (Link with rel="next", RFC 8288). */
   rest(): AsyncIterable<Uint8Array>
-  /** A part of the document that it refers to, at the same host. All parts together have the size limit of one document. */
+  /**
+   * A part of the document that it refers to, at the same host. All parts together have the size limit of one document, and there may be
+   * about 200 of them. Throws `upstream` if the part does not exist.
+   */
   part(url: string): Promise<Uint8Array>
 }
 

@@ -9,10 +9,16 @@ import {
   encodeListing,
   encodeOffer,
   type OfferedVersion,
+  type ReadableListing,
 } from '../../../protocol/contract/records/listing.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { OriginCheck } from '../../../protocol/format/freshness.js'
-import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import type {
+  DocumentSource,
+  FindRecordedEntry,
+  UpstreamListing,
+  UpstreamProtocol,
+} from '../../../protocol/format/upstream.js'
 import { earliest } from '../../../protocol/registry/kinds/dates.js'
 import { notGuessed } from '../../../protocol/registry/kinds/not-guessed.js'
 import type { ListingCache } from '../../../protocol/registry/kinds/remote/listings.js'
@@ -82,6 +88,7 @@ const AT_ONCE = 2000
 const CHARACTERS_AT_ONCE = 8 * 1024 * 1024
 /** Lines are joined into chunks of about this length. */
 const CHUNK = 256 * 1024
+const NO_VALIDATORS = { etag: undefined, modified: undefined }
 
 export interface NewDocument {
   reply: UpstreamReply
@@ -117,12 +124,27 @@ export async function checkListing(check: ListingCheck, parts: PackageListingPar
   const found = await requestDocument(check, name, parts)
   if ('known' in found) return found
   const { reply, headers, before } = found
-  const parsed = await parseReply(check, reply, headers, parts.maxDocumentBytes)
+  const recorded = before && recordedEntries(check, before, parts)
+  const parsed = await parseReply(check, { reply, headers, recorded }, parts.maxDocumentBytes)
   if (!parsed) return { known: before !== undefined, stale: false, ageSeconds: 0 }
   await recordListing(check, parsed, found, parts)
   const urls = check.elsewhere(parsed.urls)
-  await parts.documents.put(repository.scope, name, { ...validators(repository, reply), urls })
+  const remembered = { ...validators(repository, reply), ...(parsed.isUnconditional && NO_VALIDATORS) }
+  await parts.documents.put(repository.scope, name, { ...remembered, urls })
   return { known: true, stale: false, ageSeconds: 0 }
+}
+
+/** Nothing is read until the format asks for an entry. A listing from an upstream that the repository had before has no entries. */
+function recordedEntries(
+  { repository: { scope }, name, before }: ListingCheck,
+  blob: StoredBlob,
+  { blobs, listings }: PackageListingParts,
+): FindRecordedEntry {
+  let reading: Promise<ReadableListing | undefined> | undefined
+  return async (version) => {
+    reading ??= before().then((document) => document && listings.read(name, blob, () => blobs.open(blob, scope)))
+    return (await (await reading)?.version(version))?.meta
+  }
 }
 
 export async function recordListing(
@@ -152,15 +174,16 @@ export async function recordListing(
 /** undefined: the upstream offers nothing under the name. */
 async function parseReply(
   { listing, name, contextOf }: ListingCheck,
-  reply: UpstreamReply,
-  headers: Record<string, string> | undefined,
+  { reply, headers, recorded }: Omit<NewDocument, 'before'> & { recorded: FindRecordedEntry | undefined },
   maxDocumentBytes: number,
 ): Promise<ParsedListing | undefined> {
   const limits = { whole: Math.min(WHOLE_BYTES, maxDocumentBytes), packed: PACKED_BYTES }
   const document = listing.parseLarge ? await readLarge(reply, limits) : await readDocument(reply, maxDocumentBytes)
   if (document instanceof CompressedDocument)
     return blamingUpstream(reply.url, () => listing.parseLarge?.(name, () => document.read()))
-  const parsed = await blamingUpstream(reply.url, () => listing.parse(name, document, contextOf(reply, headers)))
+  const parsed = await blamingUpstream(reply.url, () =>
+    listing.parse(name, document, contextOf(reply, headers), recorded),
+  )
   const isSomething = parsed.versions.length > 0 || Object.keys(parsed.tags).length > 0 || parsed.withdrawn
   return isSomething ? parsed : undefined
 }
