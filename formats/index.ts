@@ -11,6 +11,7 @@
  */
 import type { Format } from '../protocol/format/format.js'
 import { alpine } from './alpine.js'
+import { ansible } from './ansible.js'
 import { cargo } from './cargo.js'
 import { composer } from './composer.js'
 import { conan } from './conan.js'
@@ -33,6 +34,7 @@ import { terraform } from './terraform.js'
 const known: Format[] = [
   generic, //
   alpine,
+  ansible,
   cargo,
   composer,
   conan,

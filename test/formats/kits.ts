@@ -1,6 +1,7 @@
 /** The kits of all built-in formats. This is the only shared file of the tests that a new format changes. */
 
 import { alpineKit } from './alpine/kit.js'
+import { ansibleKit } from './ansible/kit.js'
 import { cargoKit } from './cargo/kit.js'
 import { composerKit } from './composer/kit.js'
 import { conanKit } from './conan/kit.js'
@@ -24,6 +25,7 @@ import { terraformKit } from './terraform/kit.js'
 export const kits: readonly FormatKit[] = [
   genericKit, //
   alpineKit,
+  ansibleKit,
   cargoKit,
   composerKit,
   conanKit,

@@ -1,0 +1,70 @@
+/**
+ * POST of a form with the archive in `file` and its checksum in `sha256`. The archive is checked while it is stored. Publishing the same
+ * bytes again succeeds and changes nothing.
+ */
+
+import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import type { RouteCall } from '../../protocol/format/route.js'
+import { json, type Reply } from '../../protocol/http/reply.js'
+import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { readForm, single } from '../text/form.js'
+import { CollectionArchive } from './archive.js'
+import { taskAddress } from './import-task.js'
+import { archivePath } from './names.js'
+import { decodedPart } from './part-encoding.js'
+
+const MAX_ARCHIVE = 1024 ** 3
+const FORM = { parts: 16, header: 8192, fields: 16 * 1024 }
+
+export async function publish(call: RouteCall<unknown>): Promise<Reply> {
+  if (call.allowedPrefixes('write').length === 0) call.requireAccess('write', '')
+  const archive = new CollectionArchive()
+  const stored = await receiveForm(call, archive)
+  const { name, version, entry } = archive.describe()
+  const path = archivePath(name, version)
+  call.requireAccess('write', name)
+  call.requireAccess('write', path)
+  const target = call.target()
+  await changePackage(call, name, async () => {
+    const present = await call.repository.file(path)
+    if (present?.digest === stored.digest) return undefined
+    if (present && !target.record.redeploy)
+      throw new RegistryError(
+        'conflict',
+        `${name} ${version} is here already, with other bytes; raise the version in galaxy.yml and build again`,
+        { code: 'version_taken' },
+      )
+    const meta = JSON.stringify(entry)
+    const manifest = { package: name, version, files: [{ path, ...stored }], meta, publishedAt: target.now() }
+    return { steps: [{ kind: 'publish', manifest }], isLocked: false }
+  })
+  return json({ task: taskAddress(call.base, name, version) }, 202)
+}
+
+async function receiveForm(call: RouteCall<unknown>, archive: CollectionArchive): Promise<StoredBlob> {
+  const target = call.target()
+  const files: StoredBlob[] = []
+  const fields = await readForm(
+    call.request,
+    'file',
+    async ({ body }) => {
+      if (files.length > 0) throw invalidForm('The form has several files; publish one collection at a time')
+      const options = { hashes: [], limit: MAX_ARCHIVE, signal: call.request.signal }
+      files.push(await target.receive(archive.watch(decodedPart(body)), options))
+    },
+    FORM,
+  )
+  const [stored] = files
+  if (!stored) throw invalidForm('The form must have the archive of a collection as a file in the field "file"')
+  const promised = single(fields, 'sha256')?.trim().toLowerCase()
+  if (promised && promised !== stored.digest)
+    throw invalidForm(
+      `The field "sha256" does not match the archive that has arrived, whose SHA-256 is ${stored.digest}`,
+    )
+  return stored
+}
+
+function invalidForm(sentence: string): RegistryError {
+  return new RegistryError('invalid', sentence, { code: 'invalid_form' })
+}
