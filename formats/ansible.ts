@@ -10,7 +10,7 @@ import { bareFiles } from './ansible/bare-file.js'
 import { packageClients } from './ansible/clients.js'
 import { readCollection, readRoot, readVersion, readVersions } from './ansible/documents.js'
 import { facts, licenceOf } from './ansible/facts.js'
-import { readImportTask, TASK_ID, versionOfTask } from './ansible/import-task.js'
+import { readImportTask, TASK_ID, withNotice } from './ansible/import-task.js'
 import { installed } from './ansible/installed.js'
 import { lock } from './ansible/lock.js'
 import { archivePath, NAME_PART, VERSION_CHARACTERS } from './ansible/names.js'
@@ -23,6 +23,8 @@ import { compareSemver } from './text/semver.js'
 const params = { namespace: NAME_PART, name: NAME_PART, version: VERSION_CHARACTERS }
 const collectionIn = ({ namespace, name }: Record<string, string>): string => `${namespace}.${name}`
 const ABOUT_COLLECTION = { params, subject: collectionIn }
+/** These replies tell nothing about packages, and a publish needs them even if its token may not read. */
+const FOR_ANY_CLIENT = { checksAccess: true }
 
 export const ansible: Format = {
   name: 'ansible',
@@ -31,17 +33,13 @@ export const ansible: Format = {
   sign: { letters: 'Ans', colour: '#1f2933' },
   hashes: [],
   routes: [
-    read('/api/', readRoot, { lists: true }),
+    read('/api/', readRoot, FOR_ANY_CLIENT),
     // The client asks for this spelling when its address is that of the repository.
-    read('/api', readRoot, { lists: true }),
+    read('/api', readRoot, FOR_ANY_CLIENT),
+    read('/api/v3/imports/collections/:task/', readImportTask, { ...FOR_ANY_CLIENT, params: { task: TASK_ID } }),
     read('/api/v3/collections/:namespace/:name/', readCollection, ABOUT_COLLECTION),
     read('/api/v3/collections/:namespace/:name/versions/', readVersions, ABOUT_COLLECTION),
     read('/api/v3/collections/:namespace/:name/versions/:version/', readVersion, ABOUT_COLLECTION),
-    read('/api/v3/imports/collections/:task/', readImportTask, {
-      params: { task: TASK_ID },
-      subject: ({ task = '' }) => versionOfTask(task).package,
-      preparesWrite: () => true,
-    }),
 
     // Only the archive names the collection, so the handler checks access itself.
     write('POST', '/api/v3/artifacts/collections/', publish, { checksAccess: true }),
@@ -60,6 +58,7 @@ export const ansible: Format = {
   /** ansible-galaxy prints `detail` for addresses that contain `v3`, and `default` for all others, such as the root of the API. */
   error: ({ message, code }, status) =>
     json({ errors: [{ status: String(status), code, detail: message }], default: message }, status),
+  withNotice,
 
   grammar: { name: (text) => text.toLowerCase(), compare: compareSemver, admits, pinned, licence: licenceOf },
   facts,

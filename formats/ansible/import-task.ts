@@ -1,42 +1,36 @@
 /**
- * Galaxy imports an upload in the background, and the client polls a task until that has finished. Here the upload itself publishes, so the
- * task is only another view of the version. Its id names the version, and every node can answer as soon as it has the record.
+ * Galaxy imports an upload in the background, and the client polls a task until that has finished, without end if it gets 404. Here the upload
+ * itself publishes, so every task has finished. Its id contains all that the answer says: the time, and a notice if there is one. Every
+ * node can therefore answer, also to a publisher who may not read the version, and the answer tells nothing about the repository.
  */
-import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import { RegistryError } from '../../protocol/runtime/errors.js'
-import { noVersion } from './documents.js'
-import { NAME_PART, VERSION_CHARACTERS } from './names.js'
+import { fieldsIn } from '../text/facts.js'
+import { stringIn } from '../text/json.js'
 
-/** An id is written like `acme.tools-1.2.0`. */
-export const TASK_ID = new RegExp(`${NAME_PART.source}\\.${NAME_PART.source}-${VERSION_CHARACTERS.source}`)
-const BEGINNING = '1970-01-01T00:00:00.000Z'
+/** The time in milliseconds, and the notice in base64url. */
+export const TASK_ID = /\d{1,14}(?:\.[\w-]{1,240})?/
+/** In characters. The id must fit into one segment of a path. */
+const MAX_NOTICE = 180
 
-export function taskAddress(base: string, name: string, version: string): string {
-  return `${base}/api/v3/imports/collections/${name}-${version}/`
+/** `at`: ISO 8601. */
+export function taskReply(base: string, at: string): Reply {
+  return json({ task: `${base}/api/v3/imports/collections/${Date.parse(at)}/` }, 202)
 }
 
-export function versionOfTask(id: string): VersionKey {
-  const at = id.indexOf('-')
-  return { package: id.slice(0, at), version: id.slice(at + 1) }
+/** The client prints nothing of the reply to a publish, but it prints the warnings of the task. */
+export function withNotice(reply: Reply, line: string): Reply {
+  const task = stringIn(fieldsIn(stringIn(reply.body)).task)
+  const notice = Buffer.from(line).subarray(0, MAX_NOTICE).toString('base64url')
+  if (task === '' || notice === '') return reply
+  return { ...reply, body: JSON.stringify({ task: task.replace(/(?:\.[\w-]{1,240})?\/$/, `.${notice}/`) }) }
 }
 
-/** The client keeps polling after a 404, which suits a node that has not yet heard of the publish. */
-export async function readImportTask(call: RouteCall<{ task: string }>): Promise<Reply> {
-  const { package: name, version } = versionOfTask(call.params.task)
-  try {
-    const record = await call.repository.version(name, version)
-    if (!record) throw noVersion(call.repository, name, version)
-    return completed(record.publishedAt, [])
-  } catch (error) {
-    // A version that a rule or a review withholds has been published all the same. The client prints the warning.
-    if (!(error instanceof RegistryError && error.about && call.may('write', name))) throw error
-    const known = await call.repository.package(name)
-    return completed(known?.modified ?? BEGINNING, [{ level: 'WARNING', message: error.message }])
-  }
-}
-
-function completed(at: string, messages: { level: string; message: string }[]): Reply {
-  return json({ state: 'completed', finished_at: at, error: null, messages }, 200, { 'cache-control': 'no-store' })
+export async function readImportTask({ params }: RouteCall<{ task: string }>): Promise<Reply> {
+  const [time, notice = ''] = params.task.split('.')
+  const message = Buffer.from(notice, 'base64url')
+    .toString('latin1')
+    .replace(/[^ -~]/g, '?')
+  const messages = message === '' ? [] : [{ level: 'WARNING', message }]
+  return json({ state: 'completed', finished_at: new Date(Number(time)).toISOString(), error: null, messages })
 }

@@ -5,12 +5,12 @@
 
 import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { json, type Reply } from '../../protocol/http/reply.js'
+import type { Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readForm, single } from '../text/form.js'
 import { CollectionArchive } from './archive.js'
-import { taskAddress } from './import-task.js'
+import { taskReply } from './import-task.js'
 import { archivePath } from './names.js'
 import { decodedPart } from './part-encoding.js'
 
@@ -39,7 +39,7 @@ export async function publish(call: RouteCall<unknown>): Promise<Reply> {
     const manifest = { package: name, version, files: [{ path, ...stored }], meta, publishedAt: target.now() }
     return { steps: [{ kind: 'publish', manifest }], isLocked: false }
   })
-  return json({ task: taskAddress(call.base, name, version) }, 202)
+  return taskReply(call.base, target.now())
 }
 
 async function receiveForm(call: RouteCall<unknown>, archive: CollectionArchive): Promise<StoredBlob> {

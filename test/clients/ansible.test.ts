@@ -98,7 +98,7 @@ describe('ansible-galaxy', { skip: missing(OLD).skip || missing(NEW).skip }, () 
     for (const more of [
       { key: 'own' },
       { key: 'far', repo_type: 'remote', upstream_url: upstream.url, upstream_auth },
-      { key: 'all', repo_type: 'virtual', members: ['own', 'far'] },
+      { key: 'all', repo_type: 'virtual', members: ['own', 'far'], publish_to: 'own' },
       {
         key: 'chained',
         repo_type: 'remote',
@@ -159,6 +159,18 @@ describe('ansible-galaxy', { skip: missing(OLD).skip || missing(NEW).skip }, () 
     }
   })
 
+  it('a virtual repository takes a publish into its local member', async () => {
+    const at = await project('all', { 'new.tar.gz': collectionTgz('acme.through', '1.0.0+build.1') })
+    await succeeds(NEW, ['collection', 'publish', '--import-timeout', '20', 'new.tar.gz'], at)
+    await succeeds(NEW, install('acme.through'), await project('own'))
+  })
+
+  it('a user name and a password work in place of the token', async () => {
+    const server = `[galaxy_server.cairn]\nurl = ${base('own')}/api/\nusername = admin\npassword = ${token}\n`
+    const at = await project(undefined, { 'ansible.cfg': `[galaxy]\nserver_list = cairn\n${server}` })
+    await succeeds(NEW, install('--no-deps', NAME), at)
+  })
+
   it('a missing token and a taken version are refused in words', async () => {
     assert.match(await fails(NEW, install('--server', `${base('own')}/api/`, NAME), await project()), /HTTP Code: 401/)
     const at = await project('own', { 'other.tar.gz': collectionTgz(NAME, '1.0.0') })
@@ -197,8 +209,12 @@ describe('ansible-galaxy', { skip: missing(OLD).skip || missing(NEW).skip }, () 
     await change('far', { blocked: [] })
   })
 
-  it('a publish that is held for review ends with the reason', async () => {
-    await fleet.api('POST', '/api/v1/repositories', { key: 'reviewed', format: 'ansible', quarantine_new_versions: true })
+  it('a publish that is quarantined ends with the reason', async () => {
+    await fleet.api('POST', '/api/v1/repositories', {
+      key: 'reviewed',
+      format: 'ansible',
+      quarantine_new_versions: true,
+    })
     await fleet.settled()
     const at = await project('reviewed', { 'new.tar.gz': collectionTgz('acme.fresh', '1.0.0') })
     const { code, output } = await run(NEW, ['collection', 'publish', '--import-timeout', '20', 'new.tar.gz'], at)

@@ -10,6 +10,7 @@ import {
   type GalaxyUpstream,
   galaxyUpstream,
   PUBLISH_PATH,
+  publishRequest,
 } from '../../support/ansible-collection.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { bytes, status } from '../../support/upstream.js'
@@ -145,6 +146,21 @@ describe('Ansible repositories', () => {
     assert.notEqual(after.updated_at, before.updated_at)
     assert.equal(after.highest_version.version, '1.0.0')
     assert.match(await text('versions/2.0.0/'), /"403".*It leaks/)
+  })
+
+  it('a token that may only write gets through all requests of a publish, and reads no collection', async () => {
+    await fleet.repository('own', 'ansible', { public: false })
+    await fleet.repository('all', 'ansible', { type: 'virtual', members: ['own'], publishTo: 'own', public: false })
+    const publisher = fleet.client('node', `Token ${await fleet.token('ann', ['write'])}`)
+    for (const key of ['own', 'all']) {
+      const { path, ...request } = publishRequest(collectionTgz(`acme.${key}`, '1.0.0'))
+      assert.equal((await publisher(`/repository/${key}/api/`)).status, 200)
+      const { task } = JSON.parse(await (await publisher(`/repository/${key}${path}`, request)).text())
+      const id = task.split('/').at(-2)
+      assert.match(await (await publisher(`/repository/${key}/api/v3/imports/collections/${id}/`)).text(), /completed/)
+      assert.equal((await publisher(`/repository/${key}/api/v3/collections/acme/${key}/`)).status, 403)
+      assert.equal((await fleet.client('node')(`/repository/${key}/api/`)).status, 401)
+    }
   })
 
   it('a form with the plain bytes is published, and a page with a bad limit is refused', async () => {

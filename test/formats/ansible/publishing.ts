@@ -23,7 +23,7 @@ export const publishing: PublishingCases = {
       licence: 'MIT AND GPL-3.0-or-later',
       keywords: ['linux'],
       authors: ['Ann'],
-      links: { source: 'https://forge.test/acme/tool' },
+      links: { source: 'https://forge.test/acme/tool', homepage: null, issues: null, documentation: null },
       dependencies: [
         { name: 'acme.log', range: '>=1.2.0', kind: 'runtime' },
         { name: 'acme.any', range: '', kind: 'runtime' },

@@ -1,7 +1,13 @@
 /** The sample collection, and how each route is asked for it. */
 import { collectionTgz, publishRequest } from '../../support/ansible-collection.js'
-import type { RouteFacts } from '../kit-parts/routes.js'
+import type { RouteFacts, RouteTraits } from '../kit-parts/routes.js'
 import type { SamplePackage } from '../kit-parts/sample.js'
+
+const FOR_ANY_CLIENT: RouteTraits = {
+  need: 'see',
+  open: 'a publish needs it, even if its token may not read',
+  empty: 'it tells nothing about packages',
+}
 
 export const sample: SamplePackage = {
   publish: (name) => [publishRequest(collectionTgz(`acme.${name}`, '1.0.0'))],
@@ -11,10 +17,11 @@ export const sample: SamplePackage = {
 }
 
 export const routes: RouteFacts = {
-  parameters: (name) => ({ namespace: 'acme', name, version: '1.0.0', task: `acme.${name}-1.0.0` }),
+  parameters: (name) => ({ namespace: 'acme', name, version: '1.0.0', task: '1767225600000' }),
   traits: {
-    'GET /api/': { need: 'list', empty: 'it names only the versions of the API' },
-    'GET /api': { need: 'list', empty: 'it names only the versions of the API' },
+    'GET /api/': FOR_ANY_CLIENT,
+    'GET /api': FOR_ANY_CLIENT,
+    'GET /api/v3/imports/collections/:task/': FOR_ANY_CLIENT,
     'POST /api/v3/artifacts/collections/': {
       open: 'the handler asks when the archive has named the collection',
       takesSample: true,
