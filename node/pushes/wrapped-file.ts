@@ -1,6 +1,6 @@
 /**
  * Finds a file in a body that wraps it, by its size and its first bytes. The file may lie there as it is, as in a multipart form, or in
- * base64, as in JSON. What is found is only a candidate, whose hash the caller must check.
+ * base64, as in JSON or in the lines of a MIME part. What is found is only a candidate, whose hash the caller must check.
  */
 import type { BodyCopy } from './body-copy.js'
 
@@ -25,14 +25,16 @@ export async function* candidatesIn(
   budget: SearchBudget,
 ): AsyncGenerator<Chunks, void, undefined> {
   const inBase64 = Buffer.from(beginning.toString('base64').replace(/={1,2}$/, ''))
-  for (const [needle, length, decode] of [
-    [beginning, size, (chunks: Chunks) => chunks],
-    [inBase64, Math.ceil((size * 4) / 3), fromBase64],
+  const characters = Math.ceil((size * 4) / 3)
+  for (const [needle, length, readFrom] of [
+    [beginning, size, (start: number) => body.read(start, start + size)],
+    // Line breaks take far less room than the characters between them.
+    [inBase64, characters, (start: number) => fromBase64(body.read(start, start + 2 * characters), characters)],
   ] as const) {
     if (length > body.size || needle.length === 0) continue
     // The file cannot begin later than this, so the search for a large one ends early.
     const searched = body.read(0, body.size - length + needle.length)
-    for (const start of await offsetsOf(needle, searched, budget)) yield decode(body.read(start, start + length))
+    for (const start of await offsetsOf(needle, searched, budget)) yield readFrom(start)
   }
 }
 
@@ -51,13 +53,18 @@ async function offsetsOf(needle: Buffer, chunks: Chunks, budget: SearchBudget): 
   return offsets
 }
 
-async function* fromBase64(chunks: Chunks): Chunks {
-  let rest = ''
+/** Decodes the first `characters`, among which line breaks do not count. */
+async function* fromBase64(chunks: Chunks, characters: number): Chunks {
+  let [rest, left] = ['', characters]
   for await (const chunk of chunks) {
-    const text = rest + Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString('latin1')
+    const lines = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString('latin1')
+    const taken = lines.replace(/[\r\n]+/g, '').slice(0, left)
+    left -= taken.length
+    const text = rest + taken
     const whole = text.length - (text.length % 4)
     rest = text.slice(whole)
     yield Buffer.from(text.slice(0, whole), 'base64')
+    if (left === 0) break
   }
   yield Buffer.from(rest, 'base64')
 }

@@ -102,6 +102,10 @@ describe('the copy of a body', () => {
   for (const [how, body] of [
     ['as it is', Buffer.concat([before, BYTES, after])],
     ['in base64', Buffer.concat([before, Buffer.from(BYTES.toString('base64')), after])],
+    [
+      'in lines of base64',
+      Buffer.concat([before, Buffer.from(BYTES.toString('base64').replace(/.{76}/g, '$&\r\n')), after]),
+    ],
     ['after a false beginning', Buffer.concat([BYTES.subarray(0, 100), BYTES])],
   ] as const)
     it(`a large file is found where it lies in the body ${how}`, async (t) => {
