@@ -17,7 +17,7 @@ import {
   type GalaxyUpstream,
   galaxyUpstream,
   publishRequest,
-} from '../support/ansible-collection.js'
+} from '../support/ansible-package.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { built, type Client, fails, missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'

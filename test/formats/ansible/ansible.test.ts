@@ -11,7 +11,7 @@ import {
   galaxyUpstream,
   PUBLISH_PATH,
   publishRequest,
-} from '../../support/ansible-collection.js'
+} from '../../support/ansible-package.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { bytes, status } from '../../support/upstream.js'
 

@@ -1,6 +1,6 @@
 /** Uploads that an Ansible repository must refuse. */
 import { type Row, type Sent, shown, type Table, tarballs } from '../../bad-inputs/rows.js'
-import { collectionEntries, collectionTgz, publishRequest } from '../../support/ansible-collection.js'
+import { collectionEntries, collectionTgz, publishRequest } from '../../support/ansible-package.js'
 import { tgz } from '../../support/tar-writer.js'
 
 const REPOSITORY = '/repository/bad-ansible'

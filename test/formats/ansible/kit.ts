@@ -2,6 +2,7 @@
 import { built } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { ansibleRows } from './bad-inputs.js'
+import { imports } from './imported.js'
 import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
@@ -16,6 +17,7 @@ export const ansibleKit: FormatKit = {
   sample,
   routes,
   publishing,
+  imports,
   badInputs: ansibleRows,
   readers,
   lockFiles,

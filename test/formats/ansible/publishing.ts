@@ -1,5 +1,5 @@
 /** Publishes of collections whose results the shared tests check. */
-import { collectionTgz, publishRequest } from '../../support/ansible-collection.js'
+import { collectionTgz, publishRequest } from '../../support/ansible-package.js'
 import { tgz } from '../../support/tar-writer.js'
 import type { PublishingCases } from '../kit-parts/publishing.js'
 

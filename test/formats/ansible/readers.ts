@@ -18,7 +18,7 @@ import {
   summed,
 } from '../../fuzz/format-targets.js'
 import { drain, type FuzzTarget, ofBytes, ofText, streamOf } from '../../fuzz/target.js'
-import { collectionEntries } from '../../support/ansible-collection.js'
+import { collectionEntries } from '../../support/ansible-package.js'
 import { tar, tgz } from '../../support/tar-writer.js'
 
 const RUNTIME = "---\nrequires_ansible: '>=2.15.0'\nplugin_routing:\n  modules: {}\n"

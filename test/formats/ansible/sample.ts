@@ -1,5 +1,5 @@
 /** The sample collection, and how each route is asked for it. */
-import { collectionTgz, publishRequest } from '../../support/ansible-collection.js'
+import { collectionTgz, publishRequest } from '../../support/ansible-package.js'
 import type { RouteFacts, RouteTraits } from '../kit-parts/routes.js'
 import type { SamplePackage } from '../kit-parts/sample.js'
 

@@ -1,7 +1,7 @@
 /** The requests of ansible-galaxy. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { collectionTgz, publishRequest } from '../../support/ansible-collection.js'
+import { collectionTgz, publishRequest } from '../../support/ansible-package.js'
 import { type Place, read, type Script } from '../script.js'
 
 interface GalaxyVersionList {
