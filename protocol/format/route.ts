@@ -15,7 +15,10 @@ import type { Consult } from './consult.js'
 import type { Repository } from './repository.js'
 
 type Name<S extends string> = S extends `${infer N}${'*' | `.${string}`}` ? N : S
-/** The parameters of a pattern such as '/:package/-/:file' or '/:path*' (the star matches any number of segments). */
+/**
+ * The parameters of a pattern such as '/:package/-/:file' or '/:path*' (the star matches any number of segments). The type knows one
+ * parameter in each segment. Everything else in a pattern is literal, also a final slash.
+ */
 export type RouteParams<P extends string> = P extends `${string}:${infer R}`
   ? R extends `${infer N}/${infer Rest}`
     ? { [K in Name<N>]: string } & RouteParams<`/${Rest}`>
@@ -156,7 +159,7 @@ export interface FormatRoute {
   readonly asksUpstreams?: boolean | ((request: HttpRequest) => boolean) | undefined
   /** The request is based on a list that the client has read, so the handler does not see held versions. Other write routes do. */
   readonly seesAsReader?: boolean | undefined
-  /** The client reads this in order to change it, so a virtual repository answers from the member that takes its publishes. */
+  /** The client reads this in order to change it, so a virtual repository answers from the member that takes its publishes, if the client may read there. */
   readonly preparesWrite?: ((request: HttpRequest) => boolean) | undefined
   /** The members with which a virtual repository answers, for requests that name the registry which they mean. Default: all. */
   readonly usesMember?: ((member: RepositoryRecord, params: Record<string, string>) => boolean) | undefined

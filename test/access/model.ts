@@ -67,7 +67,8 @@ export function sees(world: World, asker: Asker, place: Place): boolean {
 
 /**
  * `login`: everybody, because invalid credentials next to a password are ignored; `anyone`: everybody except with invalid credentials;
- * `account`: everybody with valid credentials; `user`: a known user who may read; `look`: whoever may read or audit; `list`: whoever may do so
+ * `account`: everybody with valid credentials; `user`: a known user who may read; `see`: whoever may know of the repository;
+ * `look`: whoever may read or audit; `list`: whoever may do so
  * on any path; `publish`: whoever may write on any path; `listing user`: a known user who may read any path.
  */
 export type Need =

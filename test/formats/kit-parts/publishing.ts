@@ -23,7 +23,7 @@ export interface FactsCase {
   package: string
   /** Absent if Cairn chooses it. */
   version?: string
-  /** The expected fields of `facts` in REST's description of the version. Other fields are not compared. */
+  /** The expected fields of `facts` in REST's description of the version. Other fields are not compared, but each given one is compared whole: `links` has null for the absent ones. */
   facts: Record<string, unknown>
 }
 

@@ -28,6 +28,7 @@ export interface RouteTraits {
   /**
    * The right that the route demands by its protocol. Default: `read` for GET, `delete` for DELETE, `write` for other methods, and `login` for
    * `logins`. A route that lists or searches many packages needs `list`. A change to an existing version, such as a yank, needs `write`.
+   * A route with `checksAccess` that asks for no right needs `see`. The comment of `Need` explains all values.
    */
   need?: Need
   /** Why the route is answered without asking the gate first. Required for routes with `checksAccess`, and for `rootRoutes` and `logins`. */
