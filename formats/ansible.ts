@@ -66,5 +66,6 @@ export const ansible: Format = {
   upstream,
   lock,
   bareFiles,
+  imports: async () => (await import('./ansible/imported.js')).imports,
   packageClients,
 }

@@ -21,13 +21,16 @@ export function pageAskedIn(query: string): VersionPage {
   return { limit: Math.min(number('limit', DEFAULT_LIMIT, 1), MAX_LIMIT), offset: number('offset', 0, 0) }
 }
 
-/** Every link has an `offset`. Without one, the client would take the page from its cache, which holds the whole list under that path. */
+/**
+ * The links are paths, because ansible-core 2.14 puts the server's address before them. Every link has an `offset`. Without one, the client
+ * would take the page from its cache, which holds the whole list under that path.
+ */
 export function pageLinks(
   address: string,
   { limit, offset }: VersionPage,
   count: number,
 ): Record<string, string | null> {
-  const from = (start: number) => `${address}?limit=${limit}&offset=${Math.max(0, start)}`
+  const from = (start: number) => `${new URL(address).pathname}?limit=${limit}&offset=${Math.max(0, start)}`
   return {
     first: from(0),
     previous: offset > 0 ? from(offset - limit) : null,

@@ -7,10 +7,12 @@ import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/registry/kinds/change-package.js'
+import { reviewRefusal } from '../../protocol/registry/rules/review.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { withholds } from '../../protocol/stores/metadata/review-mark.js'
 import { readForm, single } from '../text/form.js'
 import { CollectionArchive } from './archive.js'
-import { taskReply } from './import-task.js'
+import { taskReply, withNotice } from './import-task.js'
 import { archivePath } from './names.js'
 import { decodedPart } from './part-encoding.js'
 
@@ -26,9 +28,11 @@ export async function publish(call: RouteCall<unknown>): Promise<Reply> {
   call.requireAccess('write', name)
   call.requireAccess('write', path)
   const target = call.target()
+  let isRepeated = false
   await changePackage(call, name, async () => {
     const present = await call.repository.file(path)
-    if (present?.digest === stored.digest) return undefined
+    isRepeated = present?.digest === stored.digest
+    if (isRepeated) return undefined
     if (present && !target.record.redeploy)
       throw new RegistryError(
         'conflict',
@@ -39,7 +43,11 @@ export async function publish(call: RouteCall<unknown>): Promise<Reply> {
     const manifest = { package: name, version, files: [{ path, ...stored }], meta, publishedAt: target.now() }
     return { steps: [{ kind: 'publish', manifest }], isLocked: false }
   })
-  return taskReply(call.base, target.now())
+  const reply = taskReply(call.base, target.now())
+  // The registry tells of a quarantine when a version is committed, which a repeated publish does not do.
+  const review = isRepeated ? (await call.repository.version(name, version))?.review : undefined
+  if (!withholds(review)) return reply
+  return withNotice(reply, reviewRefusal(target.record.key, { package: name, version }, review).reason)
 }
 
 async function receiveForm(call: RouteCall<unknown>, archive: CollectionArchive): Promise<StoredBlob> {

@@ -209,7 +209,7 @@ describe('ansible-galaxy', { skip: missing(OLD).skip || missing(NEW).skip }, () 
     await change('far', { blocked: [] })
   })
 
-  it('a publish that is quarantined ends with the reason', async () => {
+  it('a publish that is quarantined ends with the reason, also when it is repeated', async () => {
     await fleet.api('POST', '/api/v1/repositories', {
       key: 'reviewed',
       format: 'ansible',
@@ -217,10 +217,23 @@ describe('ansible-galaxy', { skip: missing(OLD).skip || missing(NEW).skip }, () 
     })
     await fleet.settled()
     const at = await project('reviewed', { 'new.tar.gz': collectionTgz('acme.fresh', '1.0.0') })
-    const { code, output } = await run(NEW, ['collection', 'publish', '--import-timeout', '20', 'new.tar.gz'], at)
-    assert.equal(code, 0, output)
-    assert.match(output, /import warning message: .*acme\.fresh/s)
+    for (const attempt of ['first', 'second']) {
+      const { code, output } = await run(NEW, ['collection', 'publish', '--import-timeout', '20', 'new.tar.gz'], at)
+      assert.equal(code, 0, output)
+      assert.match(output, /import warning message: .*acme\.fresh/s, attempt)
+    }
   })
+
+  for (const client of [OLD, NEW])
+    it(`${client.name} follows the pages of a collection with more than 100 versions`, async () => {
+      upstream.offer(
+        'far.many',
+        Array.from({ length: 101 }, (_, minor) => ({ version: `1.${100 - minor}.0` })),
+      )
+      const at = await project('far')
+      await succeeds(client, install('far.many:<1.1.0'), at)
+      assert.equal(await versionOf(at, 'far.many'), '1.0.0')
+    })
 
   it("an upstream's signature is checked through the mirror", missing(GPG), async () => {
     const manifest = collectionEntries('far.signed', '1.0.0')[0].content ?? ''

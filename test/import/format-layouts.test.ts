@@ -7,6 +7,8 @@ import { recognizeArchive } from '../../primary/import/sources/folder/archives.j
 import { type FormatWithImports, loadImports, ProductFormats } from '../../primary/import/sources/known-formats.js'
 import type { Bytes } from '../../protocol/runtime/bytes.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
+import { BufferedBytes } from '../../protocol/stores/disk/disk-bytes.js'
+import { collectionTgz } from '../support/ansible-package.js'
 import { tgz } from '../support/tar-writer.js'
 
 const moss: FormatWithImports = {
@@ -60,4 +62,22 @@ it('a module whose import support fails to load does not stop the imports of oth
     loaded.map(({ imports }) => imports),
     [{}, { products: {} }],
   )
+})
+
+it('every format whose packages are plain archives says how to find them in a folder', async () => {
+  const unfound = (await loadImports()).filter(({ format, imports: { folders } }) => {
+    const isArchive = format.bareFiles?.endings.some((ending) => /^\.(zip|tar|tar\.gz|tgz)$/.test(ending))
+    return isArchive && !(folders?.signs ?? folders?.pathOfZip ?? folders?.reader)
+  })
+  assert.deepEqual(
+    unfound.map(({ format }) => format.name),
+    [],
+    'Give `imports` the member `folders.signs`',
+  )
+})
+
+it('an archive with a MANIFEST.json at its top is a collection of Ansible', async () => {
+  const bytes = new BufferedBytes(collectionTgz('acme.moss', '1.0.0'), 'cache')
+  const found = await recognizeArchive(await loadImports(), 'tar', { name: 'acme-moss-1.0.0.tar.gz', bytes })
+  assert.deepEqual(found, { format: 'ansible' })
 })

@@ -15,7 +15,7 @@ import { RegistryError } from '../../runtime/errors.js'
 /** A longer build is learned in parts. */
 export const MOST_PATHS = 4000
 
-export const LONGEST_PATH = 400
+const LONGEST_PATH = 400
 
 export function isLearnable(path: string): boolean {
   return path.length <= LONGEST_PATH && /^\/[\x21-\x7e]*$/.test(path)

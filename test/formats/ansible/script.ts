@@ -103,7 +103,10 @@ export const ansibleScript: Script = {
       name: 'versions are listed in pages',
       run: async (place) => {
         const one = await documentAt<GalaxyVersionList>(place, `${LEAF}versions/?limit=1`)
-        const two = await documentAt<GalaxyVersionList>(place, pathOf(place, one.links.next ?? ''))
+        const two = await documentAt<GalaxyVersionList>(
+          place,
+          pathOf(place, new URL(one.links.next ?? '', place.readFrom).href),
+        )
         assert.deepEqual([one.meta.count, two.links.next], [2, null])
         assert.deepEqual([...one.data, ...two.data].map((each) => `${each.version} ${each.requires_ansible}`).sort(), [
           '1.0.0 >=2.15',

@@ -4,7 +4,7 @@ import type { ImportCases } from '../kit-parts/imports.js'
 
 export const python = { name: 'left', version: '1.0' }
 /** Its metadata names another package. */
-export const oddWheel = () =>
+const oddWheel = () =>
   wheel({ name: 'odd', version: '1.0' }, { metadata: metadataOf({ name: 'other', version: '1.0' }) })
 
 export const imports: ImportCases = {

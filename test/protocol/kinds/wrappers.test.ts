@@ -29,6 +29,7 @@ before(async () => {
   await fleet.repository('own', 'npm', { rules })
   const remote = { type: 'remote', upstream: upstream.url } as const
   await fleet.repository('far', 'npm', { ...remote, rules: { ...rules, reservedNames: ['ours'] } })
+  await fleet.repository('ours', 'npm', { type: 'virtual', members: ['own'] })
   await fleet.repository('all', 'npm', { type: 'virtual', members: ['own', 'far'] })
 })
 after(async () => {
@@ -106,6 +107,7 @@ describe('a format module that was written for an earlier release', () => {
     assert.deepEqual(keysOf(await all.answering?.('left')), ['own'])
     assert.deepEqual(keysOf(all.narrowed?.(({ key }) => key === 'far').members), ['far'])
     assert.deepEqual(keysOf(all.revalidating?.().members), ['own', 'far'])
+    assert.deepEqual(keysOf(open('ours').revalidating?.().members), ['own'])
   })
 
   it('finds the rules and the upstream of a member', () => {

@@ -24,7 +24,7 @@ import { mergedStamp } from './stamps.js'
 
 export class VirtualRepository implements Repository {
   static {
-    keepFormerMembers(VirtualRepository, 'upstream', 'virtual')
+    keepFormerMembers(VirtualRepository, 'virtual')
   }
 
   readonly key: string
@@ -50,8 +50,8 @@ export class VirtualRepository implements Repository {
     this.#sets = indexes && merging && new MergedSets(merging, indexes, remote.map(whole))
     if (remote.length > 0 || this.#sets)
       this.upstream = {
-        freshness: (name, reference) => this.#freshness(name, reference),
-        revalidating: () => this.#revalidating(),
+        freshness: (name, reference) => this.freshness(name, reference),
+        revalidating: () => this.revalidating(),
       }
   }
 
@@ -155,12 +155,13 @@ export class VirtualRepository implements Repository {
     })
   }
 
-  #revalidating(): Repository {
+  /** This and `freshness` are public for format modules, which also found them where no member is remote. */
+  revalidating(): Repository {
     const members = this.#parts.members.map((member) => member.upstream?.revalidating() ?? member)
     return new VirtualRepository(this.record, { ...this.#parts, members })
   }
 
-  #freshness(name: string, reference: string | undefined): UpstreamFreshness | undefined {
+  freshness(name: string, reference?: string): UpstreamFreshness | undefined {
     const { leftOut, remote } = this.#choice
     const warning = leftOut.length > 0 ? leftOutWarning(leftOut) : this.#sets?.warning
     if (warning !== undefined) return { stale: true, warning }
