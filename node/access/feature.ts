@@ -1,4 +1,4 @@
-/** Who may have what from this node: the gate decides for clients, and the certificates and the registry's rules decide for peers. */
+/** Access at a node: the gate decides for clients, and the certificates and the registry's rules decide for peers. */
 
 import { formats } from '../../formats/index.js'
 import { FLEET } from '../../protocol/contract/records/changes.js'

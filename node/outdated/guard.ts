@@ -26,7 +26,7 @@ export interface OutdatedGuardParts {
   replica: Pick<Replica, 'refusal'>
   link: Pick<PrimaryLink, 'reachable'>
   removal: Pick<NodeRemoval, 'refuse'>
-  /** Has the primary answer. `changesNothing`: the reply need not wait until this node has applied a change. */
+  /** Forwards the request to the primary. `changesNothing`: the reply need not wait until this node has applied a change. */
   forward: (request: HttpRequest, changesNothing: boolean) => Promise<Reply>
   holds: (record: RepositoryRecord) => boolean
   holdsAll: () => boolean

@@ -20,7 +20,7 @@ interface PushesNeeds extends NodeProcessParts, LinkParts, NodeAccessParts {
 
 export interface PushesParts {
   pushes: Pushes
-  /** Has the primary answer. `changesNothing`: the reply need not wait until this node has applied a change. */
+  /** Forwards the request to the primary. `changesNothing`: the reply need not wait until this node has applied a change. */
   forwarding: (request: HttpRequest, changesNothing?: boolean) => Promise<Reply>
 }
 

@@ -4,7 +4,7 @@ import type { Manifest, VersionKey } from '../contract/records/packages.js'
 export interface AdvisorySupport {
   /** Names of ecosystems in OSV, up to their first colon or dot. */
   readonly ecosystems: readonly string[]
-  /** Those of them whose archives at OSV are offered as sources, by `cairn protection start` and in the console. Default: none. */
+  /** The ecosystems whose archives at OSV are offered as sources, by `cairn protection start` and in the console. Default: none. */
   readonly archives?: readonly string[]
   /** What the console calls the archive, if people do not know its name in OSV. */
   readonly archiveTitle?: string

@@ -20,7 +20,7 @@ import { below } from './routes.js'
 import { asking, told } from './told.js'
 
 describe('what is answered without asking the gate', () => {
-  it('is what the kits give a reason for', () => {
+  it('a route skips the gate only if its kit gives a reason', () => {
     const found = formats.flatMap(({ name, routes, rootRoutes = [], logins = [] }) =>
       [...routes.filter(({ checksAccess }) => checksAccess), ...rootRoutes, ...logins].map(
         ({ method, pattern }) => `${name} ${method} ${pattern}`,

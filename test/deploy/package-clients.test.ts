@@ -159,7 +159,7 @@ describe('one description of a client', () => {
 })
 
 describe('the clients of the built-in formats', () => {
-  it('are described only in packageClients', () => {
+  it('a built-in format describes its clients only in packageClients', () => {
     const own = formats.filter(({ name }) => isBuiltIn(name))
     const members = ['packageClients', 'clients', 'environment', 'setups']
     assert.ok(own.length > 0)

@@ -1,4 +1,4 @@
-/** Who sends a request, in terms of the records of people. */
+/** The user and the token behind a request. */
 import type { TokenRecord, UserRecord } from './people.js'
 
 /** The sender of a request. Anonymous clients have a principal too. */

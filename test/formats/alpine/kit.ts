@@ -23,7 +23,7 @@ export const alpineKit: FormatKit = {
   readers,
   lockFiles,
   client: async (url, folder) => {
-    // That module loads the whole program, which most users of the kits do not need.
+    // The import is lazy because fleet.ts loads the whole program, which most users of the kits do not need.
     const { untilDespiteErrors } = await import('../../support/fleet.js')
     await untilDespiteErrors(async () => (await textOf(`${url}/keys.txt`)).startsWith('cairn-'))
     const key = (await textOf(`${url}/keys.txt`)).trim()
