@@ -60,7 +60,14 @@ export const ansible: Format = {
     json({ errors: [{ status: String(status), code, detail: message }], default: message }, status),
   withNotice,
 
-  grammar: { name: (text) => text.toLowerCase(), compare: compareSemver, admits, pinned, licence: licenceOf },
+  grammar: {
+    // Capital letters make another collection, but no upstream may pass one off as a private one.
+    enclosing: (name) => (name === name.toLowerCase() ? [] : [name.toLowerCase()]),
+    compare: compareSemver,
+    admits,
+    pinned,
+    licence: licenceOf,
+  },
   facts,
   installed,
   upstream,

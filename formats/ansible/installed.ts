@@ -27,6 +27,6 @@ function readPacked(content: Buffer): InstalledItems {
 function collectionIn(manifest: Buffer): InstalledPackage | undefined {
   const { collection_info: info } = objectInFile(manifest)
   if (!isObject(info) || typeof info.namespace !== 'string' || typeof info.name !== 'string') return undefined
-  const name = `${info.namespace}.${info.name}`.toLowerCase()
+  const name = `${info.namespace}.${info.name}`
   return { package: name, version: stringIn(info.version), licences: textsIn(info.license) }
 }

@@ -30,7 +30,7 @@ function readRequirements(text: string): LockContent {
     const name = stringIn(entry.name ?? entry.source)
     if (name === '') throw notRequirements()
     const version = pinned(stringIn(entry.version))
-    if ((entry.type ?? 'galaxy') !== 'galaxy' || !isName(name.toLowerCase())) content.elsewhere.push(name)
+    if ((entry.type ?? 'galaxy') !== 'galaxy' || !isName(name)) content.elsewhere.push(name)
     else if (version === undefined) content.unchecked.push(withoutVersion(name))
     else content.locked.push({ package: name, version, files: [] })
   }

@@ -16,8 +16,7 @@ export interface CollectionManifest {
 
 export const MANIFEST = 'MANIFEST.json'
 export const MANIFEST_BYTES = 64 * 1024
-const NAME_RULE =
-  'write namespace.name, each with up to 64 lowercase letters, digits and underscores, and no digit first'
+const NAME_RULE = 'write namespace.name, each with up to 64 letters, digits and underscores, and no digit first'
 
 /** Throws `invalid`. */
 export function parseManifest(bytes: Uint8Array): CollectionManifest {
@@ -26,6 +25,7 @@ export function parseManifest(bytes: Uint8Array): CollectionManifest {
   if (!isObject(info)) throw invalidCollection(`${MANIFEST} has no collection_info`)
   const [name, version] = [`${stringIn(info.namespace)}.${stringIn(info.name)}`, stringIn(info.version)]
   if (!isName(name)) throw invalidCollection(`${quoted(name)} is no name of a collection: ${NAME_RULE}`)
+  if (name !== name.toLowerCase()) throw invalidCollection(`Write the name ${quoted(name)} in lowercase letters`)
   if (!isVersion(version))
     throw invalidCollection(`${quoted(version)} is no semantic version: write it like 1.0.0 or 1.0.0-rc.1`)
   const metadata = metadataIn(info, MANIFEST)

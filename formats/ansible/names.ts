@@ -4,8 +4,11 @@
  */
 import type { VersionKey } from '../../protocol/contract/records/packages.js'
 
-/** A namespace, or the name of a collection in it. Both are Python identifiers, so they contain no dot and no hyphen. */
-export const NAME_PART = /[a-z_][a-z0-9_]{0,63}/
+/**
+ * A namespace, or the name of a collection in it. Both are Python identifiers, so they contain no dot and no hyphen. Galaxy and hosted
+ * repositories accept only lowercase names, but the client and some upstreams allow capital letters.
+ */
+export const NAME_PART = /[A-Za-z_][A-Za-z0-9_]{0,63}/
 export const VERSION_CHARACTERS = /[0-9][0-9A-Za-z.+-]{0,99}/
 
 const NAME = new RegExp(`^${NAME_PART.source}\\.${NAME_PART.source}$`)

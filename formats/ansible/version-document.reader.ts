@@ -45,7 +45,8 @@ export function versionDocumentIn(document: unknown, wanted: VersionKey): Galaxy
     ? document
     : {}
   const named = isObject(namespace) && isObject(collection) && `${wordOr(namespace.name)}.${wordOr(collection.name)}`
-  if (version !== wanted.version || (named && named.toLowerCase() !== wanted.package))
+  // An upstream may ignore case. A collection in another spelling would get past rules and denies, and could not import its own code.
+  if (version !== wanted.version || (named && named !== wanted.package))
     throw new RegistryError('invalid', `${WHAT} is not about ${wanted.package} ${wanted.version}`)
   const address = textOr(download_url)
   const archive = isObject(artifact) ? mirroredArchiveIn(artifact, '') : undefined

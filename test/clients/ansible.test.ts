@@ -92,6 +92,7 @@ describe('ansible-galaxy', { skip: missing(OLD).skip || missing(NEW).skip }, () 
       ['3.0.0', '2.1.0', '2.0.0', '1.0.0'].map((version) => ({ version, dependencies })),
     )
     upstream.offer('far.base', [{ version: '1.0.0' }])
+    upstream.offer('Far.Tools', [{ version: '1.0.0' }])
     fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
     token = fleet.admin.replace('Bearer ', '')
     const upstream_auth = { header: 'Authorization', value: 'Token of-the-hub' }
@@ -157,6 +158,12 @@ describe('ansible-galaxy', { skip: missing(OLD).skip || missing(NEW).skip }, () 
       await succeeds(NEW, install('--server', address, '--token', token, NAME), at)
       assert.deepEqual([await versionOf(at, NAME), await versionOf(at, 'far.lib')], ['1.1.0', '2.1.0'])
     }
+  })
+
+  it("an upstream's collection with capital letters is installed under that name", async () => {
+    const at = await project('all')
+    await succeeds(NEW, install('Far.Tools'), at)
+    assert.equal(await versionOf(at, 'Far.Tools'), '1.0.0')
   })
 
   it('a virtual repository takes a publish into its local member', async () => {

@@ -12,7 +12,7 @@ import {
   PUBLISH_PATH,
   publishRequest,
 } from '../../support/ansible-package.js'
-import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
+import { grant, MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { bytes, status } from '../../support/upstream.js'
 
 const NAME = 'far.lib'
@@ -146,6 +146,54 @@ describe('Ansible repositories', () => {
     assert.notEqual(after.updated_at, before.updated_at)
     assert.equal(after.highest_version.version, '1.0.0')
     assert.match(await text('versions/2.0.0/'), /"403".*It leaks/)
+  })
+
+  describe('a name with capital letters', () => {
+    const archiveOf = (name: string) => `${name}/${name.replace('.', '-')}-1.0.0.tar.gz`
+    const statusesOf = (key: string, name: string) => {
+      const collection = `api/v3/collections/${name.replace('.', '/')}/`
+      const paths = [collection, `${collection}versions/`, `${collection}versions/1.0.0/`, archiveOf(name)]
+      return Promise.all(paths.map(async (path) => (await ann(`/repository/${key}/${path}`)).status))
+    }
+    const publishInto = async (key: string, archive: Buffer) => {
+      const { path, ...request } = publishRequest(archive)
+      return (await ann(`/repository/${key}${path}`, request)).status
+    }
+    beforeEach(async () => {
+      upstream.offer('Far.Lib', [{ version: '1.0.0' }])
+      await fleet.repository('own', 'ansible')
+      await fleet.repository('all', 'ansible', { type: 'virtual', members: ['own', 'far'] })
+    })
+
+    it('is mirrored, and a hosted collection may depend on it', async () => {
+      for (const key of ['far', 'all']) assert.deepEqual(await statusesOf(key, 'Far.Lib'), [200, 200, 200, 200])
+      const document = await (await ann('/repository/all/api/v3/collections/Far/Lib/versions/1.0.0/')).text()
+      assert.ok(JSON.parse(document).download_url.endsWith(`/repository/all/${archiveOf('Far.Lib')}`))
+      const dependent = collectionTgz('acme.log', '1.0.0', { dependencies: { 'Far.Lib': '*' } })
+      assert.equal(await publishInto('own', dependent), 202)
+    })
+
+    it('is blocked in its own spelling, and not found in another, even if the upstream ignores case', async () => {
+      await remote({ rules: { ...NO_RULES, blocked: [{ name: 'Far.Lib', reason: 'It leaks' }] } })
+      assert.deepEqual(await statusesOf('far', 'Far.Lib'), [403, 403, 403, 403])
+      const document = { namespace: { name: 'Far' }, collection: { name: 'Lib' } }
+      for (const name of ['far.lib', 'FAR.LIB']) {
+        upstream.offer(name, [{ version: '1.0.0', document }])
+        assert.ok(!(await statusesOf('far', name)).includes(200), name)
+      }
+    })
+
+    it('gets past no deny of a hosted collection', async () => {
+      assert.equal(await publishInto('own', collectionTgz('acme.log', '1.0.0')), 202)
+      await fleet.configure([grant('ann', 'own', { effect: 'deny', denied: ['read'], path: 'acme.log' })])
+      assert.deepEqual(await statusesOf('own', 'Acme.Log'), [404, 404, 404, 404])
+    })
+
+    it('is not requested from the upstream if a hosted collection has it in lowercase', async () => {
+      assert.equal(await publishInto('own', collectionTgz(NAME, '1.0.0')), 202)
+      assert.deepEqual(await statusesOf('all', 'Far.Lib'), [404, 404, 404, 404])
+      assert.ok(!upstream.asked.some(({ path }) => /lib/i.test(path)))
+    })
   })
 
   it('a token that may only write gets through all requests of a publish, and reads no collection', async () => {
