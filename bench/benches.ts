@@ -22,7 +22,7 @@ import { rss } from './rows/memory.js'
 import { meshSwarm } from './rows/mesh-swarm.js'
 import { mirror } from './rows/mirror.js'
 import { model, modelFanout } from './rows/model.js'
-import { farOffice } from './rows/office.js'
+import { farOffice, moreOfficeClients } from './rows/office.js'
 import { offline } from './rows/offline.js'
 import { packument } from './rows/packument.js'
 import { patchBytes, patchMemory, patchTimes } from './rows/patches.js'
@@ -37,8 +37,8 @@ import { traces } from './rows/traces.js'
 import { upstreams } from './rows/upstream.js'
 import { whoUses } from './rows/who-uses.js'
 
-export const benches: readonly Bench[] = [
-  company,
+/** One run of these is published as results.txt. */
+export const regularBenches: readonly Bench[] = [
   packument,
   indexes,
   engines,
@@ -70,12 +70,20 @@ export const benches: readonly Bench[] = [
   backups,
   imports,
   meshSwarm,
+  offline,
+  catchUp,
+]
+
+/** Together these take hours, so they are published one by one, in long-results.txt. */
+const longBenches: readonly Bench[] = [
+  company,
+  moreOfficeClients,
   fleetBytes,
   fleetTimes,
   patchBytes,
   patchTimes,
   patchMemory,
-  offline,
-  catchUp,
   simulation,
 ]
+
+export const benches: readonly Bench[] = [...regularBenches, ...longBenches]

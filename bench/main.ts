@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { verdict } from './bench.js'
-import { benches } from './benches.js'
+import { benches, regularBenches } from './benches.js'
 import { commit, describe, machine, ROOT, summary } from './machine.js'
 import { published, RunInProgress, wholeRun } from './publication.js'
 import { details, type Reported, table } from './report.js'
@@ -48,13 +48,13 @@ async function main(argv: string[]): Promise<number> {
 async function runAndPublish(circumstances: string, options: RunOptions): Promise<Reported[]> {
   const run = await RunInProgress.open(join(ROOT, '.build', 'bench-run.json'), circumstances)
   const earlier = [...run.finished]
-  const left = benches.filter(({ name }) => !earlier.some(({ bench }) => bench === name))
+  const left = regularBenches.filter(({ name }) => !earlier.some(({ bench }) => bench === name))
   const onResult = async (result: Reported) => {
     await options.onResult(result)
     await run.note(result)
   }
   const all = [...earlier, ...(await runBenches(left, { ...options, onResult }))]
-  const results = benches.flatMap(({ name }) => all.filter(({ bench }) => bench === name))
+  const results = regularBenches.flatMap(({ name }) => all.filter(({ bench }) => bench === name))
   if (!options.signal.aborted) await writeFile(join(ROOT, 'bench', 'results.txt'), wholeRun(circumstances, results))
   return results
 }
@@ -89,7 +89,7 @@ function parse(argv: string[]) {
     if (values.help) return ''
     const isPartial = positionals.length > 0 || values.quick || values.full || PARTIAL.some((name) => process.env[name])
     if (values.publish && isPartial)
-      return `--publish runs every bench at its regular size, without names, --quick, --full or ${PARTIAL.join(', ')}.`
+      return `--publish runs all regular benches at their regular size, without names, --quick, --full or ${PARTIAL.join(', ')}.`
     const names = positionals.includes('all') ? [] : positionals
     const unknown = names.find((name) => !benches.some((bench) => bench.name === name))
     if (unknown !== undefined) return `There is no bench ${unknown}.`

@@ -1,6 +1,6 @@
 /**
- * The published results. results.txt is one run of all benches at one commit, and is always written whole, so that no figure in it is older
- * than another, and no bad one can be left out. long-results.txt has the benches that take hours, each with its own commit.
+ * The published results. results.txt is one run of the regular benches at one commit. It is always written whole, so that no figure in it
+ * is older than another, and no bad one can be left out. long-results.txt has the benches that take hours, each with its own commit.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -10,7 +10,7 @@ import { summaryOf } from './summary.js'
 
 /** The text of results.txt. `circumstances`: the commit and the machine. */
 export function wholeRun(circumstances: string, results: readonly Reported[]): string {
-  const head = `One run of all benches: ${circumstances}.\nREADME.md has the methods, and long-results.txt the benches that take hours.`
+  const head = `One run of the regular benches: ${circumstances}.\nREADME.md has the methods, and long-results.txt the benches that take hours.`
   const paragraphs = results.flatMap((result) =>
     result.failed === undefined
       ? [...sectionsOf(result)].map(([name, rows]) => `${name}\n${linesOf(rows)}`)

@@ -19,9 +19,9 @@ const HEADLINES: Record<string, readonly Headline[]> = {
     ...officeBuilds('web', 'pip'),
   ],
   'Lines and outages (lower is better)': [
-    ['fleet-bytes', /copies into a site/, 'copies of an image that enter a site, when 64 nodes pull it'],
-    ['patch-bytes', /nightly builds/, 'bytes over the line for a nightly image ÷ its new layers'],
-    ['fleet-times', /revocation is in force/, 'until a revoked token is refused at all 16 nodes'],
+    ['mesh-swarm', /s: bytes out of the primary/, 'copies that leave the primary for 8 nodes'],
+    ['mesh-swarm', /seconds from its return/, 'from the end of an outage until all 8 have that file'],
+    ['office', /a revocation arrives/, 'until a revoked token is refused behind a full line'],
   ],
   'Requests a second (higher is better)': [
     ['packument', /÷ Verdaccio, 2\.1 KiB/, 'a cached npm document ÷ Verdaccio'],

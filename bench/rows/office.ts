@@ -1,7 +1,8 @@
 /** What a developer in a far office waits for, with a node and without. The README describes the method and the variables. */
 import type { Bench, Context, Row } from '../bench.js'
 import { builds } from '../office/builds.js'
-import { CLIENTS, QUICK_CLIENTS } from '../office/clients/clients.js'
+import type { BuildClient } from '../office/clients/client.js'
+import { MAIN_CLIENTS, MORE_CLIENTS } from '../office/clients/clients.js'
 import { listingRows } from '../office/listing.js'
 import { missRows } from '../office/misses.js'
 import { revocationRows } from '../office/revocation.js'
@@ -11,18 +12,32 @@ import { reason } from '../projects/project.js'
 export const farOffice: Bench = {
   name: 'office',
   title: 'real builds in an office far from the primary: through its node, and straight from the upstream',
-  run,
+  run: (context) => {
+    // A client that is named builds here, even if it belongs to office-more.
+    const clients = process.env.CAIRN_BENCH_PARTS ? [...MAIN_CLIENTS, ...MORE_CLIENTS] : MAIN_CLIENTS
+    return run(context, clients, PROBES)
+  },
+}
+
+export const moreOfficeClients: Bench = {
+  name: 'office-more',
+  title: 'the builds of a far office with eight more clients',
+  run: (context) => run(context, MORE_CLIENTS, {}),
 }
 
 /** These parts share a fleet. The last one leaves the line busy. */
 const PROBES = { misses: missRows, listing: listingRows, revocation: revocationRows }
 
-async function run(context: Context): Promise<Row[]> {
+async function run(
+  context: Context,
+  allClients: readonly BuildClient[],
+  allProbes: Partial<typeof PROBES>,
+): Promise<Row[]> {
   const parts = process.env.CAIRN_BENCH_PARTS?.split(',')
-  const clients = parts ? CLIENTS.filter(({ name }) => parts.includes(name)) : context.quick ? QUICK_CLIENTS : CLIENTS
-  const probes = Object.entries(PROBES).filter(([name]) => parts?.includes(name) ?? true)
+  const clients = allClients.filter(({ name }) => parts?.includes(name) ?? true)
+  const probes = Object.entries(allProbes).filter(([name]) => parts?.includes(name) ?? true)
   if (clients.length + probes.length === 0) {
-    const known = [...CLIENTS.map(({ name }) => name), ...Object.keys(PROBES)]
+    const known = [...allClients.map(({ name }) => name), ...Object.keys(allProbes)]
     return [{ what: 'office', skipped: `CAIRN_BENCH_PARTS names none of ${known.join(', ')}` }]
   }
   const setup = await officeSetup(context)

@@ -9,5 +9,5 @@ import { gradle, maven } from './java.js'
 import { npm, npmCi, pnpm } from './npm.js'
 import { pip, uv } from './python.js'
 
-export const CLIENTS: readonly BuildClient[] = [npm, npmCi, pnpm, pip, uv, maven, gradle, cargo, go, apt, conda, image]
-export const QUICK_CLIENTS: readonly BuildClient[] = [npm, pip, maven, cargo]
+export const MAIN_CLIENTS: readonly BuildClient[] = [npm, pip, maven, cargo]
+export const MORE_CLIENTS: readonly BuildClient[] = [npmCi, pnpm, uv, gradle, go, apt, conda, image]
