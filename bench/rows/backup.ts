@@ -117,7 +117,7 @@ async function backup(cairn: Cairn, isFull: boolean): Promise<{ seconds: number;
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
   if (job.state !== 'done' || job.result.isFull !== isFull)
-    throw new Error(`the backup went wrong: ${JSON.stringify(job)}`)
+    throw new Error(`the backup went wrong: ${job.error ?? JSON.stringify(job.result)}`)
   return { seconds: (Date.parse(job.ended_at) - Date.parse(job.started_at)) / 1000, most }
 }
 
