@@ -148,7 +148,7 @@ describe('Ansible repositories', () => {
     assert.match(await text('versions/2.0.0/'), /"403".*It leaks/)
   })
 
-  describe('a name with capital letters', () => {
+  describe('names with capital letters', () => {
     const archiveOf = (name: string) => `${name}/${name.replace('.', '-')}-1.0.0.tar.gz`
     const statusesOf = (key: string, name: string) => {
       const collection = `api/v3/collections/${name.replace('.', '/')}/`
@@ -165,7 +165,7 @@ describe('Ansible repositories', () => {
       await fleet.repository('all', 'ansible', { type: 'virtual', members: ['own', 'far'] })
     })
 
-    it('is mirrored, and a hosted collection may depend on it', async () => {
+    it('a collection with capitals is mirrored, and a hosted one may depend on it', async () => {
       for (const key of ['far', 'all']) assert.deepEqual(await statusesOf(key, 'Far.Lib'), [200, 200, 200, 200])
       const document = await (await ann('/repository/all/api/v3/collections/Far/Lib/versions/1.0.0/')).text()
       assert.ok(JSON.parse(document).download_url.endsWith(`/repository/all/${archiveOf('Far.Lib')}`))
@@ -173,7 +173,7 @@ describe('Ansible repositories', () => {
       assert.equal(await publishInto('own', dependent), 202)
     })
 
-    it('is blocked in its own spelling, and not found in another, even if the upstream ignores case', async () => {
+    it('no other spelling gets a blocked collection from an upstream that ignores case', async () => {
       await remote({ rules: { ...NO_RULES, blocked: [{ name: 'Far.Lib', reason: 'It leaks' }] } })
       assert.deepEqual(await statusesOf('far', 'Far.Lib'), [403, 403, 403, 403])
       const document = { namespace: { name: 'Far' }, collection: { name: 'Lib' } }
@@ -183,13 +183,13 @@ describe('Ansible repositories', () => {
       }
     })
 
-    it('gets past no deny of a hosted collection', async () => {
+    it('capitals in a request get past no deny of a hosted collection', async () => {
       assert.equal(await publishInto('own', collectionTgz('acme.log', '1.0.0')), 202)
       await fleet.configure([grant('ann', 'own', { effect: 'deny', denied: ['read'], path: 'acme.log' })])
       assert.deepEqual(await statusesOf('own', 'Acme.Log'), [404, 404, 404, 404])
     })
 
-    it('is not requested from the upstream if a hosted collection has it in lowercase', async () => {
+    it("the upstream is not asked for a hosted collection's name in capitals", async () => {
       assert.equal(await publishInto('own', collectionTgz(NAME, '1.0.0')), 202)
       assert.deepEqual(await statusesOf('all', 'Far.Lib'), [404, 404, 404, 404])
       assert.ok(!upstream.asked.some(({ path }) => /lib/i.test(path)))
