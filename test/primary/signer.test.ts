@@ -1,9 +1,10 @@
-/** When the signer announces checkpoints. Its clock stands still unless a test moves it, so each commit follows the last without a pause. */
+/** What the signer signs and when it announces it. Its clock stands still unless a test moves it, so commits follow without a pause. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, it } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
 import { loadKeys } from '../../primary/database/log/keys.js'
 import { provableLog } from '../../primary/database/log/postgres-log.js'
 import { Signer } from '../../primary/database/log/signer.js'
@@ -25,7 +26,9 @@ describe('the signer while packages pour in', () => {
   let ledger: PostgresLedger
   let tail: LogTail
   let signer: Signer
+  let newSigner: () => Signer
   let elapsedMs = 0
+  let wrongMs = 0
   /** The numbers of the entries in each announcement. */
   let announced: number[][] = []
 
@@ -44,12 +47,14 @@ describe('the signer while packages pour in', () => {
     dir = await mkdtemp(join(tmpdir(), 'cairn-signer-'))
     const { pool } = database
     const metadata = await MetadataState.open(new PostgresRows(pool), { epoch: 1, number: 0 })
-    const now = () => new Date().toISOString()
+    const now = () => new Date(Date.now() + wrongMs).toISOString()
     ledger = new PostgresLedger(pool, metadata, now)
     const { fleet, logPublic } = await loadKeys(join(dir, 'keys'), new Date())
     const keys = SigningKeys.open({ dir: join(dir, 'keys'), fleet, first: logPublic, metadata })
     tail = await LogTail.open(join(dir, 'log'), fleet)
-    signer = new Signer({ pool, keys, tail, metadata, now, elapsedMs: () => elapsedMs, onError: assert.ifError })
+    newSigner = () =>
+      new Signer({ pool, keys, tail, metadata, now, elapsedMs: () => elapsedMs, onError: assert.ifError })
+    signer = newSigner()
     await signer.start(ledger)
     signer.onBatch(({ items }) => items.length > 0 && announced.push(items.map(({ item }) => item.number)))
     await announcement((await create(record)).number)
@@ -84,5 +89,22 @@ describe('the signer while packages pour in', () => {
     await provableLog(database.pool, signer).newest(number)
     await announcement(number)
     assert.deepEqual(announced, [[number]])
+  })
+
+  it('signs each change once if it starts by correcting the time, also on a slow disk', async (t) => {
+    await signer.close()
+    const { number } = await create(repositoryRecord('unsigned'))
+    const add = tail.add.bind(tail)
+    const adding = t.mock.method(tail, 'add', async (...batch: Parameters<LogTail['add']>) => {
+      await delay(50)
+      await add(...batch)
+    })
+    wrongMs = -3_600_000
+    signer = newSigner()
+    await signer.start(ledger)
+    await signer.close()
+    const signed = adding.mock.calls.flatMap(({ arguments: [, { items }] }) => items.map((item) => item.number))
+    assert.deepEqual(signed, [number, number + 1])
+    assert.equal(tail.end?.checkpoint.number, number + 1)
   })
 })

@@ -134,7 +134,10 @@ export class Signer {
       this.#schedule()
     })
     this.#ledger = ledger
-    await this.#sign()
+    // A correction of the time is a commit, which schedules the next signing. That one must wait, or both would sign the same entries.
+    const first = this.#sign()
+    this.#work = first.catch(() => undefined)
+    await first
     this.#idle = setInterval(() => this.#schedule(), IDLE_MS)
   }
 
