@@ -32,10 +32,10 @@ export class ImportedRecords {
   }
 
   async #has(kind: 'file' | 'tag' | 'package', names: readonly string[], sub: string): Promise<boolean> {
+    // The subqueries make the planner look each row up by its key, as in `IS_FILE_BY_KEY`.
     const { rowCount } = await this.#db.query(
-      `select from record left join log on log.number = record.since
-       where kind = $1 and record.scope = $2 and name = any($3) and sub = $4 and until is null
-         and coalesce(position($5 in body), 0) = 0 limit 1`,
+      `select from record where kind = (select $1::text) and scope = $2 and name = any($3) and sub = $4 and until is null
+         and coalesce(position($5 in (select body from log where number = since)), 0) = 0 limit 1`,
       [kind, this.#scope, names, sub, markInLog(this.#name)],
     )
     return rowCount === 0

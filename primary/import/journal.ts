@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
+import { IS_FILE_BY_KEY } from '../database/postgres/by-key.js'
 import { LONG_QUERY } from '../database/postgres/pool.js'
 import { markInLog } from './imported-records.js'
 import type { ImportParts } from './parts.js'
@@ -62,6 +63,9 @@ export const IS_OPEN = `(state <> 'done' or reason is not null)`
  */
 const FILE_COUNT = `case when item not like '%"exported":{%' then 1
   else greatest(cardinality(string_to_array(item, '"hashes":{')) - 1, (state <> 'done')::int) end`
+/** The current row of an item's file in the scope `$2`. The limit makes the planner look it up instead of joining whole tables. */
+const RECORDED_FILE = `(select since, value from record where ${IS_FILE_BY_KEY} and scope = $2 and name = recorded limit 1) as file`
+const ITS_CHANGE = '(select body from log where number = file.since)'
 /** The states in which a file here is known to differ from the source. */
 export const DIFFERING: readonly ItemState[] = ['failed', 'refused', 'gone', 'kept', 'diverged']
 /** How the problem of a repository begins that was deleted or renamed at the source. */
@@ -209,12 +213,11 @@ export class Journal {
    * with another file, are fetched again. Yanked files are left out, because some formats yank by removing.
    */
   async reopenRemoved(): Promise<number> {
-    const isIts = `kind = 'file' and record.scope = $2 and name = recorded and sub = '' and until is null`
     const reopened = await this.#db.query({
       text: `update import_item set state = 'pending', copied = case when not exists
-               (select from record join log on log.number = record.since where ${isIts} and position($3 in body) > 0) then copied end
+               (select from ${RECORDED_FILE} where position($3 in ${ITS_CHANGE}) > 0) then copied end
              where repository = $1 and state = 'done' and recorded is not null and item not like '%"yanked":%'
-               and not exists (select from record where ${isIts} and value not like '%"removedAt":%')`,
+               and not exists (select from ${RECORDED_FILE} where value not like '%"removedAt":%')`,
       values: [this.head.id, this.head.scope, markInLog(this.head.import)],
       ...LONG_QUERY,
     })
@@ -228,9 +231,7 @@ export class Journal {
   async reopenOverwritten(): Promise<void> {
     await this.#db.query({
       text: `update import_item set state = 'pending', copied = null where repository = $1 and state = 'done' and exists
-               (select from record join log on log.number = record.since
-                where kind = 'file' and record.scope = $2 and name = recorded and sub = '' and until is null
-                  and value not like '%"removedAt":%' and position($3 in body) = 0
+               (select from ${RECORDED_FILE} where value not like '%"removedAt":%' and position($3 in ${ITS_CHANGE}) = 0
                   and coalesce(position(substring(item from '"sha[0-9]+":"([0-9a-f]{40,})"') in value), 0) = 0)`,
       values: [this.head.id, this.head.scope, markInLog()],
       ...LONG_QUERY,

@@ -2,6 +2,7 @@
 import type pg from 'pg'
 import type { Tables } from '../../../protocol/contract/records/rows.js'
 import { unmarked } from '../../../protocol/stores/metadata/review-mark.js'
+import { IS_FILE_BY_KEY } from '../../database/postgres/by-key.js'
 
 type Pool = Pick<pg.Pool, 'query'>
 
@@ -19,7 +20,7 @@ export async function numberAt(pool: Pool, moment: string): Promise<number> {
 /** Whether a file was neither recorded, removed nor restored after the number `since`. */
 export async function isFileUnchanged(pool: Pool, scope: string, path: string, since: number): Promise<boolean> {
   const { rows } = await pool.query(
-    `select from record where kind = 'file' and scope = $1 and name = $2 and sub = '' and until is null and since <= $3`,
+    `select from record where ${IS_FILE_BY_KEY} and scope = $1 and name = $2 and since <= $3`,
     [scope, path, since],
   )
   return rows.length > 0

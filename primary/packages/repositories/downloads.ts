@@ -5,6 +5,7 @@
 import type pg from 'pg'
 import { type DownloadCount, type Downloader, DownloadTally } from '../../../protocol/process/observe/tally.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import { IS_FILE_BY_KEY } from '../../database/postgres/by-key.js'
 import type { Downloaders } from './downloaders.js'
 
 export interface Statistics {
@@ -121,7 +122,7 @@ export class Downloads {
     await this.flush()
     const since = new Date(this.#nowMs() - (days - 1) * 86_400_000).toISOString().slice(0, 10)
     const isIn = (scopes: string) =>
-      `exists (select from record where kind = 'file' and record.scope = any(${scopes}) and name = path and sub = '' and until is null offset 0)`
+      `exists (select from record where ${IS_FILE_BY_KEY} and record.scope = any(${scopes}) and name = path offset 0)`
     const where = `scope = $1 and ${path === undefined ? '$2::text is null' : 'path = $2'} and ($3::text[] is null or (${isIn('$3')} and not ${isIn('$4')}))`
     const values = [scope, path, members?.seen, members?.hidden]
     const [all, perDay, top] = await Promise.all([

@@ -14,6 +14,7 @@ import type { VersionFolder } from '../../../protocol/format/growth.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { IS_FILE_BY_KEY } from '../../database/postgres/by-key.js'
 
 export interface VersionFilesParts {
   pool: Pick<pg.Pool, 'query'>
@@ -135,7 +136,7 @@ async function laterFiles(
       `select (i - 1)::int as i, (select at from log where number = recorded and scope = $1) as at
        from unnest($2::text[], $3::bigint[]) with ordinality as asked(path, first, i) cross join lateral (
          select coalesce((value::json ->> 'number')::bigint, since) as recorded from record
-         where kind = 'file' and scope = $1 and name = path and sub = '' and until is null limit 1) as file
+         where ${IS_FILE_BY_KEY} and scope = $1 and name = path limit 1) as file
        where recorded > first`,
       [scope, some.map(({ path }) => path), some.map(({ version }) => version.first)],
     )

@@ -4,6 +4,7 @@ import type pg from 'pg'
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { IS_FILE_BY_KEY } from '../../database/postgres/by-key.js'
 import { ONLY_NAMED } from '../../fleet/copies.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import { type DownloadWay, STILL_OPEN } from '../../packages/repositories/download-ways.js'
@@ -55,8 +56,8 @@ const FILES_WITH_WAYS = `${FILES} ${WAYS}`
  * reported later, so later downloads count too unless a present member has the path. The table of downloads is named `d`.
  */
 const COUNTED = `d.scope = any(ways) and d.path = file.path and (day <= last_days[array_position(ways, d.scope)] or not exists (
-    select from record as other where kind = 'file' and other.scope = any(string_to_array(members[array_position(ways, d.scope)], ' '))
-      and name = d.path and sub = '' and until is null offset 0))`
+    select from record as other where ${IS_FILE_BY_KEY} and other.scope = any(string_to_array(members[array_position(ways, d.scope)], ' '))
+      and name = d.path offset 0))`
 /** The maximum number of blobs in one query to the nodes. */
 const MOST_DIGESTS = 100
 const NODES_MS = 2_000

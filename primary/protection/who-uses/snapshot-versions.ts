@@ -16,6 +16,7 @@ import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
+import { IS_FILE_BY_KEY } from '../../database/postgres/by-key.js'
 import { keyText } from '../advisories/subject-table.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { useOf } from './former-versions.js'
@@ -126,8 +127,7 @@ class SnapshotSearch {
     const source = metadata.scope(sourceScope(snapshot))
     if (!source || gate.maySeeMetadataBelow(this.#principal, source, '') !== true) return files
     const { rows } = await pool.query<{ name: string; digest: string }>(
-      `select name, digest from record where kind = 'file' and scope = $1 and name = any($2) and sub = '' and until is null
-         and value not like '%"removedAt":%'`,
+      `select name, digest from record where ${IS_FILE_BY_KEY} and scope = $1 and name = any($2) and value not like '%"removedAt":%'`,
       [source.scope, files.map(({ path }) => path)],
     )
     const digests = new Map(rows.map(({ name, digest }) => [name, digest]))

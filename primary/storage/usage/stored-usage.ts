@@ -7,6 +7,7 @@ import type pg from 'pg'
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { DownloadCount } from '../../../protocol/process/observe/tally.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { IS_FILE_BY_KEY } from '../../database/postgres/by-key.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Follower } from '../../events/follower.js'
@@ -110,7 +111,7 @@ export class StoredUsage {
       name: 'used_packages',
       text: `select s as scope, value::json ->> 'package' as package, $4::timestamptz as at, sum(c) as downloads
              from unnest($1::text[], $2::text[], $3::bigint[]) as t(s, p, c) cross join lateral (
-               select value from record where kind = 'file' and scope = s and name = p and sub = '' and until is null limit 1) as file
+               select value from record where ${IS_FILE_BY_KEY} and scope = s and name = p limit 1) as file
              group by 1, 2`,
       values: [
         files.map(({ scope }) => scope),
