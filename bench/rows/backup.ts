@@ -6,9 +6,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { openEmbedded } from '../../primary/database/postgres/embedded.js'
 import type { Bench, Context, Row } from '../bench.js'
-import { type Cairn, PROGRAM, startCairn, up } from '../rig/cairn.js'
+import { type Cairn, PROGRAM, startCairn } from '../rig/cairn.js'
 import { canDumpAndCopy, DUMP_MISSING, dumpAndCopy, restoreDump } from '../rig/dump-and-copy.js'
-import { fill } from '../rig/fill.js'
 import { memory } from '../rig/proc.js'
 import { get } from '../rig/rest.js'
 import { median, type Pairs, pairs } from '../statistics.js'
@@ -24,7 +23,7 @@ const FILE_BYTES = 16 * 1024 * 1024
 const FILES = 64
 const CHANGES = 1000
 const CHANGE_BYTES = 1000
-const AT_ONCE = 8
+const AT_ONCE = 32
 const PAIRS = 5
 
 interface Job {
@@ -40,7 +39,6 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
   const share = quick ? 10 : 1
   const place = join(await rig.directory(), 'place')
   const cairn = await startCairn(rig, { nodes: 0, env: { CAIRN_BACKUP: place } })
-  const data = join(cairn.dir, 'primary')
   const key = join(await rig.directory(), 'recovery.key')
   await program(['recovery', 'create', '--out', key], {
     CAIRN_URL: cairn.primary,
@@ -56,19 +54,12 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
     ? await compare({ cairn, place, key, scratch: await rig.directory(), count: quick ? 1 : PAIRS, say })
     : [{ what: 'full backup and restore ÷ pg_dump and rclone', skipped: DUMP_MISSING }]
 
-  await cairn.process.stop()
   say(`${VERSIONS / share} versions`)
-  await fill(data, 'npm-local', 0, VERSIONS / share)
-  await up(rig, cairn)
+  await publish(cairn, 'earlier', VERSIONS / share)
   const whole = await backup(cairn, true)
   say(`${CHANGES} publishes`)
   const before = await sizeOf(place)
-  const numbers = Array.from({ length: CHANGES }, (_, n) => n)
-  const publish = async () => {
-    for (let n = numbers.pop(); n !== undefined; n = numbers.pop())
-      await cairn.rest.put(`/repository/generic-local/changed/${n}`, randomBytes(CHANGE_BYTES))
-  }
-  await Promise.all(Array.from({ length: AT_ONCE }, publish))
+  await publish(cairn, 'changed', CHANGES)
   const incremental = await backup(cairn, false)
   const grown = (await sizeOf(place)) - before
   const most = Math.max(first.most, whole.most, incremental.most)
@@ -97,6 +88,15 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
       notes: [],
     },
   ]
+}
+
+/** Each file has bytes of its own. */
+async function publish({ rest }: Cairn, folder: string, count: number): Promise<void> {
+  let next = 0
+  const publisher = async () => {
+    while (next < count) await rest.put(`/repository/generic-local/${folder}/${next++}`, randomBytes(CHANGE_BYTES))
+  }
+  await Promise.all(Array.from({ length: AT_ONCE }, publisher))
 }
 
 /** Keeps the nightly backup from beginning during the bench. */
