@@ -22,7 +22,12 @@ export interface RunningBuildParts extends Pick<DeclaredGuessesParts, 'guess' | 
 interface BuildPlan {
   paths: readonly string[]
   places: ReadonlyMap<string, number>
+  /** The state of each path, by its place. Every request walks through thousands of them, which would be slow with lookups by path. */
+  states: PathState[]
 }
+
+/** undefined: neither asked for nor guessed. */
+type PathState = 'asked' | OpenGuess | undefined
 
 interface OpenGuess {
   atMs: number
@@ -94,6 +99,7 @@ export class RunningBuild {
   begin(path: string): boolean {
     if (this.#asked.has(path)) return false
     this.#asked.set(path, false)
+    this.#noteInPlans(path, 'asked')
     this.#recent = [...this.#recent.slice(1 - MOST_RECENT), path]
     const { bytes = 0, lacked } = this.#open.get(path) ?? {}
     if (lacked && this.#lateFiles < MOST_LATE_FILES) this.#lateFiles++
@@ -147,7 +153,8 @@ export class RunningBuild {
       this.#backoff = Math.min(RAREST_RECALL, 2 * this.#backoff + 1)
       return
     }
-    const plan = { paths, places: new Map(paths.map((path, place) => [path, place])) }
+    const states = paths.map((path): PathState => (this.#asked.has(path) ? 'asked' : this.#open.get(path)))
+    const plan = { paths, places: new Map(paths.map((path, place) => [path, place])), states }
     const plans = [plan, ...this.#plans.slice(0, MOST_PLANS - 1)]
     this.#plans = plans
     this.#hits = [...this.#asked.keys()].filter((path) => plans.some(({ places }) => places.has(path))).length
@@ -161,9 +168,16 @@ export class RunningBuild {
     this.#advance()
   }
 
+  #noteInPlans(path: string, state: PathState): void {
+    for (const { places, states } of this.#plans) {
+      const place = places.get(path)
+      if (place !== undefined) states[place] = state
+    }
+  }
+
   #advance(): void {
     if (this.#isOver) return
-    const { paths = [] } = this.#plans[0] ?? {}
+    const { paths = [], states = [] } = this.#plans[0] ?? {}
     const isClose = this.#hits >= CLOSE_HITS * (this.#asked.size - this.#hits)
     // Without credit, a single hit causes no guess.
     const hits = this.#payFor(Math.min(FIRST_WINDOW, paths.length - 1)) ? this.#hits : this.#hits - 1
@@ -172,14 +186,13 @@ export class RunningBuild {
     let ahead = 0
     // Clients that ask in parallel do not keep their order exactly, so the window begins a little before the latest hit.
     for (let place = Math.max(0, this.#place - MOST_RECENT); place < paths.length; place++) {
-      const path = paths[place] ?? ''
       if (this.#running >= AT_ONCE || ahead >= window) return
-      if (this.#asked.has(path)) continue
+      const open = states[place]
+      if (open === 'asked') continue
       ahead++
-      const open = this.#open.get(path)
       if (open?.lacked) this.#fetchIfRoom(open, open.lacked)
       else if (open ? ahead <= FIRST_WINDOW && open.bytes === 0 && open.atMs <= dueMs : this.#open.size < window)
-        this.#guess(path, open ?? { atMs: 0, bytes: 0 })
+        this.#guess(paths[place] ?? '', open ?? { atMs: 0, bytes: 0 })
     }
   }
 
@@ -193,6 +206,7 @@ export class RunningBuild {
   #guess(path: string, open: OpenGuess): void {
     open.atMs = this.#parts.nowMs()
     this.#open.set(path, open)
+    this.#noteInPlans(path, open)
     this.#run(async () => {
       const bytes = await this.#parts.guess(path)
       if (bytes && bytes.source !== 'cache' && bytes.size <= LARGEST_GUESS) open.lacked = bytes
