@@ -63,10 +63,7 @@ export const regularBenches: readonly Bench[] = [
   upstreams,
   farOffice,
   repoSnapshot,
-  backups,
-  imports,
   meshSwarm,
-  offline,
   catchUp,
 ]
 
@@ -78,6 +75,9 @@ const longBenches: readonly Bench[] = [
   indexSets,
   indexSetMemory,
   conda,
+  backups,
+  imports,
+  offline,
   fleetBytes,
   fleetTimes,
   patchBytes,

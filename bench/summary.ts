@@ -27,7 +27,6 @@ const HEADLINES: Record<string, readonly Headline[]> = {
     ['packument', /÷ Verdaccio, 2\.1 KiB/, 'a cached npm document ÷ Verdaccio'],
     ['packument', /÷ nginx, 2\.1 KiB/, 'a cached npm document ÷ nginx'],
     ['large-file', /1 client/, 'a cached file of 100 MiB ÷ nginx'],
-    ['offline', /while it is connected$/, 'a node that is cut off ÷ connected'],
     ['publish', /8 clients, .* ÷ Verdaccio/, 'durable publishes ÷ Verdaccio'],
     ['publish', /WebDAV/, "durable uploads ÷ nginx's uploads"],
   ],
