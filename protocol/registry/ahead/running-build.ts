@@ -22,8 +22,10 @@ export interface RunningBuildParts extends Pick<DeclaredGuessesParts, 'guess' | 
 interface BuildPlan {
   paths: readonly string[]
   places: ReadonlyMap<string, number>
-  /** The state of each path, by its place. Every request walks through thousands of them, which would be slow with lookups by path. */
+  /** The state of each path, by its place. A request may walk through thousands of them, which would be slow with lookups by path. */
   states: PathState[]
+  /** From this place on, every path has been asked for or guessed. */
+  coveredFrom: number
 }
 
 /** undefined: neither asked for nor guessed. */
@@ -67,6 +69,8 @@ export class RunningBuild {
   #place = 0
   /** Guesses that the client has not asked for yet. */
   readonly #open = new Map<string, OpenGuess>()
+  /** Those of them whose bytes wait for room in the window. */
+  readonly #lacking = new Set<OpenGuess>()
   #hits = 0
   /** The part of the first window that is paid for. */
   #granted = 0
@@ -101,10 +105,7 @@ export class RunningBuild {
     this.#asked.set(path, false)
     this.#noteInPlans(path, 'asked')
     this.#recent = [...this.#recent.slice(1 - MOST_RECENT), path]
-    const { bytes = 0, lacked } = this.#open.get(path) ?? {}
-    if (lacked && this.#lateFiles < MOST_LATE_FILES) this.#lateFiles++
-    if (this.#open.delete(path)) this.#parts.planCredit.earn()
-    this.#unclaimedBytes -= bytes
+    this.#claim(path)
     const plan = this.#plans.find(({ places }) => places.has(path))
     if (plan) {
       this.#hits++
@@ -144,6 +145,15 @@ export class RunningBuild {
     this.#declared?.end()
   }
 
+  #claim(path: string): void {
+    const open = this.#open.get(path)
+    if (!open) return
+    this.#open.delete(path)
+    if (this.#lacking.delete(open) && this.#lateFiles < MOST_LATE_FILES) this.#lateFiles++
+    this.#parts.planCredit.earn()
+    this.#unclaimedBytes -= open.bytes
+  }
+
   async #recall(): Promise<void> {
     const recent = this.#recent
     const paths = await this.#parts.recall(recent).catch(() => [])
@@ -154,7 +164,8 @@ export class RunningBuild {
       return
     }
     const states = paths.map((path): PathState => (this.#asked.has(path) ? 'asked' : this.#open.get(path)))
-    const plan = { paths, places: new Map(paths.map((path, place) => [path, place])), states }
+    const places = new Map(paths.map((path, place) => [path, place]))
+    const plan = { paths, places, states, coveredFrom: states.lastIndexOf(undefined) + 1 }
     const plans = [plan, ...this.#plans.slice(0, MOST_PLANS - 1)]
     this.#plans = plans
     this.#hits = [...this.#asked.keys()].filter((path) => plans.some(({ places }) => places.has(path))).length
@@ -169,15 +180,16 @@ export class RunningBuild {
   }
 
   #noteInPlans(path: string, state: PathState): void {
-    for (const { places, states } of this.#plans) {
-      const place = places.get(path)
-      if (place !== undefined) states[place] = state
+    for (const plan of this.#plans) {
+      const place = plan.places.get(path)
+      if (place !== undefined) plan.states[place] = state
+      while (plan.coveredFrom > 0 && plan.states[plan.coveredFrom - 1]) plan.coveredFrom--
     }
   }
 
   #advance(): void {
     if (this.#isOver) return
-    const { paths = [], states = [] } = this.#plans[0] ?? {}
+    const { paths = [], states = [], coveredFrom = 0 } = this.#plans[0] ?? {}
     const isClose = this.#hits >= CLOSE_HITS * (this.#asked.size - this.#hits)
     // Without credit, a single hit causes no guess.
     const hits = this.#payFor(Math.min(FIRST_WINDOW, paths.length - 1)) ? this.#hits : this.#hits - 1
@@ -187,11 +199,13 @@ export class RunningBuild {
     // Clients that ask in parallel do not keep their order exactly, so the window begins a little before the latest hit.
     for (let place = Math.max(0, this.#place - MOST_RECENT); place < paths.length; place++) {
       if (this.#running >= AT_ONCE || ahead >= window) return
+      const mayGuess = place < coveredFrom && this.#open.size < window
+      if (ahead >= FIRST_WINDOW && !mayGuess && this.#lacking.size === 0) return
       const open = states[place]
       if (open === 'asked') continue
       ahead++
       if (open?.lacked) this.#fetchIfRoom(open, open.lacked)
-      else if (open ? ahead <= FIRST_WINDOW && open.bytes === 0 && open.atMs <= dueMs : this.#open.size < window)
+      else if (open ? ahead <= FIRST_WINDOW && open.bytes === 0 && open.atMs <= dueMs : mayGuess)
         this.#guess(paths[place] ?? '', open ?? { atMs: 0, bytes: 0 })
     }
   }
@@ -209,7 +223,9 @@ export class RunningBuild {
     this.#noteInPlans(path, open)
     this.#run(async () => {
       const bytes = await this.#parts.guess(path)
-      if (bytes && bytes.source !== 'cache' && bytes.size <= LARGEST_GUESS) open.lacked = bytes
+      if (!bytes || bytes.source === 'cache' || bytes.size > LARGEST_GUESS || !this.#open.has(path)) return
+      open.lacked = bytes
+      this.#lacking.add(open)
     })
   }
 
@@ -222,6 +238,7 @@ export class RunningBuild {
     // A client that has filled the window with its hits may exceed it by one file.
     if (this.#unclaimedBytes + (window < WINDOW_BYTES ? lacked.size : 0) > window) return
     open.lacked = undefined
+    this.#lacking.delete(open)
     open.bytes = lacked.size
     this.#unclaimedBytes += lacked.size
     this.#run(async () => {
