@@ -7,7 +7,7 @@
  * the processor time. With memory for all of them, a node takes more than the 384 MiB that it should. Documents through the virtual
  * repository share that memory with the direct ones.
  *
- * The node takes the load for builds, and looks ahead for it although it lacks nothing. Over 50,000 packages that costs about a third of
+ * To the node this load looks like builds, so it looks ahead although it has every file. Over 50,000 packages that costs about a third of
  * its rate, as a run with CAIRN_LOOK_AHEAD=no shows. The bench keeps the default, since users do.
  */
 import { mkdir, writeFile } from 'node:fs/promises'

@@ -69,7 +69,7 @@ export class RunningBuild {
   #place = 0
   /** Guesses that the client has not asked for yet. */
   readonly #open = new Map<string, OpenGuess>()
-  /** Those of them whose bytes wait for room in the window. */
+  /** This holds the open guesses whose bytes wait for room in the window, so that a walk knows whether it will meet any. */
   readonly #lacking = new Set<OpenGuess>()
   #hits = 0
   /** The part of the first window that is paid for. */
@@ -200,6 +200,7 @@ export class RunningBuild {
     for (let place = Math.max(0, this.#place - MOST_RECENT); place < paths.length; place++) {
       if (this.#running >= AT_ONCE || ahead >= window) return
       const mayGuess = place < coveredFrom && this.#open.size < window
+      // Only the first window is renewed. Beyond it, the walk can only make a guess or fetch bytes.
       if (ahead >= FIRST_WINDOW && !mayGuess && this.#lacking.size === 0) return
       const open = states[place]
       if (open === 'asked') continue
