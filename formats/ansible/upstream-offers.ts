@@ -23,8 +23,7 @@ export interface VersionDocuments {
 }
 
 const AT_ONCE = 8
-/** One check makes no further requests after so many, or after so many have failed. The next check goes on from there. */
-const MAX_REQUESTS = 1000
+/** One check makes no further requests after so many have failed. The next check goes on from there. */
 const MAX_FAILURES = 10
 const UNDESCRIBED: CollectionEntry = { metadata: undefined, requires_ansible: null, signatures: [] }
 
@@ -53,14 +52,10 @@ export async function offersOf(
   }
   await Promise.all(Array.from({ length: AT_ONCE }, work))
   const versions = newestFirst.flatMap(({ version }) => offers.get(version) ?? []).reverse()
-  return {
-    versions,
-    isComplete: describer.failures === 0 && describer.requests < MAX_REQUESTS && versions.length === listed.length,
-  }
+  return { versions, isComplete: describer.failures === 0 && versions.length === listed.length }
 }
 
 class VersionDescriber {
-  requests = 0
   failures = 0
   readonly #documents: VersionDocuments
 
@@ -73,8 +68,7 @@ class VersionDescriber {
     const recorded = readEntry((await this.#documents.recorded?.(listed.version)) ?? '')
     const known = recorded.mirrored && recorded
     if (known?.mirrored?.listedAs === listed.listedAs) return known
-    if (this.requests >= MAX_REQUESTS || this.failures >= MAX_FAILURES) return known ?? UNDESCRIBED
-    this.requests++
+    if (this.failures >= MAX_FAILURES) return known ?? UNDESCRIBED
     try {
       return (await this.#request(listed)) ?? known
     } catch (error) {

@@ -73,6 +73,14 @@ describe('Ansible repositories', () => {
     assert.ok(!document.includes(upstream.url) && document.length < 2000, document)
   })
 
+  it('a mirror serves the oldest version of a very long list at once', async () => {
+    const data = Array.from({ length: 1010 }, (_, i) => ({ version: `1.${1009 - i}.0` }))
+    offer(...data)
+    const folder = upstream.documentPath(NAME, '').slice(0, -1)
+    upstream.answer(`${folder}?limit=100`, bytes(Buffer.from(JSON.stringify({ data, links: {} }))))
+    assert.match(await text('versions/1.0.0/'), /download_url/)
+  })
+
   it('an odd version of an upstream fails alone', async () => {
     offer(
       { version: '7.0.0', document: { artifact: null, download_url: null, git_url: 'https://forge.test/lib' } },
