@@ -53,6 +53,9 @@ const LONG = [
   'simultaneous.',
 ]
 
+/** These files of each format's kit run real clients. */
+const LONG_IN_KITS = /^formats\/\w+\/(?:comparison|real-packages)[.-]/
+
 export function isLong(file: string): boolean {
-  return LONG.some((start) => file.startsWith(start))
+  return LONG.some((start) => file.startsWith(start)) || LONG_IN_KITS.test(file)
 }
