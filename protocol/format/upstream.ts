@@ -25,9 +25,10 @@ export interface UpstreamProtocol {
   listing?: {
     /**
      * The address that `ask` gets instead of the upstream's own, for ecosystems in which a document of the upstream tells where the others
-     * are. `name`: the package that will be asked for. Throws `upstream` or `invalid`.
+     * are. `name`: the package that will be asked for. `maxAgeSeconds`: the repository's time to live, for addresses that change with each
+     * release. Throws `upstream` or `invalid`.
      */
-    locate?(upstream: Pick<DocumentSource, 'base' | 'read'>, name?: string): Promise<URL>
+    locate?(upstream: Pick<DocumentSource, 'base' | 'read'>, name?: string, maxAgeSeconds?: number): Promise<URL>
     /** The request for the upstream's document about a package. The path may be an absolute URL. */
     ask(name: string, upstream: URL): DocumentRequest | undefined
     /** Further documents with versions of the package. Any document may then be absent, and `parse` reads each. Default: none. */
@@ -77,6 +78,8 @@ export interface UpstreamProtocol {
      * The version of a file that no listing names, so that the file is requested without looking it up. Default: there are no such files.
      */
     unlisted?(path: string): string | undefined
+    /** The version of a file that the listing lacks, but that the upstream may still have, as for an earlier commit. Default: it has none. */
+    superseded?(path: string): string | undefined
     /**
      * For ecosystems in which some upstreams list no single package: the version that a file belongs to by its name, and the path that it has
      * there. Default: without a listing there are no files.
@@ -93,6 +96,11 @@ export interface UpstreamProtocol {
    * there is no such file. Throws `upstream` or `invalid`. Default: the listing or the path tells the address.
    */
   locateFile?(path: string, upstream: FileLocator): Promise<LocatedFile | undefined>
+  /**
+   * Further places of a file, which are tried in turn if its listed address fails. Throws a `RegistryError` that says why the file cannot be
+   * had. Default: there are none.
+   */
+  locateElsewhere?(path: string, upstream: FileLocator): AsyncIterable<LocatedFile>
   /** Whether the usual upstreams tell no date that their own server assigned, neither in an index nor for a file. Default: they do. */
   readonly isUndated?: boolean
   /** Where administrators find the address of the registry that their clients use so far. */
@@ -130,6 +138,8 @@ export interface UpstreamProtocol {
   checkFile?(path: string, body: AsyncIterable<Uint8Array>): Promise<void>
   /** Whether the bytes under a path may change at the upstream. Default: never. */
   mutable?(path: string): boolean
+  /** Whether a mutable file only describes a listed version, so that a snapshot fetches it on its first use. Default: none does. */
+  describesVersion?(path: string): boolean
   /**
    * Whether upstreams rebuild files under the same name, and clients accept whatever the index describes. A held file is then fetched again
    * when the index names other sums. Default: files never change, and such a file is refused.
@@ -179,6 +189,10 @@ export interface FileLocator extends Pick<DocumentSource, 'base' | 'read'> {
     query?: { headers: Record<string, string>; body?: Uint8Array },
     mostBytes?: number,
   ): Promise<(Pick<DocumentSource, 'url' | 'headers'> & { body: Buffer }) | undefined>
+  /** The `urls` of the package's listing, without those that follow from their paths. */
+  listedUrls?(): Promise<Readonly<Record<string, string>>>
+  /** A file that this repository has recorded. `isFixed`: it keeps its bytes, whatever the upstream does. */
+  recorded?(path: string): Promise<{ digest: string; isFixed: boolean; open(): Promise<Bytes> } | undefined>
 }
 
 export interface LocatedFile {
@@ -188,8 +202,8 @@ export interface LocatedFile {
   size?: number
   /** Headers that the upstream has issued for `url`, with names in lowercase. They follow no redirect to another host. */
   credentials?: Record<string, string>
-  /** The text of a file that the format makes from the upstream's documents. `url` is then asked only for a date. */
-  content?: string
+  /** A file that the format makes from the upstream's documents. `url` is then asked only for a date. */
+  content?: string | Uint8Array
   /**
    * Makes the bytes that are recorded from the download, once that has matched `promised`. undefined: the download is recorded as it is.
    * `held`: the file that it replaces. Throws a `RegistryError` that says why the file cannot be served.
@@ -273,7 +287,7 @@ export interface UpstreamListing extends PackageListing {
   withdrawn?: boolean
   /**
    * The listing may change while the first document stays the same, as when that names further pages in its body. The next check then
-   * reads the document without a condition. This has no effect with `askMore` or `parts`.
+   * reads the document without a condition. This has no effect with `parts`.
    */
   isUnconditional?: boolean
 }
@@ -312,6 +326,11 @@ export interface DocumentSource {
    * about 200 of them. Throws `upstream` if the part does not exist.
    */
   part(url: string): Promise<Uint8Array>
+  /**
+   * For ecosystems with a further document for each version: whether the listing needs the whole entry of the version with this file,
+   * although no client has asked for it. Default: it does.
+   */
+  needsEntry?(path: string): Promise<boolean>
 }
 
 export interface OwningVersion {

@@ -1,6 +1,7 @@
 /**
  * Decides whether the snapshot of a remote repository offers a file that it has not stored yet. It does if a recorded listing, index or
- * manifest names the file. Where listings name no files, as in Maven, the file must be immutable and belong to a version that was known.
+ * manifest names the file. Where listings name no files, as in Maven, the file must belong to a version that was known, and be
+ * immutable or only describe that version.
  */
 import { LRUCache } from 'lru-cache'
 import type { RecordedFile } from '../../../protocol/contract/records/files.js'
@@ -43,11 +44,11 @@ export class OfferedFiles {
   /** The version of the file, with the hashes that it must have; undefined: the snapshot does not offer it. */
   async owner(
     record: RepositoryRecord,
-    { mutable, indexSets, lookup, listing }: UpstreamProtocol,
+    { mutable, describesVersion, indexSets, lookup, listing }: UpstreamProtocol,
     wanted: OriginFileRequest,
   ): Promise<OwningVersion | undefined> {
     const { path } = wanted
-    if (mutable?.(path)) return undefined
+    if (mutable?.(path) && !describesVersion?.(path)) return undefined
     if (indexSets?.offers) return this.#inIndexes(record, indexSets.offers, wanted)
     const owner = await wanted.owner()
     // The file of a section has an owner in a snapshot only if it is listed.

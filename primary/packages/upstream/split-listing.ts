@@ -27,13 +27,14 @@ const ABSENT = '"absent"'
 export async function checkSplitListing(check: ListingCheck, parts: PackageListingParts): Promise<OriginCheck> {
   const { repository, listing, name, base, source } = check
   const { documents, metadata, now } = parts
-  const located = (await blamingUpstream(base, () => listing.locate?.(source, name))) ?? base
-  const first = listing.ask(name, located)
-  if (!first) return { known: false, stale: false }
+  const { metadataTtlSeconds } = repository
   const { blob: before } = (await metadata.listing(repository.scope, name)) ?? {}
   const unchanged = { known: before !== undefined, stale: false, ageSeconds: 0 }
-  if (!before && (await blamingUpstream(base, () => listing.lacks?.(source, name, repository.metadataTtlSeconds))))
+  if (!before && (await blamingUpstream(base, () => listing.lacks?.(source, name, metadataTtlSeconds))))
     return unchanged
+  const located = (await blamingUpstream(base, () => listing.locate?.(source, name, metadataTtlSeconds))) ?? base
+  const first = listing.ask(name, located)
+  if (!first) return { known: false, stale: false }
   const isRevalidated = before !== undefined && !(await isOutdated(check, parts, before))
   const revalidated = await Promise.all(
     [first, ...(listing.askMore?.(name, located) ?? [])].map(async (request, i) => {
@@ -57,7 +58,8 @@ export async function checkSplitListing(check: ListingCheck, parts: PackageListi
   await documents.put(repository.scope, name, { ...bare, urls })
   await recordListing(check, whole, { reply: newest.reply, before }, parts)
   for (const { key, reply, parsed } of all) {
-    const remembered = parsed ? validators(repository, reply) : { ...bare, etag: ABSENT }
+    const found = parsed?.isUnconditional ? bare : validators(repository, reply)
+    const remembered = parsed ? found : { ...bare, etag: ABSENT }
     await documents.put(repository.scope, key, { ...remembered, urls: key === name ? urls : {} })
   }
   return { ...unchanged, known: true }

@@ -237,7 +237,10 @@ export class RemoteFiles {
     const named = listing ? undefined : this.#parts.upstream.listing?.withoutListing?.(path)
     if (named) return { version: named.version, promised: undefined }
     const found = listing?.owner(path) ?? (await this.#index.lookAgain(name, path))
-    if (!found) return undefined
+    if (!found) {
+      const version = listing && this.#parts.upstream.listing?.superseded?.(path)
+      return version === undefined ? undefined : { version, promised: undefined }
+    }
     const listed = await (await this.#index.held(name))?.listing.version(found.version)
     const publishedAt = indexDateOf(this.#parts.upstream, listed, path)
     return { version: found.version, promised: found.file.promised, publishedAt }
