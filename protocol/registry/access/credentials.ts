@@ -3,7 +3,7 @@
  * (`__token__` by convention), or as a Basic user name without a password. Error messages never contain the value.
  */
 import { RegistryError } from '../../runtime/errors.js'
-import { TOKEN_PREFIX } from './token.js'
+import { ANONYMOUS_TOKEN, TOKEN_PREFIX } from './token.js'
 
 export type ClientCredentials = { kind: 'token'; value: string } | { kind: 'password'; user: string; password: string }
 
@@ -11,12 +11,14 @@ const MAX_CHARACTERS = 8192
 /** Clients of Gitea write `token`. */
 const BEARER = /^(?:Bearer|token) +([A-Za-z0-9._~+/-]+=*) *$/i
 const BASIC = /^Basic +([A-Za-z0-9+/_-]+={0,2}) *$/i
+/** Homebrew sends this token when it has none. */
+const PLACEHOLDER = 'QQ=='
 
 /** Throws `unauthenticated` for anything else, for empty passwords and for control characters. */
 export function parseCredentials(authorization: string): ClientCredentials {
   if (authorization.length > MAX_CHARACTERS) throw refused('The credentials are too long')
   const bearer = BEARER.exec(authorization)?.[1]
-  if (bearer !== undefined) return { kind: 'token', value: bearer }
+  if (bearer !== undefined) return { kind: 'token', value: bearer === PLACEHOLDER ? ANONYMOUS_TOKEN : bearer }
   const basic = BASIC.exec(authorization)?.[1]
   if (basic === undefined) throw refused('The Authorization header is neither Bearer nor Basic')
   return parsePair(decode(basic))
