@@ -3,7 +3,7 @@
  * unchanged for modules of an upstream, and rendered for modules that are published here.
  */
 
-import type { VersionRecord as Published } from '../../protocol/contract/records/packages.js'
+import { modifiedAt, type VersionRecord as Published } from '../../protocol/contract/records/packages.js'
 import type { Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
@@ -73,7 +73,7 @@ async function upstreamInfo(
   const file = await repository.file(pathOf(module, version, 'info'))
   if (!file) return undefined
   const body = await collect((await repository.open(file)).read(), INFO_LIMIT)
-  return { contentType: 'application/json', body, modified: file.upstreamAt || file.publishedAt }
+  return { contentType: 'application/json', body, modified: modifiedAt(file) }
 }
 
 /** GET /{module}/@v/{file}: a stored file, or an .info document rendered from the record. */

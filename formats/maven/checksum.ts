@@ -3,7 +3,7 @@
  * checksum is compared with the file that arrived, so that a corrupted transfer is noticed.
  */
 import { createHash } from 'node:crypto'
-import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import { type FileRecord, modifiedAt } from '../../protocol/contract/records/packages.js'
 import type { Repository } from '../../protocol/format/repository.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import { digestsOf } from '../../protocol/http/digests.js'
@@ -24,15 +24,16 @@ export async function checksumOfFile(call: RouteCall<unknown>, file: FileRecord,
     return call.index(file.package, `${algorithm} of ${file.path}`, async () => ({
       contentType: 'text/plain',
       body: await computeDigest(call.repository, file, algorithm),
-      modified: file.upstreamAt || file.publishedAt,
+      modified: modifiedAt(file),
     }))
   const { public: isPublic, redeploy } = call.repository.record
+  const modified = modifiedAt(file)
   return {
     status: 200,
     headers: {
       'content-type': 'text/plain',
       etag: `"${algorithm}-${file.digest}"`,
-      'last-modified': new Date(file.upstreamAt || file.publishedAt).toUTCString(),
+      ...(modified === '' ? {} : { 'last-modified': new Date(modified).toUTCString() }),
       'cache-control': `${isPublic ? 'public' : 'private'}, ${redeploy || isMoving(file.path) ? 'no-cache' : 'max-age=31536000, immutable'}`,
     },
     body: known,

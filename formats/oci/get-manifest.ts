@@ -26,7 +26,7 @@ export async function getManifest(call: ManifestCall): Promise<Reply> {
     return {
       contentType: readEntry(version.meta).mediaType,
       body: await bytesOf(repository, file),
-      modified: version.publishedAt,
+      modified: version.seenAt === undefined ? version.publishedAt : '',
       file: file.path,
       headers: { ...VERSION_HEADER, 'docker-content-digest': version.version, etag: `"${version.version}"` },
     }

@@ -123,7 +123,7 @@ export interface RenderedIndex {
   contentType: string
   /** Small bodies are in memory. An iterable is streamed, and is not cached if it exceeds the cache's limit for one entry. */
   body: string | Uint8Array | AsyncIterable<string | Uint8Array>
-  /** ISO 8601. Becomes Last-Modified. */
+  /** ISO 8601. Becomes Last-Modified; '': the date is not known. */
   modified: string
   headers?: Record<string, string>
   /** Path of the file whose contents the body is. Requests count as downloads of it. */

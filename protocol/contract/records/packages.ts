@@ -114,6 +114,14 @@ export interface FileRecord extends RecordedFile {
   number?: number
 }
 
+/**
+ * The date that clients are told for a file, in ISO 8601; '' if its upstream has told none. Tools that wait for new versions would take the
+ * time of caching for that of the release.
+ */
+export function modifiedAt({ upstreamAt, publishedAt }: FileRecord): string {
+  return upstreamAt ?? publishedAt
+}
+
 export interface RemovedFile extends FileRecord {
   /** ISO 8601. */
   removedAt: string

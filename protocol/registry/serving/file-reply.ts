@@ -1,6 +1,6 @@
 /** Replies whose body is a file of a repository, either recorded or still arriving from an upstream. */
 
-import type { FileRecord } from '../../contract/records/packages.js'
+import { type FileRecord, modifiedAt } from '../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
 import type { Repository } from '../../format/repository.js'
@@ -47,7 +47,8 @@ export async function fileReply(
     }
   // Assigning is several times as fast as spreading, and this runs for each download.
   about.etag = `"${file.digest}"`
-  about['last-modified'] = new Date(file.upstreamAt || file.publishedAt).toUTCString()
+  const modified = modifiedAt(file)
+  if (modified !== '') about['last-modified'] = new Date(modified).toUTCString()
   about['x-checksum-sha256'] = file.digest
   if (file.hashes.sha1) about['x-checksum-sha1'] = file.hashes.sha1
   if (file.hashes.md5) about['x-checksum-md5'] = file.hashes.md5

@@ -80,7 +80,7 @@ export class IndexLookup {
     if (!rendered) throw new RegistryError('missing', `There is no ${name} in ${repository.key}`)
     const headers = {
       'content-type': rendered.contentType,
-      'last-modified': new Date(rendered.modified).toUTCString(),
+      ...(rendered.modified === '' ? {} : { 'last-modified': new Date(rendered.modified).toUTCString() }),
       'cache-control': isPublic ? 'public, no-cache' : 'private, no-cache',
       ...(isPending(stamp) ? PENDING_HEADER : {}),
       ...rendered.headers,
