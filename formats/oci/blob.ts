@@ -17,16 +17,28 @@ export async function getBlob(call: BlobCall): Promise<Reply> {
   // The specification's conformance tests expect this refusal.
   if (isBackwardsRange(call.request.headers.get('range')))
     throw failure('range', 'SIZE_INVALID', 'The range ends before it begins')
-  const own = {
+  const reply = await call.send(path, () => blobHeaders(digest))
+  if (!reply || (await asksForLostBlob(call, path))) throw unknownBlob(name, digest)
+  return asBlobReply(reply, digest)
+}
+
+/** A redirect, and the reply for a blob that is still arriving, lack the headers. Other replies can be repeated only if they stay as they are. */
+export function asBlobReply(reply: Reply, digest: string): Reply {
+  if (reply.headers['docker-content-digest']) return reply
+  const own = blobHeaders(digest)
+  const { location = own.location } = reply.headers
+  return { ...reply, headers: { ...reply.headers, ...own, location } }
+}
+
+export function blobHeaders(digest: string) {
+  return {
     ...VERSION_HEADER,
     'content-type': 'application/octet-stream',
     'docker-content-digest': digest,
     etag: `"${digest}"`,
+    // Ollama expects a redirect, and fetches the blob in ranges from this address, whatever the status.
+    location: `./${digest}`,
   }
-  const reply = await call.send(path, () => own)
-  if (!reply || (await asksForLostBlob(call, path))) throw unknownBlob(name, digest)
-  // The reply for a blob that is still arriving lacks these headers. Other replies can be repeated only if they stay as they are.
-  return reply.headers['docker-content-digest'] ? reply : { ...reply, headers: { ...reply.headers, ...own } }
 }
 
 /** Removes a blob from an image, unless a manifest refers to it. The bytes stay for other images that have the blob. */

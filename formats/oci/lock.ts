@@ -10,7 +10,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { isDigest } from './digest.js'
-import { MANIFEST_LIMIT, parseManifest } from './manifest.js'
+import { MANIFEST_LIMIT, parseAcceptedManifest } from './manifest.js'
 import { blobPath, manifestPath } from './name.js'
 
 export const lock: LockSupport = {
@@ -80,7 +80,7 @@ class Walk {
       this.#add(path, next)
       const bytes = await this.#read(path)
       if (!bytes) continue
-      const { blobs } = parseManifest(bytes, undefined)
+      const { blobs } = parseAcceptedManifest(bytes)
       for (const blob of blobs) this.#add(blobPath(this.#name, blob.digest), blob.digest)
       queue.push(...children(bytes, this.#platform))
     }

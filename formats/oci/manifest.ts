@@ -51,8 +51,31 @@ export const MANIFEST_VALUES = 80_000
 
 /** `contentType`: the Content-Type header, if any. Throws MANIFEST_INVALID. */
 export function parseManifest(bytes: Uint8Array, contentType: string | undefined): ParsedManifest {
-  const document = parsed(bytes)
-  if (!isObject(document)) throw invalid('The manifest is not a JSON object')
+  return manifestIn(parsed(bytes), contentType)
+}
+
+/**
+ * Reads a manifest that a registry has accepted already. Clients need neither layers nor the media types of descriptors, and go by the
+ * Content-Type if the manifest names another type.
+ */
+export function parseAcceptedManifest(bytes: Uint8Array, contentType?: string): ParsedManifest {
+  const { mediaType, config, layers, manifests, subject, ...others } = parsed(bytes)
+  const typed = (one: unknown, type = 'application/octet-stream') =>
+    isObject(one) ? { ...one, mediaType: one.mediaType || type } : one
+  const allTyped = (all: unknown) => (Array.isArray(all) ? all.map((one) => typed(one)) : (all ?? null))
+  const completed = {
+    ...others,
+    mediaType: contentType ?? mediaType,
+    // Rules treat what may be run as an image.
+    config: typed(config, 'application/vnd.oci.image.config.v1+json'),
+    layers: allTyped(layers),
+    manifests: allTyped(manifests),
+    subject: typed(subject),
+  }
+  return manifestIn(completed, contentType)
+}
+
+function manifestIn(document: JsonObject, contentType: string | undefined): ParsedManifest {
   if (document.schemaVersion !== 2) throw invalid('The manifest’s schemaVersion is not 2')
   const mediaType = mediaTypeOf(document, contentType)
   const common = { mediaType, annotations: annotationsOf(document), subject: optional(document.subject, 'subject') }
@@ -71,13 +94,16 @@ export function listingRefusal({ subject, annotations = {}, artifactType = '' }:
   return undefined
 }
 
-function parsed(bytes: Uint8Array): unknown {
+function parsed(bytes: Uint8Array): JsonObject {
+  let document: unknown
   try {
-    return parseJson(bytes, 'The manifest', MANIFEST_VALUES)
+    document = parseJson(bytes, 'The manifest', MANIFEST_VALUES)
   } catch (cause) {
     if (isOverBudget(cause)) throw invalid(cause.message)
     throw new RegistryError('invalid', 'The manifest is not JSON', { code: 'MANIFEST_INVALID', cause })
   }
+  if (!isObject(document)) throw invalid('The manifest is not a JSON object')
+  return document
 }
 
 type Common = Pick<ParsedManifest, 'mediaType' | 'annotations' | 'subject'>

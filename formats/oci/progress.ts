@@ -21,10 +21,13 @@ export function progressHeaders(
   call: RouteCall<unknown>,
   { name, id, offset }: UploadProgress,
 ): Record<string, string> {
+  const location = uploadLocation(call, name, id)
   return {
     ...VERSION_HEADER,
     'cache-control': 'no-store',
-    location: uploadLocation(call, name, id),
+    location,
+    // Ollama cannot resolve a relative address, and prefers this header.
+    'docker-upload-location': call.request.origin + location,
     // Clients read the last number. Registries have always sent 0-0 for an empty upload.
     range: `0-${Math.max(0, offset - 1)}`,
     'docker-upload-uuid': id,

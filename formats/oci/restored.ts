@@ -9,7 +9,7 @@ import type { Repository } from '../../protocol/format/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { entryOf } from './entry.js'
-import { MANIFEST_LIMIT, type ParsedManifest, parseManifest } from './manifest.js'
+import { MANIFEST_LIMIT, type ParsedManifest, parseAcceptedManifest } from './manifest.js'
 import { blobPath, manifestPath } from './name.js'
 
 /** The steps that restore the contents of a manifest together with the manifest itself. */
@@ -76,6 +76,6 @@ export class RestoredContent {
   }
 
   async read(file: FileRecord): Promise<ParsedManifest> {
-    return parseManifest(await collect((await this.#repository.open(file)).read(), MANIFEST_LIMIT), undefined)
+    return parseAcceptedManifest(await collect((await this.#repository.open(file)).read(), MANIFEST_LIMIT))
   }
 }

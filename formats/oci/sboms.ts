@@ -19,7 +19,7 @@ import { isEvidence, isFileSystem } from '../text/layer-types.js'
 import { withoutAnnotations } from './annotations.js'
 import { digestOf } from './digest.js'
 import { readEntry } from './entry.js'
-import { IMAGE_CONFIG, MANIFEST_LIMIT, MANIFESTS, parseManifest } from './manifest.js'
+import { IMAGE_CONFIG, MANIFEST_LIMIT, MANIFESTS, parseAcceptedManifest } from './manifest.js'
 import { blobPath, manifestPath } from './name.js'
 
 const IMAGE = 'application/vnd.oci.image.manifest.v1+json'
@@ -37,7 +37,7 @@ export const images: ImageSupport = { partsOf, billsOf: sbomsOf, attach }
 
 async function partsOf(repository: Repository, image: VersionRecord): Promise<ImageParts> {
   const manifest = await manifestOf(repository, image.package, image.version)
-  const { blobs, foreign, manifests } = parseManifest(manifest, undefined)
+  const { blobs, foreign, manifests } = parseAcceptedManifest(manifest)
   const titles = IMAGE_CONFIG.test(blobs[0]?.mediaType ?? '') ? undefined : titlesIn(manifest)
   const attestations = manifests.length === 0 ? [] : await attestationsIn(repository, image)
   const attesting = new Set(attestations.map(({ referrer }) => referrer))

@@ -1,6 +1,7 @@
 /**
  * Docker's clients turn `base` into `library/base` only for their default registry. Behind the name of another host they ask for `base`,
- * which that registry does not have. The path is completed before access and rules are checked, so both spellings are one image.
+ * which that registry does not have. Ollama's names may have capital letters, whose case its registries ignore. The path is corrected before
+ * access and rules are checked, so all spellings are one image.
  */
 import type { Format, FormatSetting } from '../../protocol/format/format.js'
 
@@ -14,5 +15,9 @@ export const SHORT_NAMES: Readonly<Record<string, FormatSetting>> = {
 
 const SHORT = /^\/v2\/(?=[^/]+\/(?:(?:manifests|blobs|tags|referrers)\/[^/]+|blobs\/uploads\/[^/]*)$)/
 
-export const ownPath: NonNullable<Format['ownPath']> = (path, { settings }) =>
-  settings?.short_names === undefined ? path : path.replace(SHORT, `/v2/${settings.short_names}/`)
+const NAME = /^.+(?=\/(?:manifests|blobs)\/[^/]+$)/
+
+export const ownPath: NonNullable<Format['ownPath']> = (written, { settings, type }) => {
+  const path = type !== 'local' && /[A-Z]/.test(written) ? written.replace(NAME, (name) => name.toLowerCase()) : written
+  return settings?.short_names === undefined ? path : path.replace(SHORT, `/v2/${settings.short_names}/`)
+}

@@ -17,9 +17,17 @@ import { VERSION_HEADER } from './failure.js'
 /** Clients request a new token after this time. Their own token may live longer, or be revoked earlier. */
 const EXPIRES_IN_SECONDS = 300
 const FORM_LIMIT = 64 * 1024
+/** Ollama has no passwords. It sends its public key, which begins with "ssh-ed25519" in base64, and a signature. */
+const OLLAMA_KEY = 'AAAAC3NzaC1lZDI1NTE5'
 
 export async function getToken(call: RootCall): Promise<Reply> {
-  return exchange(call, call.request.headers.get('authorization'), new URLSearchParams(call.request.query))
+  const authorization = call.request.headers.get('authorization')
+  if (authorization?.startsWith(OLLAMA_KEY))
+    throw new RegistryError(
+      'unauthenticated',
+      'Cairn does not accept the keys of Ollama. Check the name of the repository; if it is private, use a proxy that adds your token',
+    )
+  return exchange(call, authorization, new URLSearchParams(call.request.query))
 }
 
 export async function postToken(call: RootCall): Promise<Reply> {

@@ -8,7 +8,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { digestOf, isDigest } from './digest.js'
 import { entryOf } from './entry.js'
-import { INDEX, MANIFEST_LIMIT, MANIFESTS, parseManifest } from './manifest.js'
+import { INDEX, MANIFEST_LIMIT, MANIFESTS, parseAcceptedManifest } from './manifest.js'
 import { blobPath, blobsOf, isName, isTag, manifestPath } from './name.js'
 import { parseReferrerList, parseReferrers, referrerIndex } from './referrer.js'
 
@@ -16,6 +16,7 @@ const BEGINNING = '1970-01-01T00:00:00.000Z'
 const TAGS_AT_ONCE = 1000
 const MAX_TAGS = 100_000
 const REFERRERS = 'referrers/'
+const SCHEMA_1 = 'application/vnd.docker.distribution.manifest.v1+'
 
 /** The reference for the list of a manifest's referrers. */
 export function referrersReference(subject: string): string {
@@ -96,6 +97,9 @@ function manifest(
   headers: ReadonlyMap<string, string>,
 ): LookupResult {
   if (bytes.length > MANIFEST_LIMIT) throw new RegistryError('upstream', 'The upstream’s manifest is too large')
+  const type = headers.get('content-type')?.split(';', 1)[0]?.trim().toLowerCase()
+  if (type?.startsWith(SCHEMA_1))
+    throw new RegistryError('upstream', `The upstream has ${name}:${reference} only in Docker’s obsolete schema 1`)
   const said = headers.get('docker-content-digest') ?? ''
   const version = digestOf(bytes, isDigest(reference) ? reference : said)
   if ((isDigest(reference) && version !== reference) || (isDigest(said) && digestOf(bytes, said) !== said))
@@ -103,8 +107,7 @@ function manifest(
       'upstream',
       `What the upstream sent as ${name}@${reference} has not the digest that it should`,
     )
-  const type = headers.get('content-type')?.split(';', 1)[0]?.trim().toLowerCase()
-  const parsed = parseManifest(bytes, type !== undefined && MANIFESTS.includes(type) ? type : undefined)
+  const parsed = parseAcceptedManifest(bytes, type !== undefined && MANIFESTS.includes(type) ? type : undefined)
   const found = { version, path: manifestPath(name, version), bytes, meta: entryOf(parsed, bytes.length) }
   return isDigest(reference) ? found : { ...found, tag: reference }
 }
