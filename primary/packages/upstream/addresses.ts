@@ -1,5 +1,6 @@
 /** Where an upstream has its files: at their paths below its address, unless a document of the upstream named another URL. */
 import type { Format } from '../../../protocol/format/format.js'
+import { urlBelow } from '../../../protocol/format/upstream-url.js'
 import type { UpstreamDocument } from './documents.js'
 
 /**
@@ -24,7 +25,7 @@ export function baseAddress(address: string, { root, upstream }: Pick<Format, 'r
 /** `document`: the document of the package, which may name another URL for the file. */
 export function fileUrl(base: URL, path: string, document?: Pick<UpstreamDocument, 'urls'>): URL {
   const named = document?.urls[path]
-  return named !== undefined && URL.canParse(named, base.href) ? new URL(named, base) : new URL(encodePath(path), base)
+  return named !== undefined && URL.canParse(named, base.href) ? new URL(named, base) : urlBelow(base, path)
 }
 
 /** From the URLs that a document names, by path, those that do not follow from the path. */
@@ -33,12 +34,4 @@ export function urlsElsewhere(urls: ReadonlyMap<string, string> | undefined, bas
     ([path, url]) => URL.canParse(url, base.href) && new URL(url, base).href !== fileUrl(base, path).href,
   )
   return Object.fromEntries(found)
-}
-
-/** Keeps characters that may stand in a path as they are, since upstreams know them so. './/' keeps a colon from making a scheme. */
-function encodePath(path: string): string {
-  return `./${path
-    .split('/')
-    .map((segment) => encodeURI(segment).replace(/[?#]/g, encodeURIComponent))
-    .join('/')}`
 }
