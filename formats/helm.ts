@@ -14,9 +14,10 @@ import { chartIn } from './helm/entry.js'
 import { facts, hasChart } from './helm/facts.js'
 import { indexSets } from './helm/index-set.js'
 import { lock } from './helm/lock.js'
-import { splitName } from './helm/name.js'
+import { ownPath, splitName } from './helm/name.js'
 import { beginChartUpload, putManifest } from './helm/put-manifest.js'
 import { readFile, readIndex } from './helm/read.js'
+import { getChartBlob, getChartManifest, listChartTags } from './helm/read-artifact.js'
 import { removeChart, removeReference, restoredWithChart } from './helm/remove.js'
 import { postChart, postProvenance, putFile } from './helm/upload.js'
 import { upstream } from './helm/upstream.js'
@@ -40,6 +41,9 @@ const OF_FILE = {
 const CHECKS_ACCESS = { checksAccess: true } satisfies RouteOptions
 
 const OWN = [
+  read('/v2/:name*/blobs/:digest', getChartBlob, OF_CHART),
+  read('/v2/:name*/manifests/:reference', getChartManifest, { ...OF_CHART, isForSigners: true }),
+  read('/v2/:name*/tags/list', listChartTags, OF_CHART),
   write('POST', '/v2/:name*/blobs/uploads/', beginChartUpload, OF_CHART),
   write('POST', '/v2/:name*/blobs/uploads', beginChartUpload, OF_CHART),
   write('PUT', '/v2/:name*/manifests/:reference', putManifest, OF_CHART),
@@ -52,8 +56,7 @@ export const helm: Format = {
   sign: { letters: 'k8s', colour: '#0f1689' },
   hashes: oci.hashes,
   sharesRootOf: oci.name,
-  // Artifactory keeps a chart in any folder.
-  ownPath: (path) => path.replace(/^\/(?!v2\/|api\/).+(?=\/[^/]+\.tgz(?:\.prov)?$)/, '/charts'),
+  ownPath,
   routes: [
     ...OWN,
     ...oci.routes.filter(({ method, pattern }) => !OWN.some((own) => own.method === method && own.pattern === pattern)),
@@ -64,6 +67,7 @@ export const helm: Format = {
     read('/:file', readFile, OF_FILE),
     write('PUT', '/charts/:file', putFile, OF_FILE),
     write('PUT', '/:file', putFile, OF_FILE),
+    write('PUT', '/:name/:file', putFile, { ...OF_FILE, ...OF_CHART }),
 
     read('/api/charts', listCharts, { lists: true }),
     write('POST', '/api/charts', postChart, CHECKS_ACCESS),

@@ -6,6 +6,7 @@ import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { ReadChart } from './archive.js'
 import { type ChartMetadata, goJson } from './metadata.js'
 
+export const MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
 export const CONFIG = 'application/vnd.cncf.helm.config.v1+json'
 export const ARCHIVE = 'application/vnd.cncf.helm.chart.content.v1.tar+gzip'
 /** Written by early versions of Helm 3. */

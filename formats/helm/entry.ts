@@ -24,9 +24,16 @@ export function chartEntryOf(manifest: ParsedManifest, size: number, chart: Char
   return JSON.stringify({ ...JSON.parse(entryOf(manifest, size)), chart })
 }
 
-/** `url`: the address of a chart that only an OCI registry elsewhere has. */
-export function upstreamEntryOf(chart: ChartMetadata, url: string | undefined): string {
-  return JSON.stringify(url === undefined ? { chart } : { chart, url })
+/**
+ * `url`: the address of a chart that only an OCI registry elsewhere has. `place`: how many other builds of the same version the upstream
+ * lists before this one.
+ */
+export function upstreamEntryOf(chart: ChartMetadata, url: string | undefined, place: number): string {
+  return JSON.stringify({ chart, url, place: place || undefined })
+}
+
+export function placeIn(meta: string): number {
+  return meta.includes('"place":') ? ((JSON.parse(meta) as { place?: number }).place ?? 0) : 0
 }
 
 /** Undefined for versions of other kinds, such as signatures. */

@@ -8,16 +8,26 @@ import { isOverBudget } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isObject, parseLongJson } from '../text/json.js'
 import type { YamlValue } from '../text/yaml.js'
-import { readListedVersion } from './chart.reader.js'
+import { readListedVersion, readWholeIndex } from './chart.reader.js'
 
-const [BRACE, BRACKET] = Buffer.from('{[')
+const [BRACKET] = Buffer.from('[')
+const READING = { client: 'indexes of charts' }
+const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
+/** An alias, or a list of entries in flow style. */
+const UNCUTTABLE = /[:-] \*[\w-]+\r?$|: \[\s?\{/m
 
 /** Each part is a JSON list, or the lines below the name. Throws `invalid`. */
 export async function* chartsIn(index: Uint8Array): AsyncGenerator<readonly [name: string, part: Uint8Array]> {
-  if (index[0] === BRACE) return yield* chartsInJson(index)
+  const head = bufferOf(index).toString('latin1', 0, 100)
+  if (BYTE_ORDER_MARK.test(head)) return yield* chartsIn(index.subarray(3))
+  if (head.trimStart().startsWith('{')) return yield* chartsInJson(index)
   const whole = bufferOf(index)
   const text = whole.toString('latin1')
   const start = /^entries:[^\S\n]*(?:\{\}[^\S\n]*)?(?:#.*)?\r?\n/m.exec(text)
+  // Other tools than Helm write YAML that has to be read whole. If it is too large for that, each entry that can be cut out still counts.
+  const json =
+    (!start || UNCUTTABLE.test(text)) && (await readWholeIndex(index, undefined, READING).catch(nullIfUnreadable))
+  if (json) return yield* chartsInJson(Buffer.from(json))
   if (!start) throw noIndex()
   const offset = start.index + start[0].length
   const [bytes, rest] = [whole.subarray(offset), text.slice(offset)]
@@ -35,7 +45,8 @@ export async function* chartsIn(index: Uint8Array): AsyncGenerator<readonly [nam
 
 async function* chartsInJson(index: Uint8Array): AsyncGenerator<readonly [name: string, part: Uint8Array]> {
   const document = await parseLongJson(index, 'The index')
-  const entries = isObject(document) ? document.entries : undefined
+  // Helm takes an index without entries for an empty one.
+  const entries = isObject(document) ? (document.entries ?? (document.apiVersion === 'v1' && {})) : undefined
   if (!isObject(entries)) throw noIndex()
   for (const [name, versions] of Object.entries(entries)) {
     const texts: string[] = []
@@ -58,14 +69,14 @@ export async function* versionsIn(part: Uint8Array): AsyncGenerator<YamlValue> {
     return
   }
   const text = bufferOf(part).toString('latin1')
-  const [dash] = /^ *- /m.exec(text) ?? []
+  const [dash] = /^ *-(?=\s)/m.exec(text) ?? []
   if (dash === undefined) return
-  const dashes = new RegExp(`^ {${dash.length - 2}}- `, 'gm')
+  const dashes = new RegExp(`^ {${dash.length - 1}}-(?=\\s)`, 'gm')
   for (let item = dashes.exec(text); item; ) {
     const from = dashes.lastIndex
     item = dashes.exec(text)
     const version = Buffer.concat([Buffer.alloc(dash.length, ' '), part.subarray(from, item?.index)])
-    yield await readListedVersion(version, undefined, { client: 'indexes of charts' }).catch(nullIfUnreadable)
+    yield await readListedVersion(version, undefined, READING).catch(nullIfUnreadable)
   }
 }
 

@@ -6,8 +6,8 @@
 import type { VersionRecord } from '../../protocol/contract/records/packages.js'
 import type { IndexSetSupport } from '../../protocol/format/index-set.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import { type ListedChart, listedChart } from './entry.js'
-import { newestFirst } from './version.js'
+import { type ListedChart, listedChart, placeIn } from './entry.js'
+import { newestFirst, withoutBuild } from './version.js'
 
 export const INDEX = 'index.yaml'
 export const FRAME = { head: '{"apiVersion":"v1","entries":{', separator: ',', tail: '}}' }
@@ -37,16 +37,20 @@ function* piecesOf(charts: readonly ListedChart[]): Generator<string, void, unde
 
 /**
  * The charts among the versions of a package, the newest first, because Helm takes the first one that suits. If members of a virtual
- * repository have the same version, the first one counts.
+ * repository have the same version, the first one counts. The builds of one version keep the order of their upstream.
  */
 export async function listedCharts(
   versions: AsyncIterable<VersionRecord> | readonly VersionRecord[],
 ): Promise<ListedChart[]> {
-  const byVersion = new Map<string, ListedChart>()
+  const byVersion = new Map<string, { chart: ListedChart; place: number }>()
   for await (const version of versions) {
     if (pace.isDue) await pace.rest()
     const chart = listedChart(version)
-    if (chart && !byVersion.has(chart.version)) byVersion.set(chart.version, chart)
+    if (chart && !byVersion.has(chart.version)) byVersion.set(chart.version, { chart, place: placeIn(version.meta) })
   }
-  return [...byVersion.values()].sort((a, b) => newestFirst(a.version, b.version))
+  return [...byVersion]
+    .sort(
+      ([a, one], [b, other]) => (withoutBuild(a) === withoutBuild(b) && one.place - other.place) || newestFirst(a, b),
+    )
+    .map(([, { chart }]) => chart)
 }

@@ -83,13 +83,13 @@ export function parseChartYaml(source: string | Uint8Array, requirements?: Uint8
 }
 
 /** For entries of an index, too: some registries leave out the aliases of dependencies there. Throws `invalid`. */
-export function metadataOf(chart: YamlObject): ChartMetadata {
+export function metadataOf(chart: YamlObject, names = NAME): ChartMetadata {
   // The fields of the result were checked one by one.
   const metadata = record(chart, 'the document', CHART) as unknown as Partial<ChartMetadata> & { type?: string }
   const { name, version, type = 'application' } = metadata
   if (name === undefined) throw invalid('has no name')
   if (version === undefined) throw invalid('has no version')
-  if (!NAME.test(name))
+  if (!names.test(name))
     throw invalid(
       `has the name ${quoted(name)}; a name has letters, digits, "-", "_" and ".", and begins with one of the first two`,
     )

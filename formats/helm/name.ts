@@ -36,3 +36,15 @@ export function splitName(text: string): ChartKey | undefined {
   }
   return found.find(({ version }) => /^v?\d+\.\d+\.\d+/.test(version)) ?? found[0]
 }
+
+/**
+ * Artifactory keeps a chart in any folder, so the name of the file alone says which one is meant. The exception is a chart whose name ends
+ * with a version: only its own folder tells `mesh-1.5.0` 0.1.0 from `mesh` 1.5.0-0.1.0.
+ */
+export function ownPath(path: string): string {
+  const [, folder, file = ''] = /^\/(?!v2\/|api\/)(.+)\/([^/]+\.tgz(?:\.prov)?)$/.exec(path) ?? []
+  if (folder === undefined) return path
+  const stem = file.slice(0, file.lastIndexOf('.tgz'))
+  const isOwnFolder = stem.startsWith(`${folder}-`) && isVersion(stem.slice(folder.length + 1))
+  return isOwnFolder && folder.length > (splitName(stem)?.name.length ?? 0) ? path : `/charts/${file}`
+}

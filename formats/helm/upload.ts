@@ -18,7 +18,7 @@ import { blobPath } from '../oci/name.js'
 import { recordBlob } from '../oci/record-blob.js'
 import { readForm } from '../text/form.js'
 import { ChartReader, type ReadChart, readChart } from './archive.js'
-import { configOf, manifestOf } from './artifact.js'
+import { configOf, MANIFEST, manifestOf } from './artifact.js'
 import { readProvenanceText } from './chart.reader.js'
 import { archivePath, PROVENANCE_SUFFIX, provenancePath } from './name.js'
 import { checkProvenance, PROVENANCE_LIMIT, type Provenance } from './provenance.js'
@@ -28,7 +28,6 @@ import { tagOf } from './version.js'
 /** In bytes. Helm does not install charts that unpack to more than 100 MiB. */
 const ARCHIVE_LIMIT = 100 * 1024 * 1024
 const FORM = { parts: 20, header: 8192, fields: 64 * 1024 }
-const MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
 
 interface Archive extends ReadChart {
   stored: StoredBlob

@@ -4,14 +4,17 @@ import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { plausibleTime } from '../text/time.js'
-import { isYamlObject, type YamlValue } from '../text/yaml.js'
+import { isYamlObject, type YamlObject, type YamlValue } from '../text/yaml.js'
 import { upstreamEntryOf } from './entry.js'
 import { chartsIn, versionsIn } from './index-parts.js'
 import { INDEX } from './index-set.js'
 import { type ChartMetadata, metadataOf } from './metadata.js'
 import { archivePath, PROVENANCE_SUFFIX, provenancePath } from './name.js'
+import { withoutBuild } from './version.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
+/** Helm takes more names than an upload may have. */
+const NAME = /^[\p{L}\p{N}_][\p{L}\p{N}._+~-]{0,249}$/u
 
 interface OfferedChart {
   metadata: ChartMetadata
@@ -37,8 +40,12 @@ export const upstream: UpstreamProtocol = {
 
 async function parseCharts(name: string, part: Uint8Array, source: DocumentSource): Promise<UpstreamListing> {
   const charts = new Map<string, OfferedChart>()
-  for await (const version of versionsIn(part)) {
-    const chart = offered(name, version, source.base)
+  const builds = new Map<string, number>()
+  for await (const entry of versionsIn(part)) {
+    const release = withoutBuild(isYamlObject(entry) ? String(entry.version) : '')
+    const place = builds.get(release) ?? 0
+    builds.set(release, place + 1)
+    const chart = offered(name, entry, source.base, place)
     if (chart && !charts.has(chart.metadata.version)) charts.set(chart.metadata.version, chart)
   }
   const urls = [...charts.values()].flatMap(({ metadata, offer, url }): [string, string][] =>
@@ -57,12 +64,13 @@ async function parseCharts(name: string, part: Uint8Array, source: DocumentSourc
 }
 
 /** Undefined for an entry that Helm would not use either. */
-function offered(name: string, entry: YamlValue, base: string): OfferedChart | undefined {
-  if (!isYamlObject(entry) || entry.removed === 'true') return undefined
+function offered(name: string, entry: YamlValue, base: string, place: number): OfferedChart | undefined {
+  if (!isYamlObject(entry) || !entry.name) return undefined
   const [first] = Array.isArray(entry.urls) ? entry.urls : []
   if (typeof first !== 'string' || !URL.canParse(first, base)) return undefined
-  const metadata = metadataIn(entry)
-  if (metadata?.name !== name) return undefined
+  // Helm finds a chart by its key in the index, whatever the entry calls it.
+  const metadata = metadataIn({ ...entry, name })
+  if (!metadata) return undefined
   const url = new URL(first, base)
   const [, sha256] = /^(?:sha256:)?([0-9a-f]{64})$/.exec(typeof entry.digest === 'string' ? entry.digest : '') ?? []
   const promised = sha256 === undefined ? {} : { promised: { sha256 } }
@@ -72,14 +80,14 @@ function offered(name: string, entry: YamlValue, base: string): OfferedChart | u
     version: metadata.version,
     publishedAt: plausibleTime(entry.created) ?? '',
     files: isHere ? [{ path: archivePath(metadata), offered: true, ...promised }] : [],
-    meta: upstreamEntryOf(metadata, isHere ? undefined : url.href),
+    meta: upstreamEntryOf(metadata, isHere ? undefined : url.href, place),
   }
   return { metadata, offer, url: url.href }
 }
 
-function metadataIn(entry: YamlValue): ChartMetadata | undefined {
+function metadataIn(entry: YamlObject): ChartMetadata | undefined {
   try {
-    return isYamlObject(entry) ? metadataOf({ ...entry, apiVersion: entry.apiVersion || 'v1' }) : undefined
+    return metadataOf({ ...entry, apiVersion: entry.apiVersion || 'v1' }, NAME)
   } catch (error) {
     if (error instanceof RegistryError) return undefined
     throw error

@@ -26,6 +26,11 @@ export function newestFirst(a: string, b: string): number {
   return order === undefined ? Number(parse(b) !== null) - Number(parse(a) !== null) : 0
 }
 
+/** Helm takes versions for equal that differ only after the "+". */
+export function withoutBuild(version: string): string {
+  return version.split('+', 1)[0] ?? ''
+}
+
 export function tagOf(version: string): string {
   return version.replaceAll('+', '_')
 }

@@ -28,10 +28,14 @@ export async function getManifest(call: ManifestCall): Promise<Reply> {
       body: await bytesOf(repository, file),
       modified: version.seenAt === undefined ? version.publishedAt : '',
       file: file.path,
-      headers: { ...VERSION_HEADER, 'docker-content-digest': version.version, etag: `"${version.version}"` },
+      headers: manifestHeaders(version.version),
     }
   }
   return call.index(name, `manifest ${reference}`, render, reference)
+}
+
+export function manifestHeaders(digest: string): Record<string, string> {
+  return { ...VERSION_HEADER, 'docker-content-digest': digest, etag: `"${digest}"` }
 }
 
 export function unknownManifest(name: string, reference: string): Error {

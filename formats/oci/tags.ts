@@ -9,7 +9,10 @@ import { repositoryUrlOf } from './view.js'
 /** Clients that do not request a page expect the whole list. */
 const ALL = 100_000
 
-export async function listTags(call: RouteCall<{ name: string }>): Promise<Reply> {
+export async function listTags(
+  call: RouteCall<{ name: string }>,
+  tagsOf = async (name: string) => Object.keys(await call.repository.tags(name)),
+): Promise<Reply> {
   const { repository, request, params } = call
   const name = checkName(params.name)
   const asked = parsePageQuery(new URLSearchParams(request.query), ALL)
@@ -17,7 +20,7 @@ export async function listTags(call: RouteCall<{ name: string }>): Promise<Reply
   return call.index(name, `tags ${prefix} ${asked.n} ${asked.last}`, async () => {
     const known = await repository.package(name)
     if (!known) throw failure('missing', 'NAME_UNKNOWN', `There is no image ${name} in ${repository.key}`)
-    const { entries, next } = pageOf(Object.keys(await repository.tags(name)).sort(inOrder), asked)
+    const { entries, next } = pageOf((await tagsOf(name)).sort(inOrder), asked)
     const link = next ? { link: nextPageLink(`${prefix}/${name}/tags/list`, asked, entries.at(-1) ?? '') } : {}
     return {
       contentType: 'application/json',

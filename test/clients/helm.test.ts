@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test'
 import { environmentOf } from '../../deploy/client-variables.js'
 import { helm as format } from '../../formats/helm.js'
 import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
-import { built, type Client, fails, missing, newHome, program, succeeds } from './client.js'
+import { built, type Client, fails, missing, newHome, program, run, succeeds } from './client.js'
 import { checkLockFile } from './lock-files.js'
 import { cutOff } from './nodes.js'
 
@@ -45,7 +45,7 @@ for (const helm of HELMS)
     }
 
     before(async () => {
-      fleet = await testFleet({ nodes: 1 })
+      fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
       home = await newHome(fleet.dir)
       for (const [key, is_public] of [
         ['charts', true],
@@ -53,6 +53,11 @@ for (const helm of HELMS)
         ['closed', false],
       ] as const)
         await fleet.api('POST', '/api/v1/repositories', { key, format: 'helm', is_public })
+      for (const mirror of [
+        { key: 'far', repo_type: 'remote', upstream_url: url('charts'), metadata_ttl_seconds: 0 },
+        { key: 'all', repo_type: 'virtual', members: ['twins', 'far'], publish_to: 'twins' },
+      ])
+        await fleet.api('POST', '/api/v1/repositories', { ...mirror, format: 'helm', is_public: true })
       token = ((await fleet.api('POST', '/api/v1/auth/tokens', { name: 'ci', scopes: ['*'] })) as { value: string })
         .value
       await fleet.settled()
@@ -85,6 +90,32 @@ for (const helm of HELMS)
         // Without a version, Helm searches the tags.
         assert.match(await ask('show', 'chart', `${oci('charts', side)}/moss-${side}`, '--plain-http'), /^name: moss/m)
       })
+
+    it('pulls the charts of a classic upstream by oci://, from remote and virtual repositories', async () => {
+      const archive = await packed('mirrored', '1.2.0+up')
+      for (const one of [archive, await packed('mirrored', '2.0.0')]) await upload('charts', one)
+      await fleet.settled()
+      const digests = new Set<string | undefined>()
+      for (const from of [oci('all', 'node'), oci('far', 'node'), oci('far'), oci('all')]) {
+        const out = await mkdtemp(join(home, 'out-'))
+        const args = ['pull', `${from}/mirrored`, '--version', '^1', '--plain-http']
+        const { output } = await run(helm, args, { cwd: out, home: await newHome(fleet.dir) })
+        digests.add(/^Digest: (\S+)/m.exec(output)?.[1] ?? assert.fail(output))
+        assert.deepEqual(await readFile(join(out, 'mirrored-1.2.0+up.tgz')), await readFile(archive))
+      }
+      assert.equal(digests.size, 1)
+      const pinned = `${oci('all', 'node')}/mirrored@${[...digests].join()}`
+      assert.match(await ask('show', 'chart', pinned, '--plain-http'), /^version: 1\.2\.0\+up$/m)
+    })
+
+    it('pushes a chart to a virtual repository whose upstream has the same archive', async () => {
+      const archive = await packed('adopted', '1.0.0')
+      await upload('charts', archive)
+      await fleet.settled()
+      await ask('pull', `${oci('all')}/adopted`, '--plain-http', '-d', home)
+      await ask('push', archive, oci('all'), '--plain-http')
+      assert.match(await ask('show', 'chart', `${oci('twins')}/adopted`, '--plain-http'), /^name: adopted$/m)
+    })
 
     // Helm 4 does the rest as Helm 3 does.
     if (helm !== HELMS[0]) return
@@ -176,7 +207,8 @@ for (const helm of HELMS)
       const verify = ['--verify', '--keyring', keys.public, '-d', await mkdtemp(join(home, 'out-'))]
       for (const name of ['signed', 'signed-too']) {
         assert.match(await ask('pull', `verified/${name}`, ...verify), /Signed by: Ann/)
-        assert.match(await ask('pull', `${oci('charts')}/${name}`, '--plain-http', ...verify), /Signed by: Ann/)
+        for (const from of [oci('charts'), oci('all', 'node')])
+          assert.match(await ask('pull', `${from}/${name}`, '--plain-http', ...verify), /Signed by: Ann/)
       }
     })
 
@@ -184,6 +216,8 @@ for (const helm of HELMS)
       await ask('repo', 'add', 'lasting', url('charts', 'node'))
       await ask('pull', 'lasting/moss-node', '-d', home)
       await cutOff(fleet)
+      const mirrored = [`${oci('all', 'node')}/mirrored`, '--version', '^1', '--plain-http']
+      assert.match(await ask('show', 'chart', ...mirrored), /^name: mirrored$/m)
       await ask('repo', 'update', 'lasting')
       assert.match(await ask('show', 'chart', 'lasting/moss-node'), /^name: moss-node$/m)
       assert.match(

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import { chart } from '../../support/chart.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
+import { digestOf } from '../../support/oci-registry.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status, tagged } from '../../support/upstream.js'
 
 const moss = { name: 'moss', version: '1.10.0' }
@@ -46,7 +47,6 @@ entries:
     - name: moss
       version: not one
       urls: []
-    - {name: moss, version: 1.8.0, removed: true, urls: [x.tgz]}
 generated: "2025-03-01T00:00:00Z"
 serverInfo: {}
 `)
@@ -148,6 +148,49 @@ describe('a remote repository of charts', () => {
     assert.equal(reply.status, 201)
     assert.deepEqual(await versions('both'), ['0.1.0'])
     assert.deepEqual(Object.keys((await index('both')).entries), ['fern', 'moss'])
+  })
+
+  it('reads an index that is empty, begins with a byte order mark, or is indented JSON', async () => {
+    const json = JSON.stringify({ apiVersion: 'v1', entries: { moss: [{ ...moss, urls: ['x.tgz'] }] } })
+    const sources = [
+      `\ufeff${json}`,
+      `\n ${json}`,
+      `"entries":\n  moss:\n  - {name: moss, version: 1.10.0, urls: [x.tgz]}`,
+    ]
+    for (const [at, source] of [...sources, 'apiVersion: v1\nentries: null\n'].entries()) {
+      upstream.answer(`/odd-${at}/index.yaml`, tagged(Buffer.from(source)))
+      await fleet.repository(`odd-${at}`, 'helm', { type: 'remote', upstream: `${upstream.url}odd-${at}` })
+      assert.deepEqual(await versions(`odd-${at}`), at < sources.length ? ['1.10.0'] : undefined, source)
+    }
+  })
+
+  it('finds a part of a chart’s OCI artifact before anybody has asked for the manifest, and applies rules to every part', async () => {
+    const rules = { blocked: [], cooldownDays: 0, cooldownExceptions: [], reservedNames: [], mergedNames: [] }
+    const record = await fleet.repository('pinned', 'helm', { type: 'remote', upstream: `${upstream.url}charts` })
+    await fleet.repository('around', 'helm', { type: 'virtual', members: ['pinned'] })
+    await (await get('/repository/pinned/moss/moss-1.10.0.tgz')).arrayBuffer()
+    const {
+      urls: _,
+      created: _created,
+      digest: _digest,
+      ...listed
+    } = { digest: '', ...(await index('pinned')).entries.moss?.[0] }
+    const config = digestOf(Buffer.from(JSON.stringify(listed)))
+    assert.deepEqual(await (await get(`/v2/around/moss/blobs/${config}`)).json(), listed)
+    const manifest = Buffer.from(await (await get('/v2/around/moss/manifests/1.10.0')).arrayBuffer())
+    const parts = ['manifests/1.10.0', `manifests/${digestOf(manifest)}`, `blobs/${config}`, `blobs/sha256:${sha256}`]
+    const statuses = () =>
+      Promise.all(
+        ['pinned', 'around'].flatMap((key) => parts.map(async (part) => (await get(`/v2/${key}/moss/${part}`)).status)),
+      )
+    const tags = async () => ((await (await get('/v2/around/moss/tags/list')).json()) as { tags: string[] }).tags
+    assert.deepEqual(new Set(await statuses()), new Set([200]))
+    assert.deepEqual(await tags(), ['1.10.0', '1.9.0'])
+    assert.equal((await get(`/v2/around/moss/blobs/${digestOf(manifest)}`)).status, 404)
+    const blocked = [{ name: 'moss', versions: '1.10.0', reason: 'a hole' }]
+    await fleet.repository('pinned', 'helm', { ...record, rules: { ...rules, blocked } })
+    assert.deepEqual(new Set(await statuses()), new Set([403]))
+    assert.deepEqual(await tags(), ['1.9.0'])
   })
 
   it('blames the upstream for a page that is no index', async () => {
