@@ -8,11 +8,12 @@ import type { Format } from '../protocol/format/format.js'
 import { type RouteOptions, read, write } from '../protocol/format/route.js'
 import { pinnedVersion } from '../protocol/registry/rules/requirement.js'
 import { packageClients } from './conda/clients.js'
+import { readDocument } from './conda/documents.js'
 import { facts, licenceOf, places } from './conda/facts.js'
 import { lock } from './conda/lock.js'
-import { channelPath, ownPath, parseFileName, SUBDIR } from './conda/name.js'
+import { buildOf, channelPath, ownPath, parseFileName, SUBDIR } from './conda/name.js'
 import { repackaging } from './conda/python.js'
-import { upstream } from './conda/upstream.js'
+import { CHANNEL_DOCUMENT, upstream } from './conda/upstream.js'
 import { admitsVersion, compareVersions } from './conda/version.js'
 import { redirectIfLate } from './conda/waiting.js'
 import { mergedByFile } from './generic/version-files.js'
@@ -48,8 +49,13 @@ export const conda: Format = {
       INDEX,
     ),
     read('/:subdir/:index', async (call) => redirectIfLate(call.request, (await repodata()).readRepodata(call)), INDEX),
+    read('/:document*', readDocument, { whole: true, params: { document: CHANNEL_DOCUMENT } }),
     write('PUT', '/:name/:subdir/:file', async (call) => (await changes()).publish(call), OF_PATH),
     write('PUT', '/:file', async (call) => (await changes()).publish(call), OF_FILE),
+    write('PATCH', '/:name/:subdir/:file', async (call) => (await import('./conda/correction.js')).correct(call), {
+      ...OF_PATH,
+      action: 'admin',
+    }),
     write('DELETE', '/:name/:subdir/:file', async (call) => (await changes()).remove(call), {
       ...OF_PATH,
       action: 'delete',
@@ -61,6 +67,7 @@ export const conda: Format = {
     admits: admitsVersion,
     pinned: (requirement) => pinnedVersion(requirement),
     licence: licenceOf,
+    buildOf,
     repackaging,
   },
   facts,

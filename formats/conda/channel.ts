@@ -7,6 +7,8 @@ import type { Outline, OutlinedPackage } from '../../protocol/format/sections.js
 import { SHELVES, shelfOf } from '../../protocol/registry/kinds/remote/stored-section.js'
 import { FEW_ROWS, pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
+import { fieldsIn } from '../text/facts.js'
+import type { JsonObject } from '../text/json.js'
 
 export type SubdirCall<P = unknown> = RouteCall<{ subdir: string } & P>
 
@@ -23,6 +25,11 @@ const AT_ONCE = 8
 
 export function outlineOf({ repository, params }: SubdirCall): Promise<Outline> {
   return repository.outline(`${params.subdir}/`)
+}
+
+/** The member `info` of an index. */
+export function infoOf({ params: { subdir } }: SubdirCall, { about = '' }: Outline): JsonObject {
+  return { subdir, ...fieldsIn(about) }
 }
 
 /** The groups are those in which an upstream's packages are stored, so each needs one blob. */

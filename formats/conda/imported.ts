@@ -10,7 +10,7 @@ import { encodePath } from '../../protocol/http/path.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { folders } from './imported-folder.js'
 import { platforms, withChannelRecords } from './imported-indexes.js'
-import { indexReader, keyOf, readBuild } from './index-reader.js'
+import { fileOf, indexReader, readBuild } from './index-reader.js'
 import { parseEnding, SUBDIRS } from './name.js'
 import { entryOf, withSourceRecord } from './source-records.js'
 
@@ -67,8 +67,9 @@ async function* filesIn(registry: OtherRegistry, subdir: string): AsyncGenerator
   })
   for await (const entries of index)
     for (const entry of entries) {
-      const [path, build] = [`${subdir}/${keyOf(entry)}`, readBuild(entry)]
+      const [path, build] = [`${subdir}/${fileOf(entry)}`, readBuild(entry)]
       if (!build) yield { path, refusal: 'The name of the file is not that of the package in its entry' }
+      else if (build.isV3) yield { path, refusal: 'The source lists it below `v3`, which only mirrors have here' }
       else {
         const { file, record, promised, publishedAt } = build
         const size = typeof record.size === 'number' ? record.size : undefined

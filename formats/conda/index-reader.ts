@@ -12,7 +12,7 @@ import { sha256 } from '../../protocol/runtime/sha256.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { rowsOf } from '../text/json-tables.js'
 import { plausibleTime } from '../text/time.js'
-import { type CondaBuild, TABLES } from './entry.js'
+import { ALL_TABLES, type CondaBuild, V3 } from './entry.js'
 import { type CondaFileName, parseFileName, recordedPath } from './name.js'
 import { packShard } from './shard.js'
 import { cleanRecord, withoutLoneSurrogates } from './upstream-record.js'
@@ -27,27 +27,38 @@ export interface IndexedBuild extends CondaBuild {
 
 export const MOST_ENTRY_BYTES = 256 * 1024
 const QUOTE = 0x22
+/** These members of `info` would be wrong for Cairn's own index, which has other addresses and may have fewer builds. */
+const OWN_INFO = ['subdir', 'base_url', 'shards_base_url', 'repodata_revisions']
+const MOST_INFO_BYTES = 16 * 1024
 /** The end of the year 9999. conda takes smaller timestamps for seconds, and larger ones for milliseconds. */
 const LAST_SECOND = 253_402_300_799
 
 export const indexReader: SectionReader = {
-  async *entries(index, onFolder) {
-    for await (const rows of rowsOf(index, ['info', ...TABLES], MOST_ENTRY_BYTES)) {
+  async *entries(index, onFolder, onAbout) {
+    const about = new Map<string, unknown>()
+    let aboutBytes = 0
+    for await (const rows of rowsOf(orEmptyObject(index), ['info', ...ALL_TABLES], MOST_ENTRY_BYTES)) {
       const entries: Buffer[] = []
       for (const { table, text } of rows) {
-        if (table !== 'info') entries.push(text)
+        if (table !== 'info') entries.push(table.startsWith(V3) ? markedAsV3(table, text) : text)
         else if (keyOf(text) === 'base_url') onFolder(stringIn(valueIn(text)))
+        else if (!OWN_INFO.includes(keyOf(text)) && aboutBytes + text.length <= MOST_INFO_BYTES) {
+          aboutBytes += text.length
+          about.set(keyOf(text), valueIn(text))
+        }
       }
       yield entries
     }
+    if (about.size > 0) onAbout?.(JSON.stringify(Object.fromEntries(about)))
   },
-  nameOf: (entry) => parseFileName(keyOf(entry))?.name,
+  nameOf: (entry) => parseFileName(fileOf(entry))?.name,
   async read(section, entries) {
     const builds = new Map<string, IndexedBuild>()
     for (const entry of entries) {
       if (pace.isDue) await pace.rest()
       const build = readBuild(entry)
-      if (build && isReadable(build)) builds.set(build.file, build)
+      // A build that all clients can read stays in their table.
+      if (build && isReadable(build) && !(build.isV3 && builds.has(build.file))) builds.set(build.file, build)
     }
     const grouped = new Map<string, IndexedBuild[]>()
     for (const build of builds.values()) {
@@ -66,15 +77,38 @@ export const indexReader: SectionReader = {
 
 /** undefined unless the record has the name and version of its file: rules go by the file, and clients by the record. */
 export function readBuild(entry: Buffer): IndexedBuild | undefined {
-  const [named, record] = [parseFileName(keyOf(entry)), valueIn(entry)]
+  const [named, record] = [parseFileName(fileOf(entry)), valueIn(entry)]
   if (!named || !isObject(record)) return undefined
   if (stringIn(record.name).toLowerCase() !== named.name || record.version !== named.version) return undefined
-  return { file: named.file, named, record, promised: promisedBy(record), publishedAt: dateOf(record) }
+  const isV3 = keyOf(entry).startsWith(V3)
+  return { file: named.file, named, record, isV3, promised: promisedBy(record), publishedAt: dateOf(record) }
 }
 
 /** Whether clients can read the record once it is cleaned, which happens in place. */
 function isReadable({ named: { version, build }, record }: IndexedBuild): boolean {
   return isVersion(version) && !hasHugeNumber(version) && cleanRecord(record, build)
+}
+
+export function fileOf(entry: Buffer): string {
+  const key = keyOf(entry)
+  return key.startsWith(V3) ? key.slice(V3.length) : key
+}
+
+/** Gives a row of a table in `v3` the key `v3/FILE`, since an entry is stored without its table. */
+function markedAsV3(table: string, row: Buffer): Buffer {
+  const end = row.indexOf(QUOTE, 1)
+  const key = `"${V3}${row.toString('latin1', 1, end)}.${table.slice(V3.length)}`
+  return Buffer.concat([Buffer.from(key, 'latin1'), row.subarray(end)])
+}
+
+/** An empty file is an index without packages (CEP 36). */
+async function* orEmptyObject(index: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  let isBlank = true
+  for await (const chunk of index) {
+    isBlank &&= chunk.every((byte) => byte === 0x20 || byte === 0x0a || byte === 0x0d)
+    yield chunk
+  }
+  if (isBlank) yield Buffer.from('{}')
 }
 
 export function keyOf(row: Buffer): string {
@@ -104,7 +138,9 @@ function offerOf(version: string, builds: readonly IndexedBuild[], subdir: strin
     }),
   )
   const [publishedAt = ''] = files.flatMap((file) => file.publishedAt ?? []).sort()
-  const members = builds.map(({ file, record }) => `"${subdir}/${file}":${JSON.stringify(record)}`)
+  const members = builds.map(
+    ({ file, record, isV3 }) => `"${isV3 ? V3 : ''}${subdir}/${file}":${JSON.stringify(record)}`,
+  )
   return { version, publishedAt, files, meta: `{${members.join()}}` }
 }
 

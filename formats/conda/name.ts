@@ -9,6 +9,9 @@ const ARCHITECTURES = {
   emscripten: 'wasm32 wasm64',
   wasi: 'wasm32',
   zos: 'z',
+  android: '32 64 aarch64 armv7a',
+  ios: 'arm64',
+  iossimulator: '64 arm64',
 }
 
 /** The list is closed, because each subdir that a client asks for costs an index, and requests to upstreams. */
@@ -50,6 +53,11 @@ export function parseEnding(path: string): CondaPath | undefined {
 export function parsePath(path: string): CondaPath | undefined {
   const parsed = parseEnding(path)
   return parsed?.path === path ? parsed : undefined
+}
+
+/** The `.conda` and the `.tar.bz2` with one name are the same build. */
+export function buildOf(path: string): string | undefined {
+  return parsePath(path) && path.replace(/\.(?:conda|tar\.bz2)$/, '')
 }
 
 export function recordedPath({ name, file }: CondaFileName, subdir: string): string {

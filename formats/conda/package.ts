@@ -35,7 +35,7 @@ const text = z
   .refine((value) => !/\p{Surrogate}/u.test(value), 'is not valid Unicode')
 const texts = z.array(text.min(1)).max(2000)
 const words = z.union([text, texts.transform((all) => all.join(' '))])
-const indexShape = z.object({
+export const indexShape = z.object({
   name: text.regex(/^[a-z\d_][a-z\d_.-]*$/, 'must consist of small letters, digits, "_", "." and "-"'),
   version: text
     .refine(isVersion, 'is no version of conda')

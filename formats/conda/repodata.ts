@@ -9,8 +9,17 @@ import { pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { asOneMember, packGzipPiece } from '../archive/join-gzip.js'
 import { asOneFrame, packZstd, unpackOwnZstd } from '../archive/pack-zstd.js'
-import { groupsOf, indexHeaders, outlineOf, type PackageGroup, type SubdirCall, versionsOfEach } from './channel.js'
-import { buildsIn, type CondaTable, TABLES, tableOf } from './entry.js'
+import type { JsonObject } from '../text/json.js'
+import {
+  groupsOf,
+  indexHeaders,
+  infoOf,
+  outlineOf,
+  type PackageGroup,
+  type SubdirCall,
+  versionsOfEach,
+} from './channel.js'
+import { ALL_TABLES, buildsIn, byTable, type CondaTable, rowOf, TABLES } from './entry.js'
 
 /** Text, or some members of a table in compressed form. */
 type RepodataPiece = string | Uint8Array
@@ -24,9 +33,10 @@ const CHUNK_BYTES = 48 * 1024
 const AHEAD_BYTES = 64 * 1024
 
 export async function readRepodata(call: SubdirCall<{ index: string }>): Promise<Reply> {
-  const groups = await groupsOf(call, await outlineOf(call))
-  const headers = indexHeaders(call, `W/"${sha256(groups.map(({ key }) => key).join())}"`)
-  const pieces = (read: typeof zstdPieces) => piecesOf(call, groups, read)
+  const outline = await outlineOf(call)
+  const groups = await groupsOf(call, outline)
+  const headers = indexHeaders(call, `W/"${sha256(groups.map(({ key }) => key).join() + (outline.about ?? ''))}"`)
+  const pieces = (read: typeof zstdPieces) => piecesOf(infoOf(call, outline), groups, (group) => read(call, group))
   // micromamba asks in this way whether the index exists, and then reads shards. An index with all groups is too large to have a length.
   const replyOf = call.request.method === 'HEAD' && groups.length === SHELVES ? unrenderedReply : begunReply
   if (call.params.index.endsWith('.zst')) return replyOf(headers, asOneFrame(pieces(zstdPieces)))
@@ -46,22 +56,35 @@ async function begunReply(headers: Reply['headers'], body: AsyncIterable<Uint8Ar
 }
 
 async function* piecesOf(
-  call: SubdirCall,
+  info: JsonObject,
   groups: readonly PackageGroup[],
-  read: typeof zstdPieces,
+  read: (group: PackageGroup) => Promise<GroupPieces>,
 ): AsyncGenerator<RepodataPiece, void, undefined> {
-  const { subdir } = call.params
-  yield `{"info":{"subdir":"${subdir}"},`
-  for (const [place, table] of TABLES.entries()) {
-    yield `"${table}":{`
+  const withV3 = new Set<PackageGroup>()
+  async function* table(name: string, place: number, some: Iterable<PackageGroup>): AsyncGenerator<RepodataPiece> {
+    yield `"${name}":{`
     let count = 0
-    for (const group of groups) {
-      for (const piece of (await read(call, group))[place] ?? []) {
+    for (const group of some) {
+      const tables = await read(group)
+      if (tables.slice(TABLES.length).some((pieces) => pieces.length > 0)) withV3.add(group)
+      for (const piece of tables[place] ?? []) {
         if (pace.isDue) await pace.rest()
         if (count++ > 0) yield ','
         yield piece
       }
     }
+    yield '}'
+  }
+  yield `{"info":${JSON.stringify(info)},`
+  for (const [place, name] of TABLES.entries()) {
+    yield* table(name, place, groups)
+    yield ','
+  }
+  if (withV3.size > 0) {
+    yield '"v3":{'
+    yield* table('tar.bz2', ALL_TABLES.indexOf('v3/tar.bz2'), withV3)
+    yield ','
+    yield* table('conda', ALL_TABLES.indexOf('v3/conda'), withV3)
     yield '},'
   }
   yield '"removed":[],"repodata_version":1}'
@@ -85,8 +108,7 @@ async function cached(call: SubdirCall, key: string, render: () => Promise<Group
 }
 
 async function renderGroup(group: PackageGroup, subdir: string): Promise<GroupPieces> {
-  const frames: Record<CondaTable, Uint8Array[]> = { packages: [], 'packages.conda': [] }
-  const texts: Record<CondaTable, string> = { packages: '', 'packages.conda': '' }
+  const [frames, texts] = [byTable((): Uint8Array[] => []), byTable(() => '')]
   const pack = async (table: CondaTable): Promise<void> => {
     if (texts[table] !== '') frames[table].push(await packZstd(Buffer.from(texts[table])))
     texts[table] = ''
@@ -94,12 +116,12 @@ async function renderGroup(group: PackageGroup, subdir: string): Promise<GroupPi
   for await (const [, versions] of versionsOfEach(await group.packages()))
     for (const build of buildsIn(versions, subdir)) {
       if (pace.isDue) await pace.rest()
-      const table = tableOf(build)
-      texts[table] += `${texts[table] && ','}"${build.file}":${JSON.stringify(build.record)}`
+      const { table, key } = rowOf(build)
+      texts[table] += `${texts[table] && ','}"${key}":${JSON.stringify(build.record)}`
       if (texts[table].length >= PIECE_CHARACTERS) await pack(table)
     }
-  for (const table of TABLES) await pack(table)
-  return TABLES.map((table) => frames[table])
+  for (const table of ALL_TABLES) await pack(table)
+  return ALL_TABLES.map((table) => frames[table])
 }
 
 async function* asText(pieces: AsyncIterable<RepodataPiece>): AsyncGenerator<Uint8Array, void, undefined> {

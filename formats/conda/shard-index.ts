@@ -12,6 +12,7 @@ import { sha256 } from '../../protocol/runtime/sha256.js'
 import {
   groupsOf,
   indexHeaders,
+  infoOf,
   outlineOf,
   type PackageGroup,
   pieceOfOutline,
@@ -26,8 +27,7 @@ const listedNames = lru<string>(300_000)
 
 export async function readShardIndex(call: SubdirCall): Promise<Reply> {
   const outline = await outlineOf(call)
-  const { subdir } = call.params
-  const render = async () => packShardIndex(subdir, await listShards(call, outline))
+  const render = async () => packShardIndex(infoOf(call, outline), await listShards(call, outline))
   const body = await pieceOfOutline(call, outline, 'index', render)
   return { status: 200, headers: indexHeaders(call, `"${sha256(body)}"`), body }
 }

@@ -2,28 +2,32 @@
 import { decodeMulti, Encoder } from '@msgpack/msgpack'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { packZstd } from '../archive/pack-zstd.js'
-import { type CondaBuild, type CondaTable, TABLES, tableOf } from './entry.js'
+import type { JsonObject } from '../text/json.js'
+import { byTable, type CondaBuild, type CondaTable, rowOf, TABLES, V3, V3_TABLES } from './entry.js'
 
-const [MAP_32, MAP_OF_THREE] = [0xdf, 0x83]
+const [MAP_32, MAP_OF_THREE, MAP_OF_FOUR] = [0xdf, 0x83, 0x84]
 const MAP_HEAD_BYTES = 5
 const encoder = new Encoder({ ignoreUndefined: true })
 
 export async function packShard(builds: Iterable<CondaBuild>): Promise<Uint8Array> {
-  const tables: Record<CondaTable, Buffer[]> = { packages: [], 'packages.conda': [] }
+  const tables = byTable((): Buffer[] => [])
   for (const build of builds) {
     if (pace.isDue) await pace.rest()
-    const { file, record } = build
-    tables[tableOf(build)].push(
-      encoded(file),
-      encoded({ ...record, sha256: binary(record.sha256), md5: binary(record.md5) }),
-    )
+    const [{ record }, { table, key }] = [build, rowOf(build)]
+    tables[table].push(encoded(key), encoded({ ...record, sha256: binary(record.sha256), md5: binary(record.md5) }))
   }
-  const parts = TABLES.flatMap((table) => [
-    encoded(table),
+  const partsOf = (table: CondaTable) => [
+    encoded(table.replace(V3, '')),
     mapHead(tables[table].length / 2),
     Buffer.concat(tables[table]),
-  ])
-  return packZstd(Buffer.concat([Buffer.of(MAP_OF_THREE), ...parts, encoded('removed'), encoded([])]))
+  ]
+  const hasV3 = V3_TABLES.some((table) => tables[table].length > 0)
+  const parts = [
+    Buffer.of(hasV3 ? MAP_OF_FOUR : MAP_OF_THREE),
+    ...TABLES.flatMap(partsOf),
+    ...(hasV3 ? [encoded('v3'), mapHead(V3_TABLES.length), ...V3_TABLES.flatMap(partsOf)] : []),
+  ]
+  return packZstd(Buffer.concat([...parts, encoded('removed'), encoded([])]))
 }
 
 /** A part of the sharded index: a MessagePack map from the names of packages to the digests of their shards. */
@@ -41,8 +45,8 @@ export function nameOfDigest(part: Buffer, digest: string): string | undefined {
 }
 
 /** Joins results of `encodeDigests`. The addresses are relative, so one index serves all names of a registry. */
-export function packShardIndex(subdir: string, parts: readonly Buffer[]): Promise<Uint8Array> {
-  const info = { subdir, base_url: '', shards_base_url: './shards/' }
+export function packShardIndex(about: JsonObject, parts: readonly Buffer[]): Promise<Uint8Array> {
+  const info = { ...about, base_url: '', shards_base_url: './shards/' }
   return packZstd(
     Buffer.concat([
       Buffer.of(MAP_OF_THREE),

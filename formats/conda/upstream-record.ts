@@ -58,8 +58,9 @@ const ESCAPE = /\\(?:\\|ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|(ud[89a-f][\da-f]{
 export function cleanRecord(record: JsonObject, build: string): boolean {
   for (const field in record) {
     const value = record[field]
-    if (value === null || value === '' || ADDRESSES.has(field) || DESCRIPTIVE.get(field)?.(value) === false)
-      delete record[field]
+    // Clients copy an empty licence into their lock files, and fail for other empty texts.
+    const isEmpty = value === null || (value === '' && !field.startsWith('license'))
+    if (isEmpty || ADDRESSES.has(field) || DESCRIPTIVE.get(field)?.(value) === false) delete record[field]
     else if (ESSENTIAL.get(field)?.(value) === false) return false
   }
   if (Array.isArray(record.features)) record.features = record.features.join(' ')

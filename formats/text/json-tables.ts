@@ -18,7 +18,8 @@ const MAX_DEPTH = 32
 const NONE = -1
 
 /**
- * `most`: the limit in bytes for a row. `lists`: members that are arrays of strings, each of which is a row. Throws `invalid`, also for an
+ * A table within a member has the name `MEMBER/TABLE`. `most`: the limit in bytes for a row.
+ * `lists`: members that are arrays of strings, each of which is a row. Throws `invalid`, also for an
  * object with members but none of the tables, and `too_large`.
  */
 export async function* rowsOf(
@@ -44,6 +45,9 @@ class RowCutter {
   /** The last string of the outermost object. Before a bracket, it is the key. */
   #word: string | undefined
   #table: string | undefined
+  /** The name of the member with tables of its own that is open, with a slash, and the depth at which the names of tables stand. */
+  #member = ''
+  #level = 1
   #hasTable = false
   /** The beginning of a row or a word that goes on in the next chunk. */
   #begun: Buffer | undefined
@@ -63,7 +67,7 @@ class RowCutter {
         at = endOfString(chunk, at)
         if (at >= chunk.length) break
         this.#isInString = false
-        if (this.#depth > 1) continue
+        if (this.#depth > this.#level) continue
         this.#word = this.#take(chunk, from, at).toString('utf8', 1)
         from = NONE
         continue
@@ -73,14 +77,14 @@ class RowCutter {
       if (this.#depth === 0 && (byte !== OPEN_OBJECT || this.#isBegun)) throw broken('is not one JSON object')
       if (byte === QUOTE) {
         this.#isInString = true
-        if (from === NONE && (this.#depth === 1 || this.#table !== undefined)) from = at
+        if (from === NONE && (this.#depth === this.#level || this.#table !== undefined)) from = at
       } else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) this.#open(byte)
       else if (byte === COMMA || byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) {
-        if (this.#depth === 2 && this.#table !== undefined && from !== NONE) {
+        if (this.#depth === this.#level + 1 && this.#table !== undefined && from !== NONE) {
           rows.push({ table: this.#table, text: this.#take(chunk, from, at) })
           from = NONE
         }
-        if (byte !== COMMA && --this.#depth === 1) this.#table = undefined
+        if (byte !== COMMA) this.#close()
       }
     }
     this.#skip = at - chunk.length
@@ -96,9 +100,18 @@ class RowCutter {
   #open(bracket: number): void {
     this.#isBegun = true
     if (++this.#depth > MAX_DEPTH) throw broken(`is nested deeper than ${MAX_DEPTH} levels`)
-    if (this.#depth !== 2) return
-    this.#table = (bracket === OPEN_OBJECT ? this.#tables : this.#lists).find((table) => table === this.#word)
+    if (this.#depth !== this.#level + 1) return
+    const name = this.#member + this.#word
+    const names = bracket === OPEN_OBJECT ? this.#tables : this.#lists
+    this.#table = names.find((table) => table === name)
     this.#hasTable ||= this.#table !== undefined
+    if (this.#level === 1 && names.some((table) => table.startsWith(`${name}/`)))
+      [this.#member, this.#level] = [`${name}/`, 2]
+  }
+
+  #close(): void {
+    if (--this.#depth === this.#level) this.#table = undefined
+    else if (this.#depth === 1) [this.#member, this.#level] = ['', 1]
   }
 
   #take(chunk: Buffer, from: number, to: number): Buffer {

@@ -59,6 +59,11 @@ export interface Grammar {
    * what to ask for, so it has no age either. Default: every file is code.
    */
   roleOf?(path: string): 'description' | 'pointer' | undefined
+  /**
+   * For ecosystems whose versions consist of builds that are installed independently: the build that a file belongs to. A block by digest
+   * then withholds only that build. undefined, and by default: the file concerns its whole version.
+   */
+  buildOf?(path: string): string | undefined
   /** The reverse of `release`: the package with the revisions of a version. */
   revisions?(version: VersionKey): string | undefined
   /**

@@ -10,6 +10,8 @@ import type { VersionRecord } from '../contract/records/packages.js'
 export interface Outline {
   /** Changes whenever an answer below changes. It is valid only in this process. */
   readonly stamp: string
+  /** What the index of an upstream says about its section, from `SectionReader.entries`. A virtual repository has none. */
+  readonly about?: string | undefined
   /** Each name for which `package` may have a result, once. */
   names(): Iterable<string>
   /** Whether the repository knows the name, if only in another section or by removed versions. */
@@ -22,6 +24,8 @@ export interface OutlinedPackage {
   readonly stamp: string
   /** Set if the versions are exactly those that an upstream offers. */
   readonly offer?: { readonly digest: string; readonly newestMs: number }
+  /** The files about whose time of upload the upstream has been asked. */
+  readonly datedPaths?: { has(path: string): boolean }
   /** The usable versions. They may have files of other sections. Where members are merged, a version may come once from each. */
   versions(): Promise<VersionRecord[]>
 }
@@ -42,8 +46,15 @@ export interface SectionSupport {
 }
 
 export interface SectionReader {
-  /** Cuts the index into entries. `onFolder` gets the URL of the files' folder, if the index names one. Throws `invalid` and `too_large`. */
-  entries(index: AsyncIterable<Uint8Array>, onFolder: (url: string) => void): AsyncIterable<readonly Buffer[]>
+  /**
+   * Cuts the index into entries. `onFolder` gets the URL of the files' folder, if the index names one, and `onAbout` a short text for
+   * `Outline.about`. Throws `invalid` and `too_large`.
+   */
+  entries(
+    index: AsyncIterable<Uint8Array>,
+    onFolder: (url: string) => void,
+    onAbout?: (about: string) => void,
+  ): AsyncIterable<readonly Buffer[]>
   /** Must be much quicker than parsing the entry. undefined: the entry is left out. */
   nameOf(entry: Buffer): string | undefined
   /**

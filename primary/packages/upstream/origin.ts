@@ -148,8 +148,10 @@ export class UpstreamOrigin implements RepositoryOrigin {
     }
   }
 
-  askDates(repository: RepositoryRecord, name: string, path?: string): Promise<void> {
-    return path === undefined ? this.#dates.ofListing(repository, name) : this.#dates.ofFile(repository, path)
+  async askDates(repository: RepositoryRecord, name: string, path?: string): Promise<void> {
+    if (path === undefined) return this.#dates.ofListing(repository, name)
+    await this.#dates.ofFile(repository, path)
+    await this.#sections.noteUploadDate(repository, path)
   }
 
   async isSilent(repository: RepositoryRecord, name: string): Promise<boolean> {

@@ -20,6 +20,7 @@ import {
   type SectionDirectory,
   shelfName,
 } from '../../../protocol/registry/kinds/remote/stored-section.js'
+import { readUploadDates, uploadDateSteps } from '../../../protocol/registry/kinds/remote/upload-dates.js'
 import { unpackStream } from '../../../protocol/registry/kinds/unpack-list.js'
 import { hashed, singleChunk } from '../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -32,7 +33,7 @@ import { codingOf, invalidReply } from './document.js'
 import { documentOf } from './documents.js'
 import type { ListingParts } from './listing.js'
 import type { ReplacedFiles } from './replaced-files.js'
-import { blamingUpstream, conditionalHeaders, GONE, requireFound, validators } from './reply.js'
+import { blamingUpstream, conditionalHeaders, GONE, lastModifiedOf, requireFound, validators } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 import { SHELVING_REVISION, shelve } from './shelving.js'
 import { unlessPageReply, WebPageError } from './web-page.js'
@@ -58,6 +59,7 @@ interface SectionReplies {
 }
 
 const MOST_UNPACKED_BYTES = 2 * 1024 ** 3
+const EMPTY = createHash('sha256').digest('hex')
 const NO_VERSIONS = encodeAbout({ created: '', modified: '', meta: '', tags: {} })
 
 export class UpstreamSections {
@@ -107,6 +109,27 @@ export class UpstreamSections {
     if (snapshot) return
     const blob = await this.#store(Buffer.from(NO_VERSIONS))
     await ledger.commit({ scope, steps: [{ kind: 'listing', package: name, blob }], by })
+  }
+
+  /** Records when the upstream got a file of a section. */
+  async noteUploadDate(repository: RepositoryRecord, path: string): Promise<void> {
+    const { requests, metadata, ledger, now, by } = this.#parts
+    const { scope } = repository
+    const url = await this.urlOf(repository, path)
+    const name = url && requests.formatOf(repository).upstream?.listing?.packageOf(path)
+    if (!url || name === undefined || (await readUploadDates(metadata, scope, name)).has(path)) return
+    let date = (await metadata.file(scope, path))?.upstreamAt
+    if (date === undefined) {
+      const reply = await requests.get(repository, { subject: name, url, headers: {}, method: 'HEAD' })
+      reply.cancel()
+      if (GONE.has(reply.status)) return
+      date = (reply.status === 200 && lastModifiedOf(reply, now())) || ''
+    }
+    const noted = [path, date] as const
+    await this.#commits.run(async () => {
+      const steps = uploadDateSteps(name, [...(await readUploadDates(metadata, scope, name)), noted])
+      await ledger.commit({ scope, steps, by })
+    })
   }
 
   /** Asks for each form of the index until one exists. */
@@ -189,6 +212,9 @@ export class UpstreamSections {
     // A directory that was lost is made again.
     const before = await (blob && blobs.open(blob, scope).then(readSectionDirectory))?.catch(() => undefined)
     if (isHeld && before?.source === source && (await documentOf(documents, repository, section))) return
+    // An empty file is a valid index, but it is also what a server sends while an index is being written.
+    if (source === EMPTY && Object.keys(before?.shelves ?? {}).length > 0)
+      throw new RegistryError('invalid', 'The index has become an empty file')
     const used = new Set<string>()
     for await (const name of metadata.names(scope)) used.add(name)
     const changed: string[] = []
@@ -199,9 +225,13 @@ export class UpstreamSections {
     }
     const urls: Record<string, string> = {}
     const reader = await support.reader()
-    const entries = reader.entries(text, (url) => {
+    let about: string | undefined
+    const onFolder = (url: string) => {
       if (!URL.canParse(url, upstream)) throw new RegistryError('invalid', 'The index names a folder that is no URL')
       urls[section] = url
+    }
+    const entries = reader.entries(text, onFolder, (said) => {
+      about = said
     })
     const reusable = before?.revision === SHELVING_REVISION ? before.shelves : {}
     const shelves = await shelve(entries, { section, reader, blobs, before: reusable, onChanged })
@@ -211,7 +241,7 @@ export class UpstreamSections {
         if (used.has(name) && !shelves[Number(number)]?.packages.some((one) => one.name === name)) changed.push(name)
     await documents.put(scope, section, { upstream, etag: undefined, modified: undefined, urls })
     await this.#commits.run(() =>
-      this.#commit(scope, section, { revision: SHELVING_REVISION, source, shelves }, changed),
+      this.#commit(scope, section, { revision: SHELVING_REVISION, source, about, shelves }, changed),
     )
   }
 

@@ -30,7 +30,7 @@ export interface ShelvingJob {
 }
 
 /** Raise this number when the same index gives other shelves. Recorded sections are then read again at their next check. */
-export const SHELVING_REVISION = 2
+export const SHELVING_REVISION = 3
 /** One shelf is parsed while the other waits for the compressor or the blob store. */
 const SHELVES_AT_ONCE = 2
 const LIMITS = { entries: 5_000_000, packages: 100_000 }

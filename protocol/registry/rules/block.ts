@@ -20,7 +20,10 @@ export function blockJudge(key: string, block: BlockRule, grammar: Grammar): Ver
     const isOpen = !isHit && (digests.length === 0 || digests.includes(undefined))
     if (!isHit && !isOpen) return undefined
     if (licence !== undefined && !namesLicence(licence, licenceOf(judged, grammar))) return undefined
-    return isHit ? { rule: 'blocked', reason: `${labelOf(judged)} is blocked in ${key}: ${reason}` } : UNDECIDED
+    if (!isHit) return UNDECIDED
+    const { path = '' } = judged.files[digests.indexOf(digest)] ?? {}
+    const build = grammar.buildOf?.(path) ? `${path.slice(path.lastIndexOf('/') + 1)} of ` : ''
+    return { rule: 'blocked', reason: `${build}${labelOf(judged)} is blocked in ${key}: ${reason}` }
   }
 }
 

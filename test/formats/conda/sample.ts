@@ -16,11 +16,14 @@ export const routes: RouteFacts = {
     subdir: 'noarch',
     file: `${name}-1.0.0-0.conda`,
     index: 'repodata.json',
+    document: 'notices.json',
     shard: `${'0'.repeat(64)}.msgpack.zst`,
   }),
   traits: {
     'GET /:subdir/repodata_shards.msgpack.zst': { need: 'list' },
     'GET /:subdir/shards/:shard': { need: 'list', empty: 'no shard has this digest; conda.test.ts asks for real ones' },
     'GET /:subdir/:index': { need: 'list' },
+    'GET /:document*': { empty: 'only upstreams have such documents' },
+    'PATCH /:name/:subdir/:file': { need: 'admin' },
   },
 }

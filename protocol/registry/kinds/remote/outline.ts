@@ -28,9 +28,10 @@ import {
   shelfName,
   unpackText,
 } from './stored-section.js'
+import { UploadDatesOfRepository } from './upload-dates.js'
 
 type PlacedPackage = ShelvedPackage & { shelf: LinkedShelf }
-type SectionPackages = ReadonlyMap<string, PlacedPackage>
+type SectionPackages = ReadonlyMap<string, PlacedPackage> & Pick<Outline, 'about'>
 type SectionRows = ReadonlyMap<string, { blob: StoredBlob; at: string } | undefined>
 
 /** What all repositories of a machine share, by the digests of the blobs. */
@@ -64,6 +65,7 @@ export class RemoteSections {
   readonly #directories: SharedReads<SectionPackages>
   readonly #shelves: SharedReads<Buffer>
   readonly #ahead: ShelvesAhead | undefined
+  readonly #uploadDates: UploadDatesOfRepository
   #rows: { stamp: string; of: SectionRows } | undefined
   /** The directory of each section whose shelves were last reported as read. */
   readonly #followed = new Map<string, string | undefined>()
@@ -78,6 +80,7 @@ export class RemoteSections {
     this.#directories = new SharedReads(own.directories, caches.clients.directories)
     this.#shelves = new SharedReads(own.shelves, caches.clients.shelves)
     this.#ahead = parts.isForGuesses ? undefined : new ShelvesAhead(blobs, scope)
+    this.#uploadDates = new UploadDatesOfRepository(metadata, scope)
     this.#scope = scope
     this.#metadata = metadata
     this.#blobs = blobs
@@ -96,8 +99,9 @@ export class RemoteSections {
     const stamp = `${listed} ${fetched.stamp}`
     if (this.#dropped?.stamp !== stamp)
       this.#dropped = { stamp, digest: sha256([...fetched.names()].filter((name) => !isListed(name)).join()) }
-    return {
+    const offered: Outline = {
       stamp: sha256(`${listed} ${this.#dropped.digest}`),
+      about: own.about,
       names: () => own.keys(),
       claims: (name) => isListed(name) || fetched.claims(name),
       package: (name) => {
@@ -105,6 +109,7 @@ export class RemoteSections {
         return offer && { stamp: offer.digest, offer, versions: () => this.#versions(offer) }
       },
     }
+    return this.#uploadDates.applyTo(offered, fetched)
   }
 
   /** Throws `unavailable` at a node that is cut off and cannot tell the names in every section. */
@@ -192,7 +197,7 @@ export class RemoteSections {
         previous = shelf
         for (const one of packages) placed.set(one.name, Object.assign(one, { shelf }))
       }
-      return placed
+      return Object.assign(placed, { about: directory.about })
     })
   }
 

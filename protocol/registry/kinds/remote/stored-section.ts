@@ -26,6 +26,8 @@ export interface SectionDirectory {
   revision?: number
   /** The SHA-256 of the upstream's document. */
   source: string
+  /** The same as in `Outline`. */
+  about?: string | undefined
   /** The shelves by number. An empty shelf is absent. */
   shelves: Record<number, StoredShelf>
 }

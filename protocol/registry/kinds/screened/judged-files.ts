@@ -7,6 +7,7 @@ import type { FileRecord } from '../../../contract/records/packages.js'
 import type { Grammar } from '../../../format/grammar.js'
 import { type JudgedVersion, UNDECIDED } from '../../../format/reason.js'
 import type { SingleRepository } from '../../../format/repository.js'
+import { RegistryError } from '../../../runtime/errors.js'
 import type { Arrival } from '../../../stores/arrival.js'
 import { listsFile } from '../unlisted.js'
 import type { JudgedFile, RuleScreen } from './rule-screen.js'
@@ -26,7 +27,20 @@ export class JudgedFiles {
   /** Throws `forbidden` with the reason. undefined: there is no such file, or its name is reserved. */
   async find(path: string): Promise<FileRecord | Arrival | undefined> {
     const expected = await this.#admit(path)
-    const found = expected && (await this.#inner.fileOrArrival(path))
+    if (!expected) return undefined
+    try {
+      return await this.#judged(expected, path)
+    } catch (error) {
+      // The file is younger than its section says. Once its date is recorded, outlines leave it out.
+      const { upstream } = this.#inner
+      if (upstream?.readAllSections && error instanceof RegistryError && error.code === 'cooldown')
+        await upstream.askDates?.(expected.package, path)
+      throw error
+    }
+  }
+
+  async #judged(expected: JudgedVersion, path: string): Promise<FileRecord | Arrival | undefined> {
+    const found = await this.#inner.fileOrArrival(path)
     const version = found && (await this.#judgedAs(expected, path, found))
     if (!version || this.#rules.reserves(version.package)) return undefined
     // After a tag has moved or a build was dropped, the entry describes other files, which may have another licence.

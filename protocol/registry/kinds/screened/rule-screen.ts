@@ -3,7 +3,7 @@
  * name as people know it, the dates of its files, and a licence or packages that only a file tells. It hides nothing itself.
  */
 import type { RecordedFile } from '../../../contract/records/files.js'
-import { type FileRecord, isIndexSet, type VersionKey } from '../../../contract/records/packages.js'
+import { type FileRecord, isIndexSet, type VersionKey, type VersionRecord } from '../../../contract/records/packages.js'
 import type { DatedFile, FileDates } from '../../../format/file-dates.js'
 import type { Grammar } from '../../../format/grammar.js'
 import {
@@ -17,6 +17,7 @@ import {
 import type { SingleRepository } from '../../../format/repository.js'
 import type { Screen } from '../../../format/screen.js'
 import { isOutage } from '../checks.js'
+import { filesOfBuild, type SiftedVersion, siftVersion } from './joined-files.js'
 import { packagesInFile } from './packages-in-file.js'
 
 export type JudgedFile = JudgedVersion & FileDates
@@ -54,6 +55,10 @@ export class RuleScreen implements Screen {
   judge(recorded: JudgedVersion, atMs?: number): VersionRefusal | undefined {
     const answer = this.answer(recorded, atMs)
     return answer === UNDECIDED ? undefined : answer
+  }
+
+  sift(version: VersionRecord, atMs?: number): SiftedVersion {
+    return siftVersion(version, (one) => this.judge(one, atMs), this.#grammar)
   }
 
   /** The version with the licence that one of its files names, where the upstream's listing names none. */
@@ -151,7 +156,8 @@ export class RuleScreen implements Screen {
     const role = this.#grammar.roleOf?.(path)
     const dates =
       role === 'pointer' ? { publishedAt: AGELESS } : await this.#inner.upstream?.datesOf(version, path, file)
-    const judged = { ...version, isDescription: role !== undefined }
+    const files = filesOfBuild(version.files, path, this.#grammar)
+    const judged = { ...version, files, isDescription: role !== undefined }
     if (judged.review && (await this.#inner.upstream?.isExemptFrom(judged.review, path))) delete judged.review
     if (!dates) return { ...judged, publishedAt: version.publishedAt || (file?.publishedAt ?? '') }
     const isOwnDate = version.version !== '' && dates.publishedAt !== version.publishedAt

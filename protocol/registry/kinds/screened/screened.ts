@@ -22,7 +22,6 @@ import { RememberedReasons } from '../../rules/remembering.js'
 import { keepFormerMembers } from '../former-members.js'
 import { AllowedFiles } from './allowed-files.js'
 import { fill } from './fill.js'
-import { withheldFiles } from './joined-files.js'
 import { JudgedFiles } from './judged-files.js'
 import { ScreenedOutlines } from './outline.js'
 import { RuleScreen, unlicensed } from './rule-screen.js'
@@ -97,8 +96,8 @@ export class ScreenedRepository implements SingleRepository {
   }
 
   async outline(section: string): Promise<Outline> {
-    this.#outlines ??= new ScreenedOutlines(this.record, this.rules, this.#reasons, this.#nowMs)
-    return this.#outlines.of(section, await this.#inner.outline(section))
+    this.#outlines ??= new ScreenedOutlines(this.#inner, this.rules, this.#reasons, this.#nowMs)
+    return this.#outlines.of(section)
   }
 
   /** If the package has versions and all of them are refused, throws the reason at the end: for each rule, that of the newest version. */
@@ -109,14 +108,15 @@ export class ScreenedRepository implements SingleRepository {
     const refusals = new Map<VersionRefusal['rule'], VersionRefusal>()
     let isAnyAllowed = false
     for await (const version of this.#inner.versions(name)) {
-      const refusal = this.rules.judge(version)
-      if (refusal) {
+      const sifted = this.rules.sift(version)
+      const [refusal] = sifted.refusals
+      if (sifted.usable) {
+        isAnyAllowed = true
+        yield sifted.usable
+      } else if (refusal) {
         refusals.delete(refusal.rule)
         refusals.set(refusal.rule, refusal)
-        continue
       }
-      isAnyAllowed = true
-      yield this.#withAllowedFiles(version)
     }
     const newestFirst = isAnyAllowed ? [] : [...refusals.values()].reverse()
     const reason = newestFirst.map((one) => one.reason).join('. ')
@@ -127,8 +127,10 @@ export class ScreenedRepository implements SingleRepository {
     let found = this.rules.reserves(name) ? undefined : await this.#inner.version(name, version)
     const asking = found && this.rules.lacksDate(found) && this.#inner.upstream?.askDates?.(name)
     if (asking) found = await asking.then(() => this.#inner.version(name, version))
-    if (found) this.rules.refuse(found)
-    return found && this.#withAllowedFiles(found)
+    const usable = found && this.rules.sift(found).usable
+    if (found && !usable) this.rules.refuse(found)
+    // The version may have come of age between the two verdicts.
+    return usable ?? (found && this.rules.sift(found).usable)
   }
 
   async tags(name: string): Promise<Record<string, string>> {
@@ -224,11 +226,6 @@ export class ScreenedRepository implements SingleRepository {
 
   async #isRefused(name: string, version: string): Promise<boolean> {
     return this.rules.judge(await this.rules.judged(name, version)) !== undefined
-  }
-
-  #withAllowedFiles(version: VersionRecord): VersionRecord {
-    const withheld = withheldFiles(version, (one) => this.rules.judge(one))
-    return withheld.size === 0 ? version : { ...version, files: version.files.filter((file) => !withheld.has(file)) }
   }
 
   /**

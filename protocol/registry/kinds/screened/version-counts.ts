@@ -6,7 +6,6 @@ import type { ReasonSource } from '../../../format/reason.js'
 import type { SingleRepository } from '../../../format/repository.js'
 import { Memo } from '../../../runtime/memo.js'
 import { UNKNOWN } from '../recorded.js'
-import { withheldFiles } from './joined-files.js'
 import type { RuleScreen } from './rule-screen.js'
 
 interface VersionCounts {
@@ -83,9 +82,8 @@ export class AllowedVersionCounts {
     const { digest } = this.#reasons
     let [allowed, hidden, untilMs, lacksDates] = [0, 0, FOR_EVER, false]
     for await (const version of this.#inner.versions(name)) {
-      const refusal = this.#rules.judge(version)
-      const refusals = refusal ? [refusal] : [...withheldFiles(version, (one) => this.#rules.judge(one)).values()]
-      if (!refusal) allowed++
+      const { usable, refusals } = this.#rules.sift(version)
+      if (usable) allowed++
       hidden += refusals.length
       for (const one of refusals) untilMs = Math.min(untilMs, one.untilMs ?? FOR_EVER)
       lacksDates ||= this.#rules.lacksDate(version)
