@@ -5,7 +5,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { channelPath, parsePath, SUBDIRS } from './name.js'
 
 /** Documents about a whole channel or platform, which are passed on unchanged. */
-export const CHANNEL_DOCUMENT = /notices\.json|channeldata\.json|[a-z]+(?:-\w+)?\/run_exports\.json(?:\.zst)?/
+export const CHANNEL_DOCUMENT = /notices\.json|channeldata\.json|[\w-]{1,32}\/run_exports\.json(?:\.zst)?/
 /** Rules for packages do not apply to a name that ends with a slash. */
 const DOCUMENTS = './'
 const ONLY_DOCUMENT = new RegExp(`^(?:${CHANNEL_DOCUMENT.source})$`)
