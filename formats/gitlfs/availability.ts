@@ -26,13 +26,13 @@ export async function holdingOf(repository: Repository, held: Repository, path: 
 }
 
 /**
- * Sends one batch to each upstream, and returns a function that tells whether an object can be had. That function throws if no upstream has
- * offered the object and one has given no answer.
+ * Sends one batch to each upstream, and returns a function that tells whether an object can be had, or an upstream's reason why not. That
+ * function throws if no upstream has offered the object and one has given no answer.
  */
 export async function askUpstreams(
   call: RouteCall<unknown>,
   objects: readonly PlacedObject[],
-): Promise<(object: PlacedObject, holding: Holding) => Promise<boolean>> {
+): Promise<(object: PlacedObject, holding: Holding) => Promise<boolean | RegistryError>> {
   const byPath = new Map(objects.map((object) => [objectPath(object), object]))
   const asking = call.consult([...byPath.keys()], async (ask, told) => {
     const wanted = told.flatMap((path) => byPath.get(path) ?? [])
@@ -49,10 +49,11 @@ export async function askUpstreams(
       .filter(({ told }) => told.has(path))
       .map(({ offers }) => (offers instanceof RegistryError ? offers : offers.get(object.oid)))
     if (said.includes(true)) return true
-    const failure = said.find((one) => one instanceof RegistryError)
+    const failure = said.find(isOutage)
     if (failure) throw failure
     // Questions leave out more names than downloads do, such as those of unrelated local repositories, so the download itself decides.
-    return said.length < answers.length && (await call.repository.fileOrArrival(path)) !== undefined
+    if (said.length < answers.length) return (await call.repository.fileOrArrival(path)) !== undefined
+    return said[0] ?? false
   }
 }
 

@@ -19,6 +19,7 @@ import { isObject } from '../text/json.js'
 import { batchReply, type LfsAnswer, readBatch } from '../text/lfs-batch.js'
 import { askUpstreams, holdingOf, outageIn } from './availability.js'
 import { objectPath, type PlacedObject } from './paths.js'
+import { BATCH_FORBIDDEN, ObjectRefusal } from './upstream.js'
 
 type BatchCall = RouteCall<{ objects: string }>
 /** Whether the client is to transfer the object, or why it cannot. */
@@ -50,7 +51,13 @@ export async function answerBatch(call: BatchCall): Promise<Reply> {
     objects.map((object, at): LfsAnswer => {
       const verdict = verdicts[at]
       if (verdict instanceof RegistryError)
-        return { ...object, error: { code: statusOf(verdict), message: verdict.message } }
+        return {
+          ...object,
+          error: {
+            code: verdict instanceof ObjectRefusal ? verdict.status : statusOf(verdict),
+            message: verdict.message,
+          },
+        }
       const href = `${call.base}/${encodePath(objectPath({ folder, ...object }))}`
       return verdict ? { ...object, actions: { [operation]: { href } } } : object
     }),
@@ -89,8 +96,9 @@ async function checkDownloads(call: BatchCall, objects: readonly PlacedObject[])
     const sentence = `There is no object with this id and ${object.size} bytes in ${repository.key}`
     return found || new RegistryError('missing', sentence)
   })
-  const outage = verdicts.find(isOutage)
-  if (outage && !verdicts.includes(true)) throw outage
+  const outage = verdicts.filter(isOutage).find((verdict) => !(verdict instanceof ObjectRefusal))
+  if (outage && !verdicts.includes(true))
+    throw outage.code === BATCH_FORBIDDEN ? new RegistryError('forbidden', outage.message) : outage
   return { verdicts, isUnconfirmed: holdings.includes('pushed') }
 }
 

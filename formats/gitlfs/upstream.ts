@@ -13,6 +13,8 @@ import { objectAt, type PlacedObject } from './paths.js'
 
 /** 422 is the answer to a wrong size. */
 const ABSENT = [404, 410, 422]
+/** In characters: how much of an upstream's error message is passed on. */
+const MOST_WORDS = 500
 /** An upstream may add credentials to the download, but may not change how it is transferred. */
 const OF_TRANSFER =
   /^(?:host|connection|keep-alive|upgrade|expect|te|range|(?:accept|transfer)-encoding|content-length)$/i
@@ -21,11 +23,15 @@ const action = z.object({
   href: z.url({ protocol: /^https?$/ }),
   header: z.record(z.string().regex(/^[\w-]{1,100}$/), z.string().regex(/^[ -~]{0,8000}$/)).nullish(),
 })
+const actions = z.object({ download: action.nullish() }).nullish()
 const answer = z.object({
-  actions: z.object({ download: action.nullish() }).nullish(),
+  actions,
+  /** The name of `actions` in a draft of the protocol, which git-lfs still reads. */
+  _links: actions.catch(undefined),
   error: z.object({ code: z.number(), message: z.string().catch('') }).nullish(),
 })
 const answers = z.object({ objects: z.tuple([answer]) })
+const refusal = z.object({ message: z.string() })
 /** An answer that cannot be read fails only its own object. */
 const manyAnswers = z.object({ objects: z.array(answer.extend({ oid: z.string() }).nullable().catch(null)) })
 
@@ -45,9 +51,22 @@ export const upstream: UpstreamProtocol = {
   locateFile,
 }
 
+/** The code of the error with which an upstream refuses a whole batch in its own words, as when a quota is used up. */
+export const BATCH_FORBIDDEN = 'batch_forbidden'
+
+/** An upstream's error for one object. Clients print it, so they get its code and its words. */
+export class ObjectRefusal extends RegistryError {
+  readonly status: number
+
+  constructor({ code, message }: { code: number; message: string }) {
+    super(ABSENT.includes(code) ? 'missing' : 'upstream', printable(message))
+    this.status = code
+  }
+}
+
 /**
- * Asks in one batch which objects of one folder the upstream has. The keys of the result are their ids, and an error stands for an answer
- * that is neither yes nor no. Throws `unavailable` and `upstream`.
+ * Asks in one batch which objects of one folder the upstream has. The keys of the result are their ids. An error of another kind than
+ * `missing` stands for an answer that is neither yes nor no. Throws `unavailable` and `upstream`.
  */
 export async function askForObjects(
   ask: AskUpstream,
@@ -55,17 +74,23 @@ export async function askForObjects(
 ): Promise<Map<string, boolean | RegistryError>> {
   const [first] = objects
   if (!first) return new Map()
-  const { status, body } = await ask({ path: `./${encodePath(first.folder)}objects/batch`, ...batchFor(objects) })
+  const path = `./${encodePath(first.folder)}objects/batch`
+  const { status, body } = await ask({ path, ...batchFor(objects), repeatsPost: true })
   if (status === 404 || status === 410) return new Map(objects.map(({ oid }) => [oid, false]))
   const said = manyAnswers.safeParse(jsonIn(body)).data
-  if (status !== 200 || !said)
-    throw new RegistryError('upstream', `The upstream does not say which objects it has; its status was ${status}`)
+  if (status !== 200 || !said) {
+    const reason = refusal.safeParse(jsonIn(body)).data
+    if (status === 403 && reason)
+      throw new RegistryError('upstream', printable(reason.message), { code: BATCH_FORBIDDEN })
+    const sentence = `The upstream does not say which objects it has; its status was ${status}`
+    throw new RegistryError('upstream', sentence + reasonIn(reason))
+  }
   const byId = new Map(said.objects.map((one) => [one?.oid, one]))
   return new Map(
     objects.map(({ oid }) => {
-      const { actions, error } = byId.get(oid) ?? {}
-      if (error) return [oid, ABSENT.includes(error.code) ? false : notOffered(oid, error)]
-      return [oid, actions?.download ? true : notOffered(oid, error)]
+      const { actions, _links, error } = byId.get(oid) ?? {}
+      if (error) return [oid, new ObjectRefusal(error)]
+      return [oid, (actions?.download ?? _links?.download) ? true : notOffered(oid, error)]
     }),
   )
 }
@@ -76,10 +101,11 @@ async function locateFile(path: string, source: FileLocator): Promise<LocatedFil
   const { folder, oid, size } = object
   const reply = await source.get(`${source.base}${encodePath(folder)}objects/batch`, batchFor([object]))
   if (!reply) return undefined
-  const [{ actions, error }] = validate(parseJson(reply.body), answers, 'batch').objects
+  const [{ actions, _links, error }] = validate(parseJson(reply.body), answers, 'batch').objects
   if (error && ABSENT.includes(error.code)) return undefined
-  if (!actions?.download) throw notOffered(oid, error)
-  const { href, header } = actions.download
+  const download = actions?.download ?? _links?.download
+  if (!download) throw notOffered(oid, error)
+  const { href, header } = download
   const headers = Object.entries(header ?? {}).flatMap(([name, value]) =>
     OF_TRANSFER.test(name) ? [] : [[name.toLowerCase(), value]],
   )
@@ -95,6 +121,13 @@ function batchFor(wanted: readonly LfsObject[]): { headers: Record<string, strin
 }
 
 function notOffered(oid: string, error: { message: string } | null | undefined): RegistryError {
-  const reason = error ? `: ${quoted(error.message)}` : ''
-  return new RegistryError('upstream', `The upstream offers no download of ${oid}${reason}`)
+  return new RegistryError('upstream', `The upstream offers no download of ${oid}${reasonIn(error)}`)
+}
+
+function printable(message: string): string {
+  return message.slice(0, MOST_WORDS).replace(/\p{Cc}/gu, ' ')
+}
+
+function reasonIn(error: { message: string } | null | undefined): string {
+  return error ? `: ${quoted(error.message, MOST_WORDS)}` : ''
 }

@@ -6,6 +6,8 @@ export interface UpstreamQuestion {
   headers?: Record<string, string>
   /** Sent by POST. Without a body, the question is a GET. */
   body?: Uint8Array
+  /** The POST is sent again after every kind of redirect, as some clients do. Default: only after 307 and 308. */
+  repeatsPost?: boolean
 }
 
 /** An upstream's reply with any status below 500, except redirects and 429. */

@@ -46,6 +46,8 @@ export interface UpstreamGetOptions {
   claim?: TurnClaim | undefined
   /** Sent by POST. Only for queries that change nothing, since they are retried like a GET. */
   body?: Uint8Array | undefined
+  /** The same as in `UpstreamQuestion`. */
+  repeatsPost?: boolean | undefined
   signal?: AbortSignal
 }
 
@@ -112,7 +114,7 @@ export class UpstreamClient {
       const reply = await this.#withRetries(url, address, options)
       if (!REDIRECTS.has(reply.status) || options.method === 'PUT') return reply
       reply.cancel()
-      if (options.body && !REDIRECTS_OF_POST.has(reply.status))
+      if (options.body && !options.repeatsPost && !REDIRECTS_OF_POST.has(reply.status))
         throw new RegistryError('upstream', `The upstream ${url.host} redirects a question that was posted`)
       url = redirected(url, reply.headers.get('location'))
     }

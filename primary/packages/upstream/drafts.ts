@@ -165,6 +165,8 @@ class Scratch {
       metadata: {
         file: async () => heldFile(),
         files: (...asked) => metadata.files(...asked),
+        stamp: (...asked) => metadata.stamp(...asked),
+        version: (...asked) => metadata.version(...asked),
         versions: (...asked) => metadata.versions(...asked),
       },
     }

@@ -26,15 +26,17 @@ import { invalidReply } from './document.js'
 import { type Documents, documentOf } from './documents.js'
 import { Download, type RequestAgain } from './download.js'
 import { forgeRefusal, isAtForge } from './forges.js'
+import { gunzippedBody, isGzippedInTransit } from './gzipped-body.js'
 import { convertedBody, locateFile, replyWith } from './located-files.js'
-import { findSource } from './lookup.js'
 import { isMutable } from './mutable.js'
+import { PartSources } from './part-sources.js'
 import {
   blamingUpstream,
   conditionalHeaders,
   contentLengthOf,
   GONE,
   lastModifiedOf,
+  REFUSALS,
   requireFound,
   validators,
 } from './reply.js'
@@ -49,7 +51,7 @@ export interface UpstreamFilesParts {
   sideDocuments: Pick<SideDocuments, 'read' | 'sourceOf'>
   sections: Pick<UpstreamSections, 'urlOf' | 'noteUse' | 'noteChange'>
   documents: Documents
-  metadata: Pick<Metadata, 'file' | 'versions'>
+  metadata: Pick<Metadata, 'file' | 'stamp' | 'version' | 'versions'>
   ledger: { commit(proposal: Proposal): Promise<unknown> }
   blobs: Pick<Blobs, 'write' | 'open'>
   /** ISO 8601. */
@@ -80,9 +82,11 @@ export class UpstreamFiles {
   readonly #elsewhere = new Set<string>()
   /** The files whose last download had wrong bytes. No range of them is passed on, or a client could complete such a file by resuming. */
   readonly #wrong = lru<true>(REMEMBERED_WRONG)
+  readonly #sources: PartSources
 
   constructor(parts: UpstreamFilesParts) {
     this.#parts = parts
+    this.#sources = new PartSources(parts.metadata)
   }
 
   /** undefined: the upstream has no such file, or the one that is stored is still current. A draft takes the place of the download. */
@@ -103,12 +107,18 @@ export class UpstreamFiles {
     const isOfForge = isAtForge(this.#parts.requests, repository, wanted.path, reply.url)
     if (GONE.has(reply.status) || reply.status === 304) {
       reply.cancel()
-      if (isOfForge && !wanted.held) throw forgeRefusal(repository, wanted.path, reply)
+      const isRefused = isOfForge || (found.located !== undefined && REFUSALS.has(reply.status))
+      if (isRefused && !wanted.held) throw forgeRefusal(repository, wanted.path, reply)
       return undefined
     }
     requireFound(reply)
-    const size = found.size ?? source?.size ?? contentLengthOf(reply)
-    const refusal = refusalOf(reply, source?.path ?? wanted.path, size, this.#parts.maxFileBytes)
+    const listedSize = found.size ?? source?.size
+    const size = listedSize ?? contentLengthOf(reply)
+    const isGzipped = isGzippedInTransit(reply, source?.path ?? wanted.path, listedSize)
+    // A file with a listed hash and size is judged by those, whatever its label.
+    const hasHash = (owner.promised?.sha256 ?? source?.gitId) !== undefined
+    const isAsListed = hasHash && listedSize !== undefined && (isGzipped || (contentLengthOf(reply) ?? size) === size)
+    const refusal = refusalOf(reply, source?.path ?? wanted.path, size, this.#parts.maxFileBytes, isAsListed)
     if (refusal) {
       reply.cancel()
       throw refusal
@@ -124,7 +134,13 @@ export class UpstreamFiles {
     const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, owned) : undefined
     const expected = { path: source?.path ?? owned.path, size, promised, beside, gitId: source?.gitId }
     const isChecked = expected.gitId !== undefined || Object.values(promised).some(Boolean)
-    const download = new Download({ first: reply, again, claim, size, hasChecksum: isChecked })
+    const download = new Download({
+      first: isGzipped ? { ...reply, body: gunzippedBody(reply) } : reply,
+      again: isGzipped ? undefined : again,
+      claim,
+      size,
+      hasChecksum: isChecked,
+    })
     const body = download.body()
     // An upstream without listings is a folder of plain files, any of which may contain a page.
     const sent = format.upstream?.listing ? unlessPage({ ...reply, body }, expected) : body
@@ -240,7 +256,7 @@ export class UpstreamFiles {
       const owned = await owning
       if (!owned) return undefined
       if (lookup?.sourceOf) {
-        const source = await findSource(lookup, owned.version, this.#parts.metadata.versions(scope, subject))
+        const source = await this.#sources.find(lookup, scope, subject, owned.version)
         if (!source) return undefined
         const request = { ...file, url: fileUrl(base, source.path) }
         const reply = await requests.get(repository, request)
@@ -333,12 +349,13 @@ function refusalOf(
   path: string,
   size: number | undefined,
   most: number,
+  isAsListed: boolean,
 ): RegistryError | undefined {
   // Servers label archives as encoded whatever was asked for; their bytes are the file, as every download program stores them.
   if (!['identity', 'gzip', 'x-gzip'].includes(headers.get('content-encoding')?.toLowerCase() ?? 'identity'))
     return invalidReply(url, 'an encoding that was not asked for')
   if (size !== undefined && size > most) return invalidReply(url, `a file of more than ${most} bytes`)
-  return isLabelledAsPage(headers) && !isNamedAsPage(path) ? new WebPageError(path, url) : undefined
+  return !isAsListed && isLabelledAsPage(headers) && !isNamedAsPage(path) ? new WebPageError(path, url) : undefined
 }
 
 /**

@@ -4,6 +4,7 @@ import type { RepositoryRecord } from '../../../protocol/contract/records/reposi
 import type { FileLocator, LocatedFile, OwningVersion } from '../../../protocol/format/upstream.js'
 import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
 import { copiedChunks, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
@@ -17,6 +18,7 @@ interface LocatingParts {
 }
 
 const MAX_BYTES = 256 * 1024
+const SHOWN_BYTES = 200
 
 /** `subject`: the package of the file. undefined: the upstream has no such file. */
 export function locateFile(
@@ -28,12 +30,19 @@ export function locateFile(
   const base = requests.baseOf(repository)
   const get: FileLocator['get'] = async (address, query, mostBytes = MAX_BYTES) => {
     const reply = await requests.get(repository, { subject, url: new URL(address, base), headers: {}, ...query })
+    // A server that refuses a query, as when a quota is used up, says nothing about the file.
+    if (query?.body && reply.status === 403) throw await queryRefusal(reply)
     if (GONE.has(reply.status)) return void reply.cancel()
     if (reply.status !== 204) requireFound(reply)
     return { url: reply.url.href, headers: reply.headers, body: await readDocument(reply, mostBytes) }
   }
   const source = { ...sideDocuments.sourceOf(repository, subject), get }
   return blamingUpstream(base, () => requests.formatOf(repository).upstream?.locateFile?.(path, source))
+}
+
+async function queryRefusal(reply: UpstreamReply): Promise<RegistryError> {
+  const reason = JSON.stringify((await readDocument(reply, MAX_BYTES)).toString('utf8', 0, SHOWN_BYTES))
+  return new RegistryError('upstream', `The upstream ${reply.url.host} refuses to say where the file is: ${reason}`)
 }
 
 /** The bytes to record for a file that the format converts. The download is stored without a record, so garbage collection removes it. */

@@ -5,12 +5,10 @@
  */
 
 import type { Step } from '../../../protocol/contract/records/changes.js'
-import type { Manifest } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { OriginCheck } from '../../../protocol/format/freshness.js'
-import type { FileSource, LookupResult, LookupSource, ReferenceProtocol } from '../../../protocol/format/upstream.js'
+import type { LookupResult, LookupSource, ReferenceProtocol } from '../../../protocol/format/upstream.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
-import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -71,20 +69,6 @@ export async function lookUp(looking: ReferenceLookup, parts: LookupParts): Prom
   }
   // A version that disappeared from the upstream stays available here, for builds that depend on it.
   return { known: held !== undefined, stale: false, ageSeconds: 0 }
-}
-
-/** The version that was recorded last counts, since an upstream may have dropped earlier ones. */
-export async function findSource(
-  lookup: ReferenceProtocol,
-  part: string,
-  versions: AsyncIterable<Manifest>,
-): Promise<FileSource | undefined> {
-  let source: FileSource | undefined
-  for await (const version of versions) {
-    if (pace.isDue) await pace.rest()
-    source = lookup.sourceOf?.(part, version) ?? source
-  }
-  return source
 }
 
 /** Asks by HEAD whether a tag still leads to the version that is stored. False as well for an upstream that does not say. */

@@ -54,7 +54,7 @@ export class UpstreamQueries implements UpstreamGateway {
   async #askAt(
     address: string,
     repository: RepositoryRecord,
-    { path, headers, body }: UpstreamQuestion,
+    { path, headers, body, repeatsPost }: UpstreamQuestion,
     signal: AbortSignal,
   ): Promise<UpstreamAnswer> {
     const { client, credentials, formats } = this.#parts
@@ -70,6 +70,7 @@ export class UpstreamQueries implements UpstreamGateway {
       quota: quotaOf('questions', { authorization, own }),
       upstream: address,
       body,
+      repeatsPost,
       signal,
     })
     return {

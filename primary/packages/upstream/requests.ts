@@ -41,7 +41,7 @@ export interface RepositoryRequest {
   url: URL
   headers: Record<string, string>
   method?: 'HEAD' | undefined
-  /** A query that is sent by POST. */
+  /** A query that is sent by POST, also after a redirect. */
   body?: Uint8Array
   /** Credentials that the upstream has issued for this URL, as headers. They take precedence over the repository's. */
   issued?: Record<string, string> | undefined
@@ -183,7 +183,19 @@ export class UpstreamRequests {
     const own = await credentials.headers(scope, url.origin, url.pathname)
     const quota = quotaOf(method ?? (isFile ? 'files' : 'documents'), { authorization, own })
     const preferred = issued && { authorization: issued.authorization ?? authorization, own: { ...own, ...issued } }
-    const options = { headers, authorization, own, ...preferred, body, spare, claim, method, quota, upstream }
+    const options = {
+      headers,
+      authorization,
+      own,
+      ...preferred,
+      body,
+      repeatsPost: true,
+      spare,
+      claim,
+      method,
+      quota,
+      upstream,
+    }
     if (this.formatOf(repository).upstream?.tokens) return this.#tokens.get(url, { ...options, scope, subject })
     return requireCredentialsAccepted(await client.get(url, options), url, options)
   }

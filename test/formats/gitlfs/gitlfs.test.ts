@@ -1,6 +1,7 @@
 /** Git LFS beyond its script: who may do what in a batch, locks between users, and malformed requests. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { gzipSync } from 'node:zlib'
 import { gitlfs } from '../../../formats/gitlfs.js'
 import type { LfsAnswer } from '../../../formats/text/lfs-batch.js'
 import { eventsOf } from '../../../primary/events/translate.js'
@@ -205,6 +206,14 @@ describe('Git LFS', () => {
     assert.match(await fetched(lfsPath('a'), { error: { code: 404 } }), /^404 /)
     assert.match(await fetched(lfsPath('b'), { error: { code: 403, message: 'Over budget' } }), /^502 .*Over budget/)
     assert.match(await fetched(lfsPath('c'), at('no address')), /^502 /)
+    storage.answer('/closed', status(403))
+    assert.match(await fetched(lfsPath('d'), at(`${storage.url}closed`)), /^502 .*answered 403/)
+    storage.answer('/damaged', bytes(Buffer.from('no gzip'), { 'content-encoding': 'gzip' }))
+    assert.match(await fetched(lfsPath('e'), at(`${storage.url}damaged`)), /^502 .*cannot be unpacked/)
+    storage.answer('/bomb', bytes(gzipSync(Buffer.alloc(10_000_000)), { 'content-encoding': 'gzip' }))
+    assert.match(await fetched(lfsPath('f'), at(`${storage.url}bomb`)), /^502 .*length/)
+    host.answer('/full/objects/batch', (_, reply) => reply.writeHead(403).end('{"message":"Over its data quota"}'))
+    assert.match(await (await bob(`/repository/far/full/${lfsPath('g')}`)).text(), /Over its data quota/)
   })
 
   it('a batch offers only objects that are stored or that the upstream has, and asks the upstream once', async (t) => {
