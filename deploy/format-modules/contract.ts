@@ -54,6 +54,7 @@ const FIELDS = {
   quotaStatus: z.literal(413, must('413')).optional(),
   warnCode: z.number(must('a number')).optional(),
   yieldsName: z.undefined(must('left to built-in formats')).optional(),
+  readsOddNames: z.literal(true).optional(),
   isPlain: z.literal(true).optional(),
   isPermanent: z.literal(true).optional(),
   grammar: having({ name: callable, path: callable, compare: callable, licence: callable }).partial().optional(),

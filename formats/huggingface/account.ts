@@ -1,10 +1,19 @@
-/** The questions with which clients check their token. */
+/** Tokens, and the questions with which clients check theirs. */
 
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import type { HttpRequest } from '../../protocol/http/request.js'
+import { ANONYMOUS_TOKEN } from '../../protocol/registry/access/token.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { ModelCall } from './name.js'
 import { requireCommit } from './revision.js'
+
+const HUB_TOKEN = /^Bearer +(?:hf|api_org)_[\w.-]+$/
+
+/** Clients send the token that they have saved for the hub to every endpoint. It counts as none, and is never looked at again. */
+export function credentials({ headers }: HttpRequest): string | undefined {
+  return HUB_TOKEN.test(headers.get('authorization') ?? '') ? `Bearer ${ANONYMOUS_TOKEN}` : undefined
+}
 
 export async function whoAmI(call: RouteCall<unknown>): Promise<Reply> {
   const { name, user } = call.principal
@@ -13,6 +22,11 @@ export async function whoAmI(call: RouteCall<unknown>): Promise<Reply> {
   const accessToken = { displayName: 'cairn', role: call.allowedPrefixes('write').length > 0 ? 'write' : 'read' }
   const auth = { type: 'access_token', accessToken }
   return json({ type: 'user', name, orgs: [], auth }, 200, { 'cache-control': 'no-store' })
+}
+
+export async function checkWriteAccess(call: ModelCall): Promise<Reply> {
+  call.target()
+  return checkAccess(call)
 }
 
 export async function checkAccess(call: ModelCall): Promise<Reply> {

@@ -12,6 +12,7 @@ import { blobPath, blobsOf, type ModelCall, nameIn, writableName } from './name.
 
 /** In bytes. Clients download no larger file without Xet. An operator can set a lower limit (`CAIRN_MAX_UPLOAD_BYTES`). */
 export const MOST_FILE_BYTES = 50_000_000_000
+const [BATCH_FILES, BATCH_BYTES] = [100, 4 * 1024 * 1024]
 
 /** Records the request's body as a blob. `sha256`: the hash that the address names. */
 export async function receiveFile(call: ModelCall, sha256?: string): Promise<StoredBlob> {
@@ -25,6 +26,34 @@ export async function receiveFile(call: ModelCall, sha256?: string): Promise<Sto
 
 export function receiveBytes(call: RouteCall<unknown>, bytes: Buffer): Promise<StoredBlob> {
   return call.target().receive(singleChunk(bytes), { limit: bytes.length, length: bytes.length })
+}
+
+/** The files that travel inside a commit. Those of one batch are written together, so that they share a sync of the disk. */
+export class InlineBlobs {
+  readonly #call: RouteCall<unknown>
+  readonly #name: string
+  readonly #seen = new Set<string>()
+  #batch: [id: string, bytes: Buffer][] = []
+  #bytes = 0
+
+  constructor(call: RouteCall<unknown>, name: string) {
+    this.#call = call
+    this.#name = name
+  }
+
+  async add(id: string, bytes: Buffer): Promise<void> {
+    if (this.#seen.size === this.#seen.add(id).size) return
+    this.#bytes += bytes.length
+    if (this.#batch.push([id, bytes]) >= BATCH_FILES || this.#bytes >= BATCH_BYTES) await this.flush()
+  }
+
+  async flush(): Promise<void> {
+    const batch = this.#batch
+    this.#batch = []
+    this.#bytes = 0
+    const stored = batch.map(async ([id, bytes]) => [id, await receiveBytes(this.#call, bytes)] as const)
+    await recordBlobs(this.#call, this.#name, new Map(await Promise.all(stored)))
+  }
 }
 
 /** The keys are the ids of the blobs. Clients that send the same ones at the same time all succeed. */

@@ -1,20 +1,18 @@
-/** The entry of a commit. It lists all files, so that every machine can answer for them without having any of their bytes. */
-import { createHash } from 'node:crypto'
+/**
+ * The entry of a commit. It lists all files, so that every machine can answer for them without having any of their bytes. A short list is
+ * plain JSON in `files`, and a long one is packed in `pages`.
+ */
 import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
 import { Memo } from '../../protocol/runtime/memo.js'
 import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { pace } from '../../protocol/runtime/reading/pace.js'
 import { storedLicence } from '../text/facts.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
-
-export interface TreeFile {
-  path: string
-  size: number
-  /** Git's id of the bytes, or of their LFS pointer. */
-  oid: string
-  /** Only files in LFS have it. */
-  sha256?: string
-}
+import { CodeWarning } from './code-warning.js'
+import { CommitFiles, MOST_PLAIN_FILES } from './commit-files.js'
+import { isPackedPage } from './packed-page.js'
+import { gitIdOf, type TreeFile } from './tree-file.js'
 
 export interface CommitEntry {
   /** The model's name in the upstream's spelling. If the upstream has renamed the model, it is the new name, and there are no files. */
@@ -28,31 +26,56 @@ export interface CommitEntry {
   readme?: string
   /** Only commits that were made here have it. */
   log?: { title: string; message: string; author: string; parent: string | undefined }
-  files: TreeFile[]
+  /** Only packed entries have it, since finding it takes all their paths. */
+  warning?: string | undefined
+  files: CommitFiles
 }
 
-export const MOST_FILES = 20_000
-const MOST_BYTES = 6 * 1024 * 1024
+export const MOST_FILES = 200_000
+/** The second limit leaves room in an entry of the log. */
+const [MOST_PLAIN_BYTES, MOST_BYTES] = [6 * 1024 * 1024, 15 * 1024 * 1024]
 
 /** Throws `too_large`. */
-export function encodeEntry(entry: CommitEntry): string {
-  const budget = new Budget(`The list of the files of ${entry.name}`, { entries: MOST_FILES, bytes: MOST_BYTES })
-  budget.spend('entries', entry.files.length)
-  const text = JSON.stringify({ ...entry, files: entry.files.toSorted((a, b) => (a.path < b.path ? -1 : 1)) })
-  budget.spend('bytes', Buffer.byteLength(text))
-  return text
+export async function encodeEntry({ files, warning: _, ...fields }: CommitEntry): Promise<string> {
+  const budget = new Budget(`The list of the files of ${fields.name}`, { entries: MOST_FILES, bytes: MOST_BYTES })
+  budget.spend('entries', files.size)
+  const plain: TreeFile[] = []
+  const warning = new CodeWarning()
+  for (const file of files) {
+    if (pace.isDue) await pace.rest()
+    const { path, size, sha256 } = file
+    warning.note(path)
+    if (files.size <= MOST_PLAIN_FILES) plain.push({ path, size, oid: gitIdOf(file), ...(sha256 && { sha256 }) })
+  }
+  const text = JSON.stringify({ ...fields, files: plain })
+  if (plain.length === files.size && Buffer.byteLength(text) <= MOST_PLAIN_BYTES) return text
+  // An older node would find no files, and clients would remember them as absent. It takes this for a new name, and fails with these words.
+  const name = `${fields.name} (its list of files needs a newer Cairn)`
+  const packed = { name: fields.name, size: files.size, warning: warning.text, pages: await files.packed() }
+  const long = JSON.stringify({ ...fields, name, packed })
+  budget.spend('bytes', Buffer.byteLength(long))
+  return long
 }
 
 /** Never throws. A text that is no entry has no files. */
 export function decodeEntry(meta: string): CommitEntry {
   try {
-    const fields: JsonObject = JSON.parse(meta)
-    const { name, date, info, files } = fields
+    const { packed, files, ...fields }: JsonObject = JSON.parse(meta)
+    const { name, date, info } = fields
+    const entry = { ...fields, name: stringIn(name), date: stringIn(date), info: isObject(info) ? info : {} }
+    if (isObject(packed) && Array.isArray(packed.pages)) {
+      const all = new CommitFiles(packed.pages.filter(isPackedPage), Number(packed.size))
+      return { ...entry, name: stringIn(packed.name), warning: stringIn(packed.warning), files: all }
+    }
     const listed = Array.isArray(files) ? files.filter((file) => typeof file?.path === 'string') : []
-    return { ...fields, name: stringIn(name), date: stringIn(date), info: isObject(info) ? info : {}, files: listed }
+    return { ...entry, warning: undefined, files: CommitFiles.ofSorted(listed) }
   } catch {
-    return { name: '', date: '', info: {}, files: [] }
+    return emptyEntry('', '')
   }
+}
+
+export function emptyEntry(name: string, date: string): CommitEntry {
+  return { name, date, info: {}, files: new CommitFiles() }
 }
 
 const decoded = new Memo<{ entry: CommitEntry; bytes: number }>(({ bytes }) => bytes)
@@ -60,9 +83,11 @@ const decoded = new Memo<{ entry: CommitEntry; bytes: number }>(({ bytes }) => b
 /** Like `decodeEntry`, but remembers the result, since a client asks for each file of a commit by itself. */
 export function entryOf({ meta, files: [file] }: Manifest): CommitEntry {
   if (!file || !('digest' in file)) return decodeEntry(meta)
-  const known = decoded.get(file.digest) ?? { entry: decodeEntry(meta), bytes: 2 * meta.length }
-  decoded.set(file.digest, known)
-  return known.entry
+  const known = decoded.get(file.digest)
+  if (known) return known.entry
+  const entry = decodeEntry(meta)
+  decoded.set(file.digest, { entry, bytes: (entry.files.size > MOST_PLAIN_FILES ? 1 : 2) * meta.length })
+  return entry
 }
 
 const ofRecords = new WeakMap<Manifest, CommitEntry>()
@@ -81,33 +106,4 @@ export function licenceOf(meta: string): string | undefined {
   const licence = licences.get(meta) ?? storedLicence(meta) ?? ''
   licences.set(meta, licence)
   return licence || undefined
-}
-
-export function fileAt({ files }: Pick<CommitEntry, 'files'>, path: string): TreeFile | undefined {
-  return files.find((file) => file.path === path)
-}
-
-/** The hub's ETag for the file, which clients use as its name in their cache. */
-export function blobId({ sha256, oid }: TreeFile): string {
-  return sha256 ?? oid
-}
-
-export function blobIds({ files }: Pick<CommitEntry, 'files'>): string[] {
-  return [...new Set(files.map(blobId))]
-}
-
-/** The same as `git hash-object`. */
-export function gitId(content: Uint8Array | string): string {
-  return createHash('sha1')
-    .update(`blob ${Buffer.byteLength(content)}\0`)
-    .update(content)
-    .digest('hex')
-}
-
-export function lfsPointer(sha256: string, size: number): string {
-  return `version https://git-lfs.github.com/spec/v1\noid sha256:${sha256}\nsize ${size}\n`
-}
-
-export function lfsFile(path: string, sha256: string, size: number): TreeFile {
-  return { path, size, oid: gitId(lfsPointer(sha256, size)), sha256 }
 }

@@ -3,8 +3,10 @@
 import { reasonPhrase } from '../../protocol/http/reason.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { someOf } from '../../protocol/runtime/some-of.js'
 import { quoted } from '../text/quoted.js'
 
+const MOST_SUGGESTED = 5
 /** Clients choose the class of their exception by these. */
 const CODES: Readonly<Record<string, string>> = {
   model_missing: 'RepoNotFound',
@@ -28,8 +30,12 @@ export function noModel(name: string, key: string): RegistryError {
   return new RegistryError('missing', `There is no ${name} in ${key}`, { code: 'model_missing' })
 }
 
-export function noRevision(name: string, revision: string): RegistryError {
-  return new RegistryError('missing', `${name} has no revision ${quoted(revision)}`, { code: 'revision_missing' })
+/** `others`: revisions to suggest, as for a model of which only a tag was promoted. */
+export function noRevision(name: string, revision: string, others: readonly string[] = []): RegistryError {
+  const advice = others.length > 0 ? `. Name one of its revisions: ${someOf([...new Set(others)], MOST_SUGGESTED)}` : ''
+  return new RegistryError('missing', `${name} has no revision ${quoted(revision)}${advice}`, {
+    code: 'revision_missing',
+  })
 }
 
 /** Clients remember this on their disks, so it is only for paths that a commit does not list. */

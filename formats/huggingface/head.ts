@@ -9,10 +9,11 @@ import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
 import { hasReviews } from '../../protocol/registry/rules/review.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { withholds } from '../../protocol/stores/metadata/review-mark.js'
+import { CommitFiles } from './commit-files.js'
 import { EMPTY_COMMIT, emptyBranchesOf } from './empty-branches.js'
-import { blobIds, type CommitEntry, entryOf } from './entry.js'
+import { type CommitEntry, emptyEntry, entryOf } from './entry.js'
 import { noRevision } from './failure.js'
-import { checkNewRef, MAIN, type ModelCall, writableName } from './name.js'
+import { checkNewRef, isTrue, MAIN, type ModelCall, writableName } from './name.js'
 import { gitTagsOf } from './notes.js'
 import { type ModelCommit, servedCommit } from './revision.js'
 
@@ -28,7 +29,7 @@ export async function headOf(call: ModelCall, branch: string): Promise<BranchHea
   const { repository, request } = call
   call.target()
   const name = writableName(call)
-  if (/^(?:1|true)$/i.test(new URLSearchParams(request.query).get('create_pr') ?? ''))
+  if (isTrue(new URLSearchParams(request.query).get('create_pr')))
     throw new RegistryError('invalid', 'Cairn has no pull requests. Commit to a branch instead')
   const model = await repository.package(name)
   const { tagged, waiting } = await commitsOn(repository, name, checkNewRef(branch))
@@ -39,18 +40,17 @@ export async function headOf(call: ModelCall, branch: string): Promise<BranchHea
   const served = tagged && (await servedCommit(call, name, branch))
   const allowed = withholds(served?.review) ? undefined : served
   const head = waiting && waiting.first > (allowed?.first ?? 0) ? waiting : allowed
-  const entry = head ? entryOf(head) : { name, date: '', info: {}, files: [] }
+  const entry = head ? entryOf(head) : emptyEntry(name, '')
   const blocked = tagged && repository.screen?.judge(tagged) ? tagged : undefined
   return { name, id: head?.version ?? EMPTY_COMMIT, entry, approved: allowed && entryOf(allowed), blocked }
 }
 
-/** Whether the next commit keeps a new, changed or deleted file of the head that no reviewer has approved. */
-export function inheritsUnapproved({ approved, entry }: BranchHead, next: CommitEntry): boolean {
-  const byPath = (one?: CommitEntry) => new Map(one?.files.map((file) => [file.path, file]))
-  const [served, waiting, kept] = [byPath(approved), byPath(entry), byPath(next)]
-  return [...served.keys(), ...waiting.keys()].some(
-    (path) => waiting.get(path)?.oid !== served.get(path)?.oid && waiting.get(path) === kept.get(path),
-  )
+/** Whether a commit that touches these paths keeps a new, changed or deleted file of the head that no reviewer has approved. */
+export async function inheritsUnapproved(
+  { approved, entry }: BranchHead,
+  touched: ReadonlySet<string>,
+): Promise<boolean> {
+  return (await entry.files.differencesFrom(approved?.files ?? new CommitFiles())).some((path) => !touched.has(path))
 }
 
 /** `tagged`: the commit that the branch is recorded with, even if it is refused. `waiting`: its newest one that can still be approved. */
@@ -72,9 +72,15 @@ export async function commitsOn(
     const refusal = repository.screen?.judge(one)
     const blobs = withholds(one.review)
       ? blockedBlobs.size > 0 && blockedBlobs.get(entryOf(one).log?.parent)
-      : refusal && new Set(blobIds(entryOf(one)))
+      : refusal && new Set(entryOf(one).files.blobIds())
     if (blobs) blockedBlobs.set(one.version, blobs)
-    if (blobs && blobIds(entryOf(one)).some((blob) => blobs.has(blob))) continue
+    if (
+      blobs &&
+      entryOf(one)
+        .files.blobIds()
+        .some((blob) => blobs.has(blob))
+    )
+      continue
     if (state === 'rejected' || refusal || !needs.every((parent) => acceptable.has(parent))) continue
     acceptable.add(one.version)
     if (state === 'held' && (one.version === id || tags.includes(branch))) waiting = one

@@ -27,7 +27,7 @@ export const folders: FolderSupport = {
 
 /** `top`: the name of the root. undefined: the folder is no such cache. */
 function cachedModel({ path, folders }: TreeFolder, top: string): string | undefined {
-  const [, kind, name] = /^(models|datasets|spaces)--(.+)$/.exec(path.split('/').at(-2) ?? top) ?? []
+  const [, kind, name] = /^(models|datasets|spaces|kernels)--(.+)$/.exec(path.split('/').at(-2) ?? top) ?? []
   if (name === undefined || !folders.includes('snapshots')) return undefined
   return (kind === 'models' ? '' : `${kind}/`) + name.replace('--', '/')
 }

@@ -6,11 +6,11 @@
 import { sendWhole } from '../../protocol/format/bare-file.js'
 import { type ImportSupport, onlyRequest, sendText } from '../../protocol/format/imported-file.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { blobId, fileAt } from './entry.js'
 import { folders } from './imported-folder.js'
 import { modelItems } from './imported-uploads.js'
 import { apiPath, blobPath, checkFilePath, checkNewRef, PARAMS } from './name.js'
 import { commitOf } from './revision.js'
+import { blobId } from './tree-file.js'
 
 const REVISION = new RegExp(`^(${PARAMS.name.source})/resolve/([^/]+)/`)
 
@@ -37,7 +37,7 @@ export const imports: ImportSupport = {
     },
     async servedFile(repository, path) {
       const { folder, name, branch } = addressOf(path)
-      const file = fileAt((await commitOf(repository, name, branch)).entry, path.slice(folder.length))
+      const file = (await commitOf(repository, name, branch)).entry.files.at(path.slice(folder.length))
       return file && repository.file(blobPath(name, blobId(file)))
     },
     async *servedPaths(repository, name) {

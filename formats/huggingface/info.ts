@@ -2,15 +2,41 @@
 
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { siteUrl } from '../../protocol/http/request.js'
+import { ignoreOutage } from '../../protocol/registry/kinds/checks.js'
+import { asIncomplete } from '../../protocol/registry/serving/upstream-questions.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { longJson } from '../text/long-json.js'
-import { type CommitEntry, decodeEntry, lfsPointer, type TreeFile } from './entry.js'
-import { type ModelCall, nameIn, splitName } from './name.js'
+import { MOST_PLAIN_FILES } from './commit-files.js'
+import { EMPTY_COMMIT } from './empty-branches.js'
+import { type CommitEntry, decodeEntry } from './entry.js'
+import { isTrue, type ModelCall, nameIn, splitName } from './name.js'
 import { type ModelCommit, requireCommit } from './revision.js'
+import { gitIdOf, lfsPointer, type TreeFile } from './tree-file.js'
+import { upstreamHistory } from './upstream-questions.js'
 
+/** In characters. */
+const CHUNK = 64 * 1024
+
+/** A long list of files has their sizes and hashes only on demand, as at the hub. */
 export async function getInfo(call: ModelCall<{ revision?: string }>): Promise<Reply> {
   const commit = await requireCommit(call, call.params.revision)
-  return longJson({ ...summaryOf(commit), siblings: commit.entry.files.map(siblingOf) }, commit.headers)
+  const { files } = commit.entry
+  if (files.size <= MOST_PLAIN_FILES)
+    return longJson({ ...summaryOf(commit), siblings: Array.from(files, siblingOf) }, commit.headers)
+  const hasDetails = isTrue(new URLSearchParams(call.request.query).get('blobs'))
+  async function* body(): AsyncGenerator<Uint8Array, void, undefined> {
+    let [text, separator] = [`${JSON.stringify(summaryOf(commit)).slice(0, -1)},"siblings":[`, '']
+    for (const file of files) {
+      text += separator + JSON.stringify(hasDetails ? siblingOf(file) : { rfilename: file.path })
+      separator = ','
+      if (text.length < CHUNK) continue
+      yield Buffer.from(text)
+      text = ''
+      if (pace.isDue) await pace.rest()
+    }
+    yield Buffer.from(`${text}]}`)
+  }
+  return { status: 200, headers: { 'content-type': 'application/json', ...commit.headers }, body: body() }
 }
 
 /** Clients print this address after an upload, and read the model's name from it. It leads a browser to the commit's page. */
@@ -27,15 +53,20 @@ export function summaryOf({ id: sha, entry }: Pick<ModelCommit, 'id' | 'entry'>)
   return { id, modelId: id, author, sha, lastModified: entry.date || undefined, gated: false, tags: [], ...entry.info }
 }
 
-function siblingOf({ path, size, oid, sha256 }: TreeFile): object {
+function siblingOf(file: TreeFile): object {
+  const { path, size, sha256 } = file
   const lfs = sha256 && { sha256, size, pointerSize: lfsPointer(sha256, size).length }
-  return { rfilename: path, size, blobId: oid, lfs }
+  return { rfilename: path, size, blobId: gitIdOf(file), lfs }
 }
 
-/** The history ends before a commit that is removed or refused. A mirrored commit has no known parent. */
+/** The history ends before a commit that is removed or refused. Only its upstream knows the parents of a mirrored commit. */
 export async function listCommits(call: ModelCall<{ revision: string }>): Promise<Reply> {
   const head = await requireCommit(call, call.params.revision)
-  if (!head.entry.log) return json(await historyOf(call, head), 200, head.headers)
+  if (!head.entry.log) {
+    const own = json(await historyOf(call, head), 200, head.headers)
+    if (head.id === EMPTY_COMMIT) return own
+    return (await upstreamHistory(call, head, head.headers).catch(ignoreOutage)) ?? asIncomplete(own)
+  }
   // Reading all commits costs as much as their lists of files, so the result is kept until the model changes.
   const reply = await call.index(head.name, `commits ${head.id}`, async () => ({
     contentType: 'application/json',

@@ -6,9 +6,9 @@ import { ignoreMissing } from '../../protocol/registry/kinds/checks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { matches } from '../../protocol/runtime/glob.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import { blobId } from './entry.js'
 import { blobPath, isName, isRevision, MAIN } from './name.js'
 import { commitOf, isRenamed } from './revision.js'
+import { blobId } from './tree-file.js'
 
 export const lock: LockSupport = {
   names: 'a list of models, one a line',
@@ -36,11 +36,14 @@ async function find(repository: Repository, locked: LockedVersion): Promise<Need
     throw new RegistryError('invalid', `It is now called ${commit.entry.name}; list it under that name`)
   const needed = new Map<string, NeededFile>()
   for (const { name: glob = '*', sums } of locked.files.length > 0 ? locked.files : [{ sums: [] }]) {
-    if (pace.isDue) await pace.rest()
-    const files = commit.entry.files.filter(({ path }) => matches(glob, path))
-    if (files.length === 0) needed.set(glob, { name: glob, path: undefined, sums })
-    for (const file of files)
+    let isMatched = false
+    for (const file of commit.entry.files) {
+      if (pace.isDue) await pace.rest()
+      if (!matches(glob, file.path)) continue
+      isMatched = true
       needed.set(file.path, { name: file.path, path: blobPath(commit.name, blobId(file)), sums })
+    }
+    if (!isMatched) needed.set(glob, { name: glob, path: undefined, sums })
   }
   return [...needed.values()]
 }

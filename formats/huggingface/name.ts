@@ -4,8 +4,8 @@
  *     {name}/-/commits/{commit}   the entry of a commit; package {name}, version {commit}
  *     {name}/-/blobs/{id}         the bytes of a file; package {name}/-/blobs, version {id}
  *
- * A name is `owner/model`, `datasets/owner/set` or `spaces/owner/app`. The hub ignores case, so names are recorded in lowercase. Its oldest
- * names have no owner. Blobs have a package of their own because commits share them.
+ * A name is `owner/model`, `datasets/owner/set`, `spaces/owner/app` or `kernels/owner/kernel`. The hub ignores case, so names are recorded
+ * in lowercase. Its oldest names have no owner. Blobs have a package of their own because commits share them.
  */
 
 import type { RouteCall } from '../../protocol/format/route.js'
@@ -15,11 +15,14 @@ import { quoted } from '../text/quoted.js'
 
 export const MAIN = 'main'
 
-const ID = /\w[\w.-]{0,95}(?:\/\w[\w.-]{0,95})?/
+const WORD = /\w[\w.-]{0,95}/
+const ID = new RegExp(`${WORD.source}(?:/${WORD.source})?`)
 export const PARAMS = {
-  kind: /models|datasets|spaces/,
+  kind: /models|datasets|spaces|kernels/,
   id: ID,
-  name: new RegExp(`(?:datasets/|spaces/)?${ID.source}`),
+  idWithOwner: new RegExp(`${WORD.source}/${WORD.source}`),
+  owner: WORD,
+  name: new RegExp(`(?:datasets/|spaces/|kernels/)?${ID.source}`),
   sha256: /[0-9a-f]{64}/,
 }
 const NAME = new RegExp(`^${PARAMS.name.source}$`)
@@ -42,13 +45,25 @@ export function nameIn(params: ModelParams): string {
 }
 
 export function splitName(name: string): { kind: string; id: string } {
-  const [prefix = '', kind = 'models'] = /^(datasets|spaces)\//.exec(name) ?? []
+  // `kernels/x` is a model, since that owner was allowed before there were kernels.
+  const [prefix = '', kind = 'models'] = /^(datasets|spaces|kernels(?=\/[^/]+\/))\//.exec(name) ?? []
   return { kind, id: name.slice(prefix.length) }
 }
 
 export function apiPath(name: string): string {
   const { kind, id } = splitName(name)
   return `api/${kind}/${id}`
+}
+
+/** Clients before huggingface_hub 1.2 take the third segment from the end of an address for the kind, so that of a model names it, too. */
+export function pagePath(name: string): string {
+  const { kind, id } = splitName(name)
+  return id.includes('/') ? `${kind}/${id}` : name
+}
+
+/** Reads a switch in a query or a form. */
+export function isTrue(value: unknown): boolean {
+  return value === true || (typeof value === 'string' && /^(?:1|true)$/i.test(value))
 }
 
 export function isName(name: string): boolean {
@@ -113,14 +128,18 @@ export function foldersOf(path: string): string[] {
   return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index))
 }
 
-/** Splits `{revision}/{path}`. Clients encode the slashes in a revision, so only the request as it was sent tells where that ends. */
+/**
+ * Splits `{revision}/{path}`. Clients encode the slashes in a revision, so only the request as it was sent tells where that ends. It
+ * also has the characters that are masked in `rest` (`Format.readsOddNames`).
+ */
 export function revisionAndPath(request: HttpRequest, rest: string): { revision: string; path: string } {
   const sent = request.path.split('/')
   let first = ''
   for (let length = -1; length < rest.length && sent.length > 0; length += first.length + 1)
     first = decodeURIComponent(sent.pop() ?? '')
   const revision = first === 'refs' ? rest.split('/', 3).join('/') : first
-  return { revision, path: rest.slice(revision.length + 1) }
+  const path = rest.slice(revision.length + 1)
+  return { revision, path: path.includes('\ufffd') ? decodeURIComponent(request.path).slice(-path.length) : path }
 }
 
 export function commitPath(name: string, commit: string): string {

@@ -13,9 +13,10 @@ import { DAY_MS } from '../../protocol/registry/rules/minimum-age.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import { blobId, blobIds, decodeEntry, entryIn } from './entry.js'
+import { decodeEntry, entryIn } from './entry.js'
 import { blobPath, blobsOf, modelOf } from './name.js'
 import { gitTagsOf } from './notes.js'
+import { blobId } from './tree-file.js'
 
 export const parts: NonNullable<Format['parts']> = {
   packageOf: modelOf,
@@ -23,11 +24,17 @@ export const parts: NonNullable<Format['parts']> = {
   composition: {
     linksOf({ meta }) {
       const entry = decodeEntry(meta)
-      return { contains: [], uses: blobIds(entry), parent: entry.log?.parent, subject: undefined, isUsable: true }
+      return {
+        contains: [],
+        uses: entry.files.blobIds(),
+        parent: entry.log?.parent,
+        subject: undefined,
+        isUsable: true,
+      }
     },
     subjectOf: () => undefined,
     treeOf: (commit) =>
-      entryIn(commit).files.map((file) => ({
+      Array.from(entryIn(commit).files, (file) => ({
         name: file.path,
         path: blobPath(commit.package, blobId(file)),
         size: file.size,
@@ -52,7 +59,7 @@ export async function retainable(
   const { versions } = await eachVersion(repository, name, {}, keep)
   const needsOf = (commit: string) => async (held: PackageRecords) => {
     const record = await held.version(name, commit)
-    return record ? blobIds(entryIn(record)).map((id) => blobPath(name, id)) : []
+    return record ? [...new Set(entryIn(record).files.blobIds())].map((id) => blobPath(name, id)) : []
   }
   return {
     versions: versions.map((one) => ({ ...one, needs: needsOf(one.record.version) })),
@@ -147,5 +154,5 @@ async function* commitsOf(
 }
 
 function blobsIn(meta: string): string[] {
-  return blobIds(decodeEntry(meta))
+  return [...new Set(decodeEntry(meta).files.blobIds())]
 }

@@ -1,21 +1,26 @@
 /** Branches and Git tags. Both are recorded as tags, so one name cannot be both. */
 import { z } from 'zod'
 import type { Step } from '../../protocol/contract/records/changes.js'
+import { hasUpstream, type Repository } from '../../protocol/format/repository.js'
 import { readJson } from '../../protocol/http/body.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
 import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { own } from '../text/json.js'
 import { EMPTY_COMMIT, emptyBranchesOf, noteEmptyBranch } from './empty-branches.js'
 import { noRevision } from './failure.js'
 import { commitsOn } from './head.js'
 import { checkNewRef, isRevision, MAIN, type ModelCall, nameIn, shortRef } from './name.js'
 import { gitTagsOf, noting } from './notes.js'
 import { commitOf, recordOf, requireCommit, servedCommit } from './revision.js'
-import { GIT_TAGS } from './upstream.js'
+import { BRANCHES, CONVERTS, GIT_TAGS } from './upstream.js'
 
 type RefCall = ModelCall<{ revision: string }>
 type RefKind = 'branch' | 'tag'
 
+/** The least length of an abbreviated commit id. */
+const SHORT_ID = 5
 const branchShape = z.object({ startingPoint: z.string().default(MAIN) })
 const tagShape = z.object({ tag: z.string() })
 
@@ -29,21 +34,36 @@ export async function listRefs(call: ModelCall): Promise<Reply> {
   const empty = (await emptyBranchesOf(repository, name)).map((branch) => [branch, EMPTY_COMMIT])
   const all: Record<string, string> = {
     ...Object.fromEntries(empty),
-    ...(await repository.tags(name)),
+    ...(await currentRefs(repository, name)),
     ...(main && { [MAIN]: main.id }),
   }
   const gitTags = new Set(gitTagsOf(await repository.package(name)))
   const inFull = (ref: string) => {
     if (ref.startsWith('refs/')) return ref
-    return gitTags.has(ref) || GIT_TAGS + ref in all ? GIT_TAGS + ref : `refs/heads/${ref}`
+    return gitTags.has(ref) || GIT_TAGS + ref in all ? GIT_TAGS + ref : BRANCHES + ref
   }
   const refs = [...new Map(Object.entries(all).map(([ref, id]) => [inFull(ref), id]))]
   const below = (prefix: string) =>
     refs.flatMap(([ref, targetCommit]) =>
       ref.startsWith(prefix) ? { name: ref.slice(prefix.length), ref, targetCommit } : [],
     )
-  const lists = { branches: below('refs/heads/'), tags: below(GIT_TAGS), converts: below('refs/convert/') }
+  const lists = { branches: below(BRANCHES), tags: below(GIT_TAGS), converts: below(CONVERTS) }
   return json({ ...lists, pullRequests: below('refs/pr/') }, 200, { 'cache-control': 'private, no-cache' })
+}
+
+/** A mirror records each revision that a client has looked up. These come last and count, unless they are short ids or have moved since. */
+async function currentRefs(repository: Repository, name: string): Promise<Record<string, string>> {
+  const all = await repository.tags(name)
+  const [listed, lookedUp]: [[string, string][], [string, string][]] = [[], []]
+  for (const [ref, id] of Object.entries(all)) {
+    const offered = own(all, BRANCHES + ref) ?? own(all, GIT_TAGS + ref)
+    if (ref.startsWith('refs/')) listed.push([ref, id])
+    else if (offered !== undefined && offered !== id)
+      lookedUp.push([ref, (await repository.tag(name, ref).catch(ignoreRefusal)) ?? id])
+    else if (offered !== undefined || !(hasUpstream(repository) && ref.length >= SHORT_ID && id.startsWith(ref)))
+      lookedUp.push([ref, id])
+  }
+  return Object.fromEntries([...listed, ...lookedUp])
 }
 
 export async function createBranch(call: RefCall): Promise<Reply> {

@@ -4,18 +4,22 @@ import { membersOf } from '../../protocol/format/repository.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { unread } from '../../protocol/registry/serving/file-reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { blobId, entryOf, fileAt, type TreeFile } from './entry.js'
-import { canRunCode } from './facts.js'
+import { quoted } from '../text/quoted.js'
+import { canRunCode } from './code-warning.js'
+import { entryOf } from './entry.js'
 import { errorReply, noEntry, withWarning } from './failure.js'
 import { isGated, notGranted, requireSharing } from './gated.js'
 import { blobPath, type ModelCall, nameIn, revisionAndPath } from './name.js'
 import { type ModelCommit, requireCommit } from './revision.js'
+import { blobId, type TreeFile, UNKNOWN_ID } from './tree-file.js'
 
 export async function resolve(call: ModelCall<{ file: string }>): Promise<Reply> {
   const { revision, path } = revisionAndPath(call.request, call.params.file)
   const commit = await requireCommit(call, revision)
-  const file = fileAt(commit.entry, path)
+  const file = commit.entry.files.at(path)
   if (!file) return withHeaders(errorReply(noEntry(commit.name, path), 404), commit.headers)
+  if (file.oid === UNKNOWN_ID)
+    throw new RegistryError('upstream', `The upstream lists ${quoted(path)} without a usable hash and size`)
   const etag = `"${blobId(file)}"`
   const linked = file.sha256 && { 'x-linked-etag': etag, 'x-linked-size': String(file.size) }
   // This makes a copy, which is never repeated. The blob's own reply would be, even after the branch has moved.

@@ -6,7 +6,7 @@ import { providersOf, type Repository } from '../../protocol/format/repository.j
 import { ignoreRefusal } from '../../protocol/registry/catalogue/view.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { EMPTY_COMMIT, emptyBranchesOf } from './empty-branches.js'
-import { type CommitEntry, entryOf } from './entry.js'
+import { type CommitEntry, emptyEntry, entryOf } from './entry.js'
 import { noModel, noRevision } from './failure.js'
 import { isGated, requireSharing } from './gated.js'
 import { blobsOf, commitPath, isCommit, isRevision, MAIN, type ModelCall, shortRef, spellingIn } from './name.js'
@@ -79,11 +79,12 @@ export function servedCommit(call: ModelCall, name: string, revision: string): P
 
 async function unrecorded(repository: Repository, name: string, revision: string): Promise<ModelCommit> {
   const model = await repository.package(name)
-  const empty = model && { name, id: EMPTY_COMMIT, entry: { name, date: model.modified, info: {}, files: [] } }
+  const empty = model && { name, id: EMPTY_COMMIT, entry: emptyEntry(name, model.modified) }
   const isEmptyBranch = empty && (await emptyBranchesOf(repository, name)).includes(revision)
   if (isEmptyBranch && (await repository.tag(name, revision)) === undefined) return empty
   // If all commits are refused, reading them throws the reason.
-  for await (const _ of repository.versions(name)) throw noRevision(name, revision)
+  for await (const _ of repository.versions(name))
+    throw noRevision(name, revision, revision === MAIN ? Object.keys(await repository.tags(name)).map(shortRef) : [])
   const isEmpty = empty && (await repository.version(blobsOf(name), EMPTY_COMMIT))
   if (isEmpty && (revision === MAIN || revision === EMPTY_COMMIT)) return empty
   const isKnown = isEmpty || (model && Object.keys(await repository.tags(name)).length > 0)

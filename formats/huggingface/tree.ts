@@ -1,64 +1,102 @@
-/** Lists the files and folders of a commit, always on one page. */
+/** Lists the files and folders of a commit. */
 import { z } from 'zod'
 import { readForm, readJson } from '../../protocol/http/body.js'
+import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { longJson } from '../text/long-json.js'
-import { gitId, lfsPointer, MOST_FILES, type TreeFile } from './entry.js'
+import type { CommitFiles } from './commit-files.js'
 import { noEntry } from './failure.js'
-import { foldersOf, type ModelCall, revisionAndPath } from './name.js'
+import { apiPath, foldersOf, isTrue, type ModelCall, revisionAndPath } from './name.js'
 import { type ModelCommit, requireCommit } from './revision.js'
+import { gitId, gitIdOf, lfsPointer, type TreeFile } from './tree-file.js'
 
-const pathsShape = z.object({ paths: z.union([z.string(), z.array(z.string())]).default([]) })
+/** A folder is known by its path alone. */
+type TreeItem = TreeFile | string
+
+const pathsShape = z.object({
+  paths: z.union([z.string(), z.array(z.string())]).default([]),
+  expand: z.unknown().optional(),
+})
 const FORM_BYTES = 256 * 1024
+const PAGE_ITEMS = 20_000
 
 export async function listTree(call: ModelCall<{ folder: string }>): Promise<Reply> {
   const { revision, path: folder } = revisionAndPath(call.request, call.params.folder)
   const commit = await requireCommit(call, revision)
   const prefix = folder === '' || folder.endsWith('/') ? folder : `${folder}/`
-  const isRecursive = /^(?:true|1)$/i.test(new URLSearchParams(call.request.query).get('recursive') ?? '')
-  const items = await itemsOf(
-    commit,
-    (path) => path.startsWith(prefix) && (isRecursive || !path.includes('/', prefix.length)),
-  )
+  const query = new URLSearchParams(call.request.query)
+  const { items, next } = await pageOf(commit.entry.files, prefix, isTrue(query.get('recursive')), query.get('cursor'))
   if (items.length === 0 && prefix !== '') throw noEntry(commit.name, prefix)
-  return longJson(items, commit.headers)
+  const headers = { ...commit.headers }
+  if (next !== undefined) {
+    query.set('cursor', next)
+    const path = `${apiPath(commit.entry.name)}/tree/${commit.id}/${prefix}`.slice(0, -1)
+    headers.link = `<${call.base}/${encodePath(path)}?${query}>; rel="next"`
+  }
+  return longJson(await described(commit, items, isTrue(query.get('expand'))), headers)
 }
 
 /** The client for Python sends a form, and the one for JavaScript sends JSON. */
 export async function describePaths(call: ModelCall<{ revision: string }>): Promise<Reply> {
   const { request, params } = call
-  const paths = request.headers.get('content-type')?.includes('form')
-    ? (await readForm(request, FORM_BYTES)).getAll('paths')
-    : (await readJson(request, pathsShape)).paths
-  const wanted = new Set([paths].flat())
+  const form = request.headers.get('content-type')?.includes('form') && (await readForm(request, FORM_BYTES))
+  const { paths, expand } = form
+    ? { paths: form.getAll('paths'), expand: form.get('expand') }
+    : await readJson(request, pathsShape)
   const commit = await requireCommit(call, params.revision)
-  return longJson(await itemsOf(commit, (path) => wanted.has(path)), commit.headers)
-}
-
-/** Throws `too_large`, since deep paths can imply far more folders than files. */
-export async function foldersIn(files: Iterable<TreeFile>): Promise<Set<string>> {
-  const budget = new Budget('The commit', { folders: MOST_FILES })
-  const folders = new Set<string>()
-  for (const { path } of files) {
+  const { files } = commit.entry
+  const items: TreeItem[] = []
+  for (const path of [...new Set([paths].flat())].sort()) {
     if (pace.isDue) await pace.rest()
-    if (folders.has(path.slice(0, Math.max(0, path.lastIndexOf('/'))))) continue
-    for (const folder of foldersOf(path)) if (folders.size < folders.add(folder).size) budget.spend('folders')
+    const item = files.at(path) ?? (files.hasFolder(path) && path)
+    if (item) items.push(item)
   }
-  return folders
+  return longJson(await described(commit, items, isTrue(expand)), commit.headers)
 }
 
-async function itemsOf({ id, entry }: ModelCommit, isWanted: (path: string) => boolean): Promise<object[]> {
-  const folders = [...(await foldersIn(entry.files))].filter(isWanted)
-  return [
-    // Clients demand an id for a folder, but do nothing with it.
-    ...folders.map((path) => ({ type: 'directory', oid: gitId(`${id}/${path}`), size: 0, path })),
-    ...entry.files.filter(({ path }) => isWanted(path)).map(itemOf),
-  ]
+/** `cursor`: the path of the last file of the page before. */
+async function pageOf(
+  files: CommitFiles,
+  prefix: string,
+  isRecursive: boolean,
+  cursor: string | null,
+): Promise<{ items: TreeItem[]; next?: string }> {
+  const items: TreeItem[] = []
+  let last = cursor?.startsWith(prefix) ? cursor : prefix
+  const childOf = (path: string) => path.slice(0, path.indexOf('/', prefix.length) + 1)
+  // '0' follows '/', so this leads past everything in a folder.
+  const after = (path: string) => (isRecursive || childOf(path) === '' ? `${path}\0` : `${childOf(path).slice(0, -1)}0`)
+  let rest = files.from(after(last))
+  for (let file = rest.next().value; file?.path.startsWith(prefix); file = rest.next().value) {
+    if (items.length >= PAGE_ITEMS) return { items, next: last }
+    if (pace.isDue) await pace.rest()
+    const { path } = file
+    if (isRecursive) items.push(...foldersOf(path).filter((folder) => !last.startsWith(`${folder}/`)), file)
+    else if (childOf(path) === '') items.push(file)
+    else {
+      items.push(childOf(path).slice(0, -1))
+      rest = files.from(after(path))
+    }
+    last = path
+  }
+  return { items }
 }
 
-function itemOf({ path, size, oid, sha256 }: TreeFile): object {
-  const lfs = sha256 && { oid: sha256, size, pointerSize: lfsPointer(sha256, size).length }
-  return { type: 'file', oid, size, lfs, path }
+/** Folders come first, as at the hub. Commits do not record when a file has changed, so `lastCommit` is the commit that is listed. */
+async function described({ id, entry }: ModelCommit, items: TreeItem[], isExpanded: boolean): Promise<object[]> {
+  const lastCommit = isExpanded && entry.date ? { id, title: entry.log?.title ?? '', date: entry.date } : undefined
+  const [folders, files]: [object[], object[]] = [[], []]
+  for (const item of items) {
+    if (pace.isDue) await pace.rest()
+    if (typeof item === 'string')
+      // Clients demand an id for a folder, but do nothing with it.
+      folders.push({ type: 'directory', oid: gitId(`${id}/${item}`), size: 0, path: item, lastCommit })
+    else {
+      const { path, size, sha256 } = item
+      const lfs = sha256 && { oid: sha256, size, pointerSize: lfsPointer(sha256, size).length }
+      files.push({ type: 'file', oid: gitIdOf(item), size, lfs, path, lastCommit })
+    }
+  }
+  return folders.concat(files)
 }

@@ -1,6 +1,6 @@
 /** The requests before a commit: the client has its card checked, asks how to send each file, and sends the large ones by Git LFS. */
 import { z } from 'zod'
-import type { RouteCall } from '../../protocol/format/route.js'
+import type { RootCall } from '../../protocol/format/root-route.js'
 import { readJson } from '../../protocol/http/body.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -9,20 +9,21 @@ import { batchReply, type LfsAnswer, readBatch } from '../text/lfs-batch.js'
 import { isStored, MOST_FILE_BYTES, receiveFile } from './blobs.js'
 import { infoIn, MOST_CARD_BYTES, splitCard } from './card.js'
 import { textOf } from './commit.js'
-import { blobId, fileAt } from './entry.js'
 import { gitignore, MOST_GITIGNORE_BYTES } from './gitignore.js'
 import { headOf } from './head.js'
+import { lfsChoice } from './lfs-choice.js'
 import { blobPath, checkFilePath, type ModelCall, nameIn } from './name.js'
+import { blobId } from './tree-file.js'
 
-/** Smaller files travel inside the commit. */
-const LFS_BYTES = 256 * 1024
+const MOST_ATTRIBUTES_BYTES = 1024 * 1024
 const cardShape = z.object({ content: z.string().default('') })
 const planShape = z.object({
-  files: z.array(z.object({ path: z.string(), size: z.int().nonnegative() })).max(1000),
+  files: z.array(z.object({ path: z.string(), size: z.int().nonnegative(), sample: z.string().nullish() })).max(1000),
   gitIgnore: z.string().nullish(),
 })
 
-export async function validateCard({ request }: RouteCall<unknown>): Promise<Reply> {
+/** Clients never send their token with this. */
+export async function validateCard({ request }: RootCall): Promise<Reply> {
   const { content } = await readJson(request, cardShape, MOST_CARD_BYTES)
   try {
     infoIn(splitCard(content).yaml)
@@ -37,14 +38,18 @@ export async function validateCard({ request }: RouteCall<unknown>): Promise<Rep
 export async function planUpload(call: ModelCall<{ revision: string }>): Promise<Reply> {
   const { files: asked, gitIgnore } = await readJson(call.request, planShape)
   const { entry } = await headOf(call, call.params.revision)
-  const isIgnored = gitignore(gitIgnore ?? (await textOf(call, fileAt(entry, '.gitignore'), MOST_GITIGNORE_BYTES)))
+  const isIgnored = gitignore(gitIgnore ?? (await textOf(call, entry.files.at('.gitignore'), MOST_GITIGNORE_BYTES)))
+  const attributes = entry.files.at('.gitattributes')
+  const isReadable = attributes && attributes.size <= MOST_ATTRIBUTES_BYTES
+  const isForLfs = lfsChoice(isReadable ? await textOf(call, attributes, MOST_ATTRIBUTES_BYTES) : '')
   const files: object[] = []
-  for (const { path, size } of asked) {
+  for (const file of asked) {
+    const { path } = file
     call.request.signal.throwIfAborted()
-    const before = fileAt(entry, checkFilePath(path))
+    const before = entry.files.at(checkFilePath(path))
     files.push({
       path,
-      uploadMode: size >= LFS_BYTES || before?.sha256 ? 'lfs' : 'regular',
+      uploadMode: before?.sha256 || (await isForLfs(file)) ? 'lfs' : 'regular',
       shouldIgnore: !before && (await isIgnored(path)),
       oid: before && (await isStored(call, blobId(before))) ? blobId(before) : undefined,
     })

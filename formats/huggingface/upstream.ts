@@ -7,52 +7,30 @@ import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { FileSource, LookupResult, LookupSource, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { validate } from '../../protocol/http/body.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { type JsonObject, parseLongJson } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { aboutOf, CARD, splitCard } from './card.js'
-import { blobId, type CommitEntry, encodeEntry, entryOf, fileAt, gitId, MOST_FILES, type TreeFile } from './entry.js'
-import { isGated, notGranted, requireSharing } from './gated.js'
-import {
-  apiPath,
-  blobsOf,
-  commitPath,
-  isCommit,
-  isFilePath,
-  isName,
-  isRevision,
-  readPath,
-  spellingIn,
-  splitName,
-} from './name.js'
+import { type CommitEntry, emptyEntry, encodeEntry, entryOf } from './entry.js'
+import { isGated, requireSharing } from './gated.js'
+import { apiPath, blobsOf, commitPath, isCommit, isName, isRevision, readPath, spellingIn, splitName } from './name.js'
+import { gitId } from './tree-file.js'
+import { MOST_VALUES, readTree, requireFewEnough } from './upstream-tree.js'
 
-/** The listing has Git's tags under this prefix, to tell them from branches. */
-export const GIT_TAGS = 'refs/tags/'
+/** The listing has the full names of refs, which tells them from each other and from the revisions that clients have looked up. */
+export const [BRANCHES, GIT_TAGS, CONVERTS] = ['refs/heads/', 'refs/tags/', 'refs/convert/']
 const BEGINNING = '1970-01-01T00:00:00.000Z'
-const MOST_VALUES = 1_000_000
-/** Counts of downloads and the like are left out, since they would never be refreshed. */
-const KEPT_FIELDS =
-  'gated private createdAt tags pipeline_tag library_name cardData config transformersInfo safetensors gguf'
-const MOST_FIELD_BYTES = 64 * 1024
+/** Counts would never be refreshed, and a hint at Xet would lead clients past Cairn. The other fields follow from the entry. */
+const LEFT_OUT = /^(?:downloads|likes|trending|usedStorage|xet)|^(?:id|modelId|sha|lastModified|siblings)$/
+/** In characters, for all fields together. The longest are left out first. */
+const MOST_INFO = 1024 * 1024
 /** The limit of `DocumentSource.read`. */
 const MOST_SIDE_BYTES = 256 * 1024
 
 const gitIdShape = z.string().refine(isCommit)
 const infoShape = z.looseObject({ sha: gitIdShape, id: z.string().refine(isName).optional() })
-const refsShape = z.array(z.object({ name: z.string(), targetCommit: gitIdShape })).default([])
-const listingShape = z.object({ branches: refsShape, tags: refsShape })
-const treeShape = z.array(
-  z.discriminatedUnion('type', [
-    z.object({ type: z.literal('directory') }),
-    z.object({
-      type: z.literal('file'),
-      path: z.string().refine(isFilePath),
-      size: z.int().nonnegative(),
-      oid: gitIdShape,
-      lfs: z.object({ oid: z.string().regex(/^(?:[0-9a-f]{64}|\*+)$/) }).nullish(),
-    }),
-  ]),
-)
+const refShape = z.object({ name: z.string(), targetCommit: gitIdShape })
+const refsShape = z.array(refShape.nullable().catch(null)).nullish()
+const listingShape = z.object({ branches: refsShape, tags: refsShape, converts: refsShape })
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'the value of HF_ENDPOINT, or else the address of the hub in a browser',
@@ -62,9 +40,13 @@ export const upstream: UpstreamProtocol = {
   listing: {
     ask: (name) => (isName(name) ? { path: `${apiPath(name)}/refs`, optional: true } : undefined),
     async parse(_, document) {
-      const { branches, tags } = await parsed(document, listingShape, 'list of branches')
-      const refs = [...branches, ...tags.map((tag) => ({ ...tag, name: GIT_TAGS + tag.name }))]
-      const named = refs.filter(({ name }) => isRevision(name)).map((ref) => [ref.name, ref.targetCommit])
+      const { branches, tags, converts } = await parsed(document, listingShape, 'list of branches')
+      const named = Object.entries({ [BRANCHES]: branches, [GIT_TAGS]: tags, [CONVERTS]: converts }).flatMap(
+        ([prefix, refs]) =>
+          (refs ?? []).flatMap((ref) =>
+            ref && isRevision(prefix + ref.name) ? [[prefix + ref.name, ref.targetCommit]] : [],
+          ),
+      )
       return { created: BEGINNING, modified: BEGINNING, meta: '', tags: Object.fromEntries(named), versions: [] }
     },
     packageOf: (path) => readPath(path)?.name,
@@ -108,7 +90,7 @@ async function lookUp(
   const found = { version, path: commitPath(name, version), ...(revision !== version && { tag: revision }) }
   if (await source.isRecorded(found.path)) return found
   const contents = spelling.toLowerCase() === name && (await contentsOf(spelling, version, info, source))
-  const meta = encodeEntry({ name: spelling, date: isoTime(info.lastModified) ?? '', info: {}, files: [], ...contents })
+  const meta = await encodeEntry({ ...emptyEntry(spelling, isoTime(info.lastModified) ?? ''), ...contents })
   return { ...found, meta, bytes: Buffer.from(meta) }
 }
 
@@ -118,26 +100,31 @@ async function contentsOf(
   all: JsonObject,
   source: LookupSource,
 ): Promise<Partial<CommitEntry>> {
-  const files: TreeFile[] = []
-  for await (const page of source.pages(`${apiPath(name)}/tree/${commit}?recursive=true&expand=false`)) {
-    for (const item of await parsed(page, treeShape, 'list of files'))
-      if (item.type === 'file')
-        files.push({ path: item.path, size: item.size, oid: item.oid, ...(item.lfs && { sha256: item.lfs.oid }) })
-    if (files.length > MOST_FILES) throw new RegistryError('upstream', pastLimit(name, MOST_FILES, 'files').message)
-  }
-  // The hub masks the hashes for accounts without access.
-  if (files.some(({ sha256 }) => sha256?.startsWith('*'))) throw notGranted(name)
-  const fields = KEPT_FIELDS.split(' ').filter((key) => JSON.stringify(all[key] ?? null).length <= MOST_FIELD_BYTES)
-  const info = Object.fromEntries(fields.map((key) => [key, all[key]]))
-  const listed = fileAt({ files }, CARD)
+  // This spares the upstream the pages of a list that would be refused.
+  if (Array.isArray(all.siblings)) requireFewEnough(name, all.siblings.length)
+  const files = await readTree(name, source.pages(`${apiPath(name)}/tree/${commit}?recursive=true&expand=false`))
+  const listed = files.at(CARD)
   const card = listed && listed.size <= MOST_SIDE_BYTES && (await source.read(`${name}/resolve/${commit}/${CARD}`, 0))
   const { readme } = splitCard(card && gitId(card) === listed.oid ? Buffer.from(card).toString() : '')
-  return { info, ...aboutOf(all), readme, files }
+  return { info: keptOf(all), ...aboutOf(all), readme, files }
+}
+
+function keptOf(all: JsonObject): JsonObject {
+  const sized = Object.keys(all).flatMap((key) =>
+    LEFT_OUT.test(key) ? [] : { key, size: key.length + JSON.stringify(all[key]).length },
+  )
+  const kept: [string, unknown][] = []
+  let room = MOST_INFO
+  for (const { key, size } of sized.sort((a, b) => a.size - b.size)) {
+    room -= size
+    if (room >= 0) kept.push([key, all[key]])
+  }
+  return Object.fromEntries(kept)
 }
 
 function sourceOf(id: string, commit: Manifest): FileSource | undefined {
   const { name, files } = entryOf(commit)
-  const file = files.find((one) => blobId(one) === id)
+  const file = files.withBlob(id)
   if (!file) return undefined
   const path = `${name}/resolve/${commit.version}/${file.path}`
   return { path, size: file.size, gitId: file.sha256 ? undefined : id }

@@ -79,6 +79,11 @@ export interface Format {
    * Routes, rights and rules see only the result.
    */
   ownPath?(path: string, repository: RepositoryRecord): string
+  /**
+   * Upstreams have files with a backslash or a control character in their names, which Cairn refuses in paths. A read of such a path reaches
+   * the routes with U+FFFD for each of these characters, and a handler finds the real name in `request.path`. Default: it is refused.
+   */
+  readonly readsOddNames?: true
   /** A path segment that this ecosystem's clients require at the root: /{root}/{key}/… means /repository/{key}/{root}/…. */
   readonly root?: string
   /** The format whose `root` leads to repositories of this format, too, because its clients use the same protocol. */
@@ -91,7 +96,8 @@ export interface Format {
   readonly rootRoutes?: readonly RootRoute[]
   /**
    * Log-in routes, below the URL of any repository. A client that may not see the repository gets the same answer as for a repository that
-   * does not exist. A node forwards them to the primary, except a GET, whose handler does so itself where it has to.
+   * does not exist. A node forwards them to the primary, except one with `isLocal` and a GET, whose handler does so itself where
+   * it has to.
    */
   readonly logins?: readonly RootRoute[]
   /** Hashes to compute when a file is accepted, in addition to SHA-256. */

@@ -36,6 +36,8 @@ export interface RootRoute {
   readonly params: Readonly<Record<string, RegExp>>
   /** The reply covers all repositories. On a host that belongs to one repository, that one's own route answers instead. */
   readonly spansRepositories?: true
+  /** For log-ins: the route needs no records, so a node answers it by itself. */
+  readonly isLocal?: true
   handle(call: RootCall): Promise<Reply>
 }
 

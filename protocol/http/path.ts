@@ -49,9 +49,18 @@ function decode(raw: string): string {
 function check(segment: string): void {
   if (segment === '') throw refused('The path has an empty segment')
   if (segment === '.' || segment === '..') throw refused('The path has a relative segment')
-  if (FORBIDDEN.test(segment)) throw refused('The path holds a backslash or a control character')
+  if (FORBIDDEN.test(segment)) throw oddCharacterError()
   if (segment.length > MAX_SEGMENT || (segment.length * 3 > MAX_SEGMENT && Buffer.byteLength(segment) > MAX_SEGMENT))
     throw refused(`A segment of the path is longer than ${MAX_SEGMENT} bytes`)
+}
+
+/** A raw path with U+FFFD for each escaped backslash and control character, other than NUL. It decodes to a text of the same length. */
+export function withOddCharactersMasked(raw: string): string {
+  return raw.includes('%') ? raw.replace(/%(?:0[1-9a-f]|1[0-9a-f]|5c|7f|c2%[89][0-9a-f])/gi, '%EF%BF%BD') : raw
+}
+
+export function oddCharacterError(): RegistryError {
+  return refused('The path holds a backslash or a control character')
 }
 
 function refused(message: string, cause?: unknown): RegistryError {

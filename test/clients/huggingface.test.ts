@@ -1,4 +1,4 @@
-/** Models and data sets with `hf` and huggingface_hub, at a node, also after the primary has stopped. The tests build on each other. */
+/** Models and data sets with `hf` and the libraries for Python, at a node, also after the primary has stopped. The tests build on each other. */
 import assert from 'node:assert/strict'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -7,6 +7,7 @@ import { address } from '../../admin/pages/address.js'
 import { huggingface } from '../../formats/huggingface.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
 import { guidesOf } from '../../protocol/format/client-lines.js'
+import { BERT, IMPORT_DATASETS, OLD_PYTHON, QUIET, throughOutside } from '../formats/huggingface/libraries.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { hashOf, offer } from '../support/hub.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
@@ -33,6 +34,7 @@ def has_weights(name, **options):
 describe('Hugging Face clients', missing(HF), () => {
   let fleet: TestFleet
   let hub: ScriptedUpstream
+  let outside: ScriptedUpstream
   let token: string
   const guideOf = (key: string) =>
     guidesOf(huggingface, { base: `${fleet.nodeUrls[0]}/repository/${key}`, key, user: 'admin', isPublic: false })[0] ??
@@ -43,7 +45,7 @@ describe('Hugging Face clients', missing(HF), () => {
     const { configure, logIn } = guideOf(key)
     const script = [configure?.code, logIn?.code.replace(TOKEN, token), commands].join('\n')
     const PATH = `${dirname(HF.command?.[0] ?? '')}:${process.env.PATH}`
-    const variables = { PATH, HF_HUB_DISABLE_TELEMETRY: '1', HF_HUB_DISABLE_UPDATE_CHECK: '1' }
+    const variables = { PATH, ...QUIET, ...throughOutside(outside) }
     const { code, output } = await run(program('sh'), ['-ec', script], {
       cwd: fleet.dir,
       home: await newHome(fleet.dir),
@@ -52,10 +54,12 @@ describe('Hugging Face clients', missing(HF), () => {
     assert.equal(code, 0, output)
     return output
   }
-  const python = (key: string, code: string) => shell(key, `hf-python - <<'END'${PROLOGUE}${code}\nEND`)
+  const python = (key: string, code: string, name = 'hf-python') =>
+    shell(key, `${name} - <<'END'${PROLOGUE}${code}\nEND`)
 
   before(async () => {
     hub = await scriptedUpstream()
+    outside = await scriptedUpstream()
     offer(hub, 'Far/Fern', FILES)
     offer(hub, 'far/gated', FILES, { gated: 'auto' })
     fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
@@ -68,7 +72,7 @@ describe('Hugging Face clients', missing(HF), () => {
     token = ((await fleet.api('POST', '/api/v1/auth/tokens', { name: 'hf', scopes: ['*'] })) as { value: string }).value
     await fleet.settled()
   })
-  after(() => Promise.all([fleet.close(), hub.close()]))
+  after(() => Promise.all([fleet.close(), hub.close(), outside.close()]))
 
   it('hf uploads and downloads a private model with the lines of the guide', async () => {
     await mkdir(join(fleet.dir, 'your-model'))
@@ -120,6 +124,59 @@ has_weights('Far/Fern')
 assert not api.file_exists('Far/Fern', 'adapter_config.json')
 fails(errors.GatedRepoError, 'gated_models', api.hf_hub_download, 'far/gated', 'README.md')
 fails(errors.RevisionNotFoundError, 'v9', api.model_info, 'Far/Fern', revision='v9')`,
+    )
+  })
+
+  for (const [version, interpreter] of [
+    [4, OLD_PYTHON.name],
+    [5, 'hf-python'],
+  ] as const)
+    it(`transformers ${version} pushes a model and its card to a private repository, and loads them`, async () => {
+      await mkdir(join(fleet.dir, 'bert'), { recursive: true })
+      for (const [name, content] of Object.entries(BERT)) await writeFile(join(fleet.dir, 'bert', name), content)
+      const code = `
+from transformers import AutoConfig, AutoTokenizer, __version__
+from huggingface_hub import ModelCard, ModelCardData
+assert __version__.startswith('${version}.')
+name = 'your-team/Bert-${version}'
+assert AutoConfig.from_pretrained('bert').push_to_hub(name, private=True).repo_url.repo_id == name.lower()
+AutoTokenizer.from_pretrained('bert').push_to_hub(name, tags=['green'])
+assert AutoConfig.from_pretrained(name).hidden_size == 8
+assert AutoTokenizer.from_pretrained(name)('fern').input_ids == [2, 6, 3]
+data = ModelCardData(license='mit', language=['en'], base_model='far/fern', datasets=['far/reviews'], own_key=1)
+card = ModelCard(f'---\\n{data.to_yaml()}\\n---\\n# Bert')
+# The old library has the public hub check a card, whatever its endpoint.
+if ${version} == 4: api.upload_file(path_or_fileobj=str(card).encode(), path_in_repo='README.md', repo_id=name)
+else: card.push_to_hub(name)
+info = api.model_info(name)
+assert info.card_data.to_dict() == data.to_dict() == ModelCard.load(name).data.to_dict(), info
+assert info.tags == ['en', 'dataset:far/reviews', 'base_model:far/fern', 'license:mit'], info`
+      await python('all', code, interpreter)
+    })
+
+  it('datasets pushes small splits and a second configuration, and loads and streams them', async () => {
+    await python(
+      'own',
+      `${IMPORT_DATASETS}
+name, rows = 'your-team/small', lambda count: datasets.Dataset.from_dict({'n': list(range(count))})
+datasets.DatasetDict(train=rows(30), test=rows(3)).push_to_hub(name, private=True)
+rows(5).push_to_hub(name, split='test')
+rows(7).push_to_hub(name, 'other', revision='side')
+assert datasets.load_dataset(name).num_rows == {'train': 30, 'test': 5}
+assert len(list(datasets.load_dataset(name, 'other', split='train', revision='side', streaming=True))) == 7`,
+    )
+  })
+
+  it('huggingface_hub checks its right to write, and reads settings, dates and the files in LFS', async () => {
+    await python(
+      'own',
+      `
+api.auth_check(ours, write=True)
+api.update_repo_settings(ours, private=True)
+fails(errors.BadRequestError, 'nothing in it can be public', api.update_repo_settings, ours, private=False)
+fails(errors.BadRequestError, 'no gated models', api.update_repo_settings, ours, gated='auto')
+assert [(file.filename, file.file_oid) for file in api.list_lfs_files(ours)] == [('pytorch_model.bin', '${hashOf(WEIGHTS)}')]
+assert HfFileSystem().modified(f'{ours}/README.md') == api.model_info(ours).last_modified`,
     )
   })
 

@@ -19,6 +19,8 @@ export interface SideDocumentsParts {
 
 const MAX_BYTES = 256 * 1024
 const MAX_PAGES = 200
+/** The pages of a lookup are read one at a time and not kept, so there may be this many times as many pages and bytes. */
+const LOOKUP_FACTOR = 3
 const REMEMBERED = 100
 
 export class SideDocuments {
@@ -48,13 +50,17 @@ export class SideDocuments {
     reply: UpstreamReply,
     headers: Record<string, string> | undefined,
   ): DocumentSource & Pick<LookupSource, 'pages'> {
-    const pages = new DocumentPages(this.#parts, { repository, name, first: reply, headers })
+    const document = { repository, name, first: reply, headers }
+    const pages = new DocumentPages(this.#parts, document)
     return {
       ...this.sourceOf(repository, name),
       url: reply.url.href,
       headers: reply.headers,
       rest: () => pages.following(),
-      pages: (path) => pages.from(new URL(path, this.#parts.requests.baseOf(repository))),
+      pages: (path) =>
+        new DocumentPages(this.#parts, document, LOOKUP_FACTOR).from(
+          new URL(path, this.#parts.requests.baseOf(repository)),
+        ),
       part: (url) => pages.read(partAt(url, reply.url)),
     }
   }
@@ -115,11 +121,13 @@ class DocumentPages {
   /** In bytes. */
   #room: number
   #pages = 1
+  readonly #most: { pages: number; pageBytes: number }
 
-  constructor({ requests, maxDocumentBytes }: SideDocumentsParts, document: PagedDocument) {
+  constructor({ requests, maxDocumentBytes }: SideDocumentsParts, document: PagedDocument, factor = 1) {
     this.#requests = requests
     this.#document = document
-    this.#room = maxDocumentBytes
+    this.#room = maxDocumentBytes * factor
+    this.#most = { pages: MAX_PAGES * factor, pageBytes: maxDocumentBytes }
   }
 
   async *following(): AsyncGenerator<Uint8Array, void, undefined> {
@@ -145,7 +153,8 @@ class DocumentPages {
 
   async #get(url: URL): Promise<UpstreamReply> {
     const { repository, name, first, headers } = this.#document
-    if (this.#pages++ === MAX_PAGES) throw invalidReply(first.url, `a document of more than ${MAX_PAGES} pages`)
+    if (this.#pages++ === this.#most.pages)
+      throw invalidReply(first.url, `a document of more than ${this.#most.pages} pages`)
     const request = { subject: name, url, headers: { 'accept-encoding': 'gzip', ...headers } }
     const reply = await this.#requests.get(repository, request)
     requireFound(reply)
@@ -153,7 +162,7 @@ class DocumentPages {
   }
 
   async #take(reply: UpstreamReply): Promise<Uint8Array> {
-    const page = await readDocument(reply, this.#room)
+    const page = await readDocument(reply, Math.min(this.#room, this.#most.pageBytes))
     this.#room -= page.length
     return page
   }

@@ -17,6 +17,7 @@ import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type Format, formatMissingError } from '../../format/format.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../../format/repository.js'
 import { IndexCache } from '../../http/index-cache.js'
+import { oddCharacterError, withOddCharactersMasked } from '../../http/path.js'
 import type { Reply } from '../../http/reply.js'
 import { type HttpRequest, isRead } from '../../http/request.js'
 import { cacheShares } from '../../runtime/cache-memory.js'
@@ -152,7 +153,7 @@ export class Registry {
     if (!address) return { credentials, format: named?.name }
     const target = this.#resolver.resolve(request, address)
     const login = this.#roots.login(request, address, target?.format ?? named)
-    if (login) return { credentials, format: login.format.name, writes: !isRead(request) }
+    if (login) return { credentials, format: login.format.name, writes: login.isForPrimary }
     if (!target) return { credentials, format: named?.name, repositories: [] }
     const { record, route } = target
     const repositories = [record, ...this.members(record).map((member) => member.record)]
@@ -235,8 +236,9 @@ export class Registry {
   }
 
   /** A caller who may not see the repository gets the same reply as if it did not exist. */
-  async #answer(request: HttpRequest, address: RepositoryAddress): Promise<Reply> {
+  async #answer(request: HttpRequest, sent: RepositoryAddress): Promise<Reply> {
     const { access, primary } = this.#options
+    const address = this.#withOddNames(request, sent)
     const named = this.#resolver.formatNamedBy(address)
     let principal = access.anonymous
     let answered: RequestTarget | undefined
@@ -249,7 +251,7 @@ export class Registry {
       principal = caller ?? access.anonymous
       const seen = target && access.sees(principal, target.record) ? target : undefined
       const login = this.#roots.login(request, address, seen?.format ?? named)
-      if (login && primary && !isRead(request)) return await primary.forward(request)
+      if (login?.isForPrimary && primary) return await primary.forward(request)
       if (login) return await login.handle().catch((error: unknown) => this.#refuse(error, request, login.format))
       answered = seen
       return await (seen
@@ -257,9 +259,20 @@ export class Registry {
         : this.#answerUnseen(request, address, principal, named))
     } catch (error) {
       await this.#countRefusal(error, address, isRead(request) ? answered : undefined)
-      const explained = withExplanation(error, request, address.key)
+      const explained = withExplanation(
+        answered || address === sent ? error : oddCharacterError(),
+        request,
+        address.key,
+      )
       return this.#refuse(explained, request, named ?? this.#formatSeenBy(principal, address))
     }
+  }
+
+  /** Applies `Format.readsOddNames`. */
+  #withOddNames(request: HttpRequest, address: RepositoryAddress): RepositoryAddress {
+    const rest = withOddCharactersMasked(address.rest)
+    const record = rest !== address.rest && isRead(request) && this.#options.metadata.repository(address.key)
+    return record && this.#resolver.format(record.format)?.readsOddNames ? { ...address, rest } : address
   }
 
   #targetOf(request: HttpRequest, address: RepositoryAddress): RequestTarget | undefined {

@@ -34,6 +34,8 @@ export interface RootRouteOptions {
 /** A log-in route, ready to be handled here. */
 export interface Login {
   format: Format
+  /** Whether a node forwards the request. */
+  isForPrimary: boolean
   handle: () => Promise<Reply>
 }
 
@@ -83,8 +85,9 @@ export class RootRoutes {
     const [logins, method] = isRead(request) ? [this.#readLogins, 'GET'] : [this.#logins, request.method]
     for (const { format, matcher } of logins) {
       const found = only === undefined || only === format ? matcher.match(method, parsePath(rest).path) : undefined
-      if (found?.kind === 'found')
-        return { format, handle: () => found.route.handle(this.#call(request, format, found.params)) }
+      if (found?.kind !== 'found') continue
+      const handle = () => found.route.handle(this.#call(request, format, found.params))
+      return { format, isForPrimary: !isRead(request) && !found.route.isLocal, handle }
     }
     return undefined
   }

@@ -135,6 +135,11 @@ describe('Hugging Face', () => {
       assert.deepEqual([await reply.json(), reply.headers.get('link')], [treeOf({ a: 'a', b: 'b' }), null])
     })
 
+    it('another spelling of a name gets the same files (unsloth#2506)', async () => {
+      offer(hub, 'a/Cased-8B', { a: 'a' })
+      for (const name of ['a/Cased-8B', 'a/cased-8b']) assert.equal(await text(`all/${name}/resolve/main/a`), 'a')
+    })
+
     it('a cold file has a length and begins at once, even if the upstream tells none (hf-proxy#12)', async () => {
       const body = weights('cold')
       offer(hub, 'a/cold', { w: body })
@@ -186,6 +191,84 @@ describe('Hugging Face', () => {
   it("a tree that leads out of the client's folder is refused", async () => {
     offer(hub, 'a/outside', { '../a': 'a' })
     assert.deepEqual(await outcome('hub/api/models/a/outside'), [502, null])
+  })
+
+  it('an entry without a usable hash fails alone, and so does a ref', async () => {
+    const sha = offer(hub, 'a/odd', { good: 'good' })
+    const odd = [{ type: 'file', path: 'bad', oid: 'none' }, { type: 'submodule', path: 'm' }, null]
+    hub.answer(
+      `/api/models/a/odd/tree/${sha}?recursive=true&expand=false`,
+      document([...odd, ...treeOf({ good: 'good' })]),
+    )
+    hub.answer('/api/models/a/odd/refs', document({ branches: [{ name: 'lost' }, { name: 'dev', targetCommit: sha }] }))
+    assert.equal(await text('hub/a/odd/resolve/main/good'), 'good')
+    assert.equal((await get('hub/a/odd/resolve/main/bad', 'HEAD')).status, 502)
+    assert.deepEqual((await text('hub/api/models/a/odd/refs')).match(/(?<="name":")\w+/g), ['dev', 'main'])
+  })
+
+  it('a backslash in a path reveals no hidden repository, and cannot be uploaded', async () => {
+    await fleet.repository('hidden', 'huggingface', { public: false })
+    for (const authorization of [undefined, 'Bearer wrong'])
+      for (const key of ['hidden', 'absent'])
+        assert.equal(
+          (await fleet.client('node', authorization)(`/repository/${key}/a/b/resolve/main/a%5Cb`)).status,
+          400,
+        )
+    assert.equal((await send('/repository/own/a/b/resolve/main/a%5Cb', { method: 'PUT', body: 'a' })).status, 400)
+  })
+
+  it('a token of the hub counts as none, and reaches neither the upstream nor a reply', async () => {
+    await fleet.repository('closed', 'huggingface', { public: false })
+    offer(hub, 'a/open', { a: 'a' })
+    for (const token of [`hf_${'k'.repeat(34)}`, 'hf_oauth_a.b-c'])
+      for (const side of ['primary', 'node'] as const) {
+        const loggedIn = fleet.client(side, `Bearer ${token}`)
+        assert.equal(await (await loggedIn('/repository/all/a/open/resolve/main/a')).text(), 'a')
+        for (const refused of [
+          await loggedIn('/repository/closed/api/models/a/open'),
+          await loggedIn('/repository/own/api/whoami-v2'),
+          await loggedIn('/repository/own/a/b/resolve/main/a', { method: 'PUT', body: 'a' }),
+        ])
+          assert.deepEqual([refused.status, (await refused.text()).includes(token)], [401, false])
+        await loggedIn('/repository/hub/api/models?search=open')
+        assert.ok(!JSON.stringify([hub.asked, fleet.failures.map(String)]).includes(token))
+      }
+  })
+
+  it('a node that is cut off checks a card without credentials, alike for hidden and absent repositories', async (t) => {
+    fleet.cutOff = true
+    t.after(() => Object.assign(fleet, { cutOff: false }))
+    const check = async (key: string, content: string) =>
+      (
+        await fleet.client('node')(`/repository/${key}/api/validate-yaml`, {
+          method: 'POST',
+          body: JSON.stringify({ content }),
+        })
+      ).status
+    for (const key of ['closed', 'absent'])
+      assert.deepEqual(
+        [await check(key, '---\nlicense: mit\n---'), await check(key, '---\nlicense: [\n---')],
+        [200, 400],
+      )
+  })
+
+  it('small files go by LFS if their type, their bytes or .gitattributes say so', async () => {
+    await commit('own', 'we/modes', { '.gitattributes': '*.csv filter=lfs -text\nsmall/*.csv -filter\n*.md text\n' })
+    const files = ['a.parquet', 'd/a.csv', 'binary', 'small/a.csv', 'a.md'].map((path) => ({
+      path,
+      size: 2,
+      sample: btoa(path === 'binary' ? 'a\0' : 'ab'),
+    }))
+    const plan = await (await post('own/api/models/we/modes/preupload/main', JSON.stringify({ files }))).text()
+    assert.deepEqual(plan.match(/lfs|regular/g), ['lfs', 'lfs', 'lfs', 'regular', 'regular'])
+  })
+
+  it('a model without main, as after the promotion of a tag, names the revisions that it has', async () => {
+    const version = await commit('own', 'we/promoted', { a: 'a' })
+    const tag = (name: string, at: string | null) =>
+      ({ kind: 'tag', package: 'we/promoted', tag: name, version: at }) as const
+    await recorded('own').target?.commit([tag('v2', version), tag('main', null)], fleet.gate.anonymous)
+    assert.match(await text('own/api/models/we/promoted'), /Name one of its revisions: v2/)
   })
 
   it('gated and private models are shared only while the mirror is set to', async () => {
@@ -273,7 +356,8 @@ describe('Hugging Face', () => {
 
   it("one pattern reserves an owner's models, data sets and spaces", async () => {
     await mirror('reserved', { rules: { ...NO_RULES, reservedNames: ['corp/*'] } })
-    for (const kind of ['models', 'datasets', 'spaces']) await get(`reserved/api/${kind}/Corp/plan`)
+    for (const kind of ['models', 'datasets', 'spaces', 'kernels']) await get(`reserved/api/${kind}/Corp/plan`)
+    await fleet.client('primary')('/repository/reserved/api/organizations/Corp/overview')
     assert.ok(!hub.asked.some(({ path }) => /corp/i.test(path)))
     offer(hub, 'datasets/a/free', { a: 'a' })
     assert.equal(await text('reserved/datasets/a/free/resolve/main/a'), 'a')
