@@ -44,3 +44,8 @@ export interface RemoteParts {
 export const REMEMBERED = 100_000
 /** The default of `absentMs`. */
 export const ABSENT_MS = 60_000
+
+/** A release must not take longer to appear because a client has asked for it too early. */
+export function absentMsOf({ metadataTtlSeconds }: RepositoryRecord, { absentMs = ABSENT_MS }: RemoteParts): number {
+  return Math.min(absentMs, (metadataTtlSeconds ?? Number.POSITIVE_INFINITY) * 1000)
+}

@@ -42,7 +42,7 @@ import { type GuessParts, partsForGuesses } from './guessing.js'
 import type { ListingCache } from './listings.js'
 import { RemoteFiles } from './remote-files.js'
 import { RemoteIndex } from './remote-index.js'
-import { REMEMBERED, type RemoteParts } from './remote-parts.js'
+import { absentMsOf, REMEMBERED, type RemoteParts } from './remote-parts.js'
 
 const REMEMBERED_OFFLINE = 1000
 /** An answer from the cache comes within this time. */
@@ -88,7 +88,8 @@ export class RemoteRepository extends RecordedRepository {
   ) {
     super(record, metadata, blobs, nameOf)
     const isFrozen = parts && record.snapshot && !plain
-    this.#parts = isFrozen ? { ...parts, origin: frozenOrigin(parts.origin, metadata, parts.upstream) } : parts
+    const origin = isFrozen && { origin: frozenOrigin(parts.origin, metadata, parts.upstream) }
+    this.#parts = parts && { ...parts, ...origin, absentMs: absentMsOf(record, parts) }
     this.#nameOf = nameOf
     this.#index = new RemoteIndex(record, metadata, blobs, this.#parts, plain ? plain.#index : undefined)
     this.#files =
