@@ -82,7 +82,7 @@ async function judge(
   const client = await connect(flags, terminal)
   const { repository, platform } = flags
   const { format } = await client.call('GET /repositories/{key}', { key: repository })
-  const options = { format, name: flags.as, platform }
+  const options = { format, name: flags.as, platform, withTools: true }
   const { locked, elsewhere, unchecked } = await readLockFile(resolve(terminal.folder, file), options)
   const ignored = unchecked.map((entry) => ({ ...entry, files: [] }))
   const use = async (name: string, asked: Client, node?: string): Promise<Judged> => {

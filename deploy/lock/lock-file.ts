@@ -1,5 +1,6 @@
 /** Reads a lock file on this machine, with the files that it includes: the versions that they name, with their hashes. */
 
+import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -26,12 +27,14 @@ export interface LockFileOptions {
   name?: string | undefined
   /** Such as linux/amd64. */
   platform?: string | undefined
+  /** Adds the tools that a file beside the lock file names (`LockFile.tools`). */
+  withTools?: boolean
 }
 
 /** Throws `invalid` for a file that is no lock file, `missing` for one that cannot be read or names no version at all. */
 export async function readLockFile(
   path: string,
-  { format, name, platform: wanted }: LockFileOptions,
+  { format, name, platform: wanted, withTools }: LockFileOptions,
 ): Promise<Required<LockContent>> {
   const platform = wanted === undefined ? undefined : parsePlatform(wanted)
   if (wanted !== undefined && !platform) throw usageError('--platform must be like linux/amd64')
@@ -48,7 +51,8 @@ export async function readLockFile(
   const constrained = new Set<string>()
   const files = [{ file: path, isConstraint: false }]
   for (const { file, isConstraint } of files) {
-    const { locked, elsewhere, unchecked = [], includes = [] } = reader.read(await readText(file), platform)
+    const [kind = reader] = file === path ? [] : readersFor(lock, basename(file))
+    const { locked, elsewhere, unchecked = [], includes = [] } = kind.read(await readText(file), platform)
     all.locked = all.locked.concat(locked)
     all.elsewhere = all.elsewhere.concat(elsewhere)
     if (isConstraint) for (const one of locked) constrained.add(one.package)
@@ -60,6 +64,9 @@ export async function readLockFile(
     }
     if (files.length > MAX_FILES) throw usageError(`${path} includes more than ${MAX_FILES} files`)
   }
+  const beside = resolve(dirname(path), reader.tools?.file ?? '')
+  if (withTools && reader.tools && existsSync(beside))
+    all.locked.push(...reader.tools.read(await readText(beside), platform))
   const unchecked = all.unchecked.filter((one) => !constrained.has(one.package))
   if (all.locked.length + unchecked.length === 0)
     throw new RegistryError('missing', `No version of a package was found in ${path}, so nothing was checked`, {

@@ -41,6 +41,15 @@ export function parseGoMod(bytes: Uint8Array): GoMod {
   }
 }
 
+/** What a build reads from its own go.mod or go.work. Throws `invalid`. */
+export function parseMainModule(text: string): { go?: string; toolchain?: string; hasRequirements: boolean } {
+  const said = new Map<string | undefined, string | undefined>()
+  for (const [verb, word] of statements(text)) said.set(verb, word)
+  if (!said.has('module') && !said.has('use')) throw invalid('has no module line')
+  const [go, toolchain] = [said.get('go'), said.get('toolchain')]
+  return { ...(go && { go }), ...(toolchain && { toolchain }), hasRequirements: said.has('require') }
+}
+
 const MAX_RETRACTIONS = 1000
 const MOST_LINES = 100_000
 const LANGUAGE = /^v?([1-9]\d*\.(?:0|[1-9]\d*))(?!\d)/

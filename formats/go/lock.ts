@@ -1,21 +1,35 @@
 /**
  * Reads go.sum. Some lines stand for a whole module, others only for its go.mod (when only its requirements were read). The hashes cover
- * the contents of a zip file, so they can only be compared where the bytes are available.
+ * the contents of a zip file, so they can only be compared where the bytes are available. A go.mod adds the toolchain.
  */
 
 import type { StoredBlob } from '../../protocol/contract/records/files.js'
-import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../protocol/format/lock-file.js'
+import type {
+  LockContent,
+  LockedVersion,
+  LockFile,
+  LockSupport,
+  NeededFile,
+  Platform,
+} from '../../protocol/format/lock-file.js'
 import type { Repository } from '../../protocol/format/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { inZipTurn } from '../archive/zip-turns.js'
 import { type ModuleFile, parseModuleFile, pathOf } from './address.js'
 import { isPublishedHere, readEntry } from './entry.js'
+import { parseMainModule } from './go-mod.js'
+import { ignoreUnavailable, proofOf } from './proof.js'
 import { goModSum, zipSum } from './sum.js'
+import { databaseOf, TOOLCHAIN, toolchainFor } from './toolchain.js'
 
 export const lock: LockSupport = {
-  names: 'go.sum, go.work.sum',
-  files: [{ name: /go(?:\.work)?.*\.sum/, read: readGoSum }],
+  names: 'go.sum, go.work.sum, go.mod',
+  files: [
+    { name: /go\.work.*\.sum/, read: readGoSum, tools: toolchainLineIn('go.work') },
+    { name: /go.*\.sum/, read: readGoSum, tools: toolchainLineIn('go.mod') },
+    { name: /go\.mod/, read: readMainModule },
+  ],
   find,
   told,
   sum,
@@ -36,6 +50,21 @@ function readGoSum(source: string): LockContent {
   return { locked, elsewhere: [] }
 }
 
+function readMainModule(source: string, platform?: Platform): LockContent {
+  const { go, toolchain, hasRequirements } = parseMainModule(source)
+  const includes = hasRequirements ? [{ line: 'go.sum', path: 'go.sum', isConstraint: false }] : []
+  return { locked: toolchainFor(go, toolchain, platform), elsewhere: [], includes }
+}
+
+/** Nearly every project has a line `go`, which the installed Go usually meets, so it counts only beside a line `toolchain`. */
+function toolchainLineIn(file: string): NonNullable<LockFile['tools']> {
+  const read = (source: string, platform?: Platform) => {
+    const { go, toolchain } = parseMainModule(source)
+    return toolchain === undefined ? [] : toolchainFor(go, toolchain, platform)
+  }
+  return { file, read }
+}
+
 /** An upstream may have versions that it does not list, so the files are looked up by their path. */
 async function find(repository: Repository, { package: module, version, files }: LockedVersion): Promise<NeededFile[]> {
   const needed = (kind: ModuleFile['kind'], sums: string[]): NeededFile => {
@@ -45,7 +74,10 @@ async function find(repository: Repository, { package: module, version, files }:
   const wanted = files.flatMap(({ name, sums }) => (name === 'zip' || name === 'mod' ? [needed(name, sums)] : []))
   const isWhole = files.some(({ name }) => name === 'zip')
   // The .info document of a version that is published here is rendered from its record, so no file is needed.
-  return isWhole && !(await publishedHere(repository, module, version)) ? [...wanted, needed('info', [])] : wanted
+  if (isWhole && !(await publishedHere(repository, module, version))) wanted.push(needed('info', []))
+  const database = module === TOOLCHAIN ? await databaseOf(repository, version).catch(ignoreUnavailable) : undefined
+  const proof = database === undefined ? [] : await proofOf(repository, database, module, version)
+  return [...wanted, ...proof.map((path) => ({ name: path, path, sums: [] }))]
 }
 
 async function publishedHere(repository: Repository, module: string, version: string): Promise<boolean> {

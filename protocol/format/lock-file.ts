@@ -69,6 +69,11 @@ export interface LockFile {
    * effects.
    */
   read(text: string, platform?: Platform): LockContent
+  /**
+   * A file that may lie beside the lock file, and names tools that a build downloads from the same repository. Only `cairn prefetch` and
+   * `cairn ready` read it. Default: there is none.
+   */
+  readonly tools?: { readonly file: string; read(text: string, platform?: Platform): LockedVersion[] }
 }
 
 /** A file in a repository that an installation needs. */

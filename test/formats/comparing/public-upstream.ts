@@ -15,3 +15,14 @@ export function publicUpstream(format: string): { skip: string | false; upstream
     upstream: () => ({ url: url.endsWith('/') ? url : `${url}/`, hosts }),
   }
 }
+
+/** The variables by which this machine's clients trust the certificate of a public registry. */
+export function certificateVariables(): Record<string, string> {
+  const named = Object.entries(process.env).filter(([name]) => /^SSL_CERT_|_CA_(?:CERTS|BUNDLE)$|^PIP_CERT$/.test(name))
+  return Object.fromEntries(named.map(([name, value = '']) => [name, value]))
+}
+
+/** The words of a text in several lines. */
+export function words(text: string): string[] {
+  return text.trim().split(/\s+/)
+}
