@@ -1,5 +1,5 @@
 /**
- * Maven repositories for mvn, Gradle, sbt and Ivy: files in Maven's repository layout, and metadata generated from the records. A release
+ * Maven repositories for mvn, Gradle, sbt and Ivy: files in the layouts of Maven and Ivy, and metadata generated from the records. A release
  * is written once; a snapshot version receives any number of builds.
  */
 
@@ -13,8 +13,10 @@ import { layout } from './maven/export-layout.js'
 import { facts } from './maven/facts.js'
 import { get } from './maven/get.js'
 import { installed } from './maven/installed.js'
-import { artifactsAround, folderOf, roleOf } from './maven/layout.js'
+import { canonicalName, inIvyLayouts, listedFolder } from './maven/ivy-layout.js'
+import { folderOf, roleOf } from './maven/layout.js'
 import { lock } from './maven/lock.js'
+import { mentionedIn, namesAround } from './maven/mirrored-path.js'
 import { nexus } from './maven/nexus.js'
 import { SETTINGS } from './maven/policy.js'
 import { promotion } from './maven/promotion.js'
@@ -58,9 +60,12 @@ export const maven: Format = {
         ? undefined
         : `A Maven package is named GROUP:ARTIFACT, so ${glob} matches none. Write "*:${glob}" or "${glob}:*"`,
     hasSoftPins: true,
-    path: folderOf,
+    name: canonicalName,
+    path: (name) => listedFolder(name) ?? folderOf(name),
+    inOtherLayouts: inIvyLayouts,
+    mentioned: mentionedIn,
     compare: compareVersions,
-    enclosing: artifactsAround,
+    enclosing: namesAround,
     roleOf,
   },
   promotion,

@@ -55,25 +55,26 @@ export async function assignBuild(
   const nowMs = Date.parse(now)
   const newest = builds[0]?.version
   // The files of a rejected build must not come back in another one without being sent again.
-  if (!newest || newest.review?.state === 'rejected') return { at: next, sentAt: { [sent.rest]: nowMs } }
+  if (!newest || newest.review?.state === 'rejected') return { at: next, sentAt: { [sent.slot]: nowMs } }
   const files = filesOf(newest)
   const before = {
-    ...Object.fromEntries(files.map(({ at }) => [at.rest, Date.parse(newest.publishedAt)])),
+    ...Object.fromEntries(files.map(({ at }) => [at.slot, Date.parse(newest.publishedAt)])),
     ...readSendTimes(newest.meta),
   }
-  const sentAt = { ...before, [sent.rest]: nowMs }
+  const sentAt = { ...before, [sent.slot]: nowMs }
   const joined = inBuild(newest.version)
   const there = files.find(({ file }) => file.path === joined.path)
   if (!there || there.file.digest === stored.digest)
-    return { at: joined, sentAt, isFirstSending: (before[sent.rest] ?? 0) < Date.parse(newest.publishedAt) }
-  const beganMs = isImported ? Number.NEGATIVE_INFINITY : beginningOfPublish(before, sent.rest, nowMs)
-  const isTakenOver = (rest: string): boolean => (before[rest] ?? 0) >= beganMs || isNeededBeside(sent.rest, rest)
-  const kept = files.filter((one) => one !== there && isTakenOver(one.at.rest))
+    return { at: joined, sentAt, isFirstSending: (before[sent.slot] ?? 0) < Date.parse(newest.publishedAt) }
+  const beganMs = isImported ? Number.NEGATIVE_INFINITY : beginningOfPublish(before, sent.slot, nowMs)
+  const isTakenOver = ({ slot, rest }: ArtifactPath): boolean =>
+    (before[slot] ?? 0) >= beganMs || isNeededBeside(sent.rest, rest)
+  const kept = files.filter((one) => one !== there && isTakenOver(one.at))
   // A time before the beginning of the build marks a file as taken over, also if the clock has not moved since it was sent.
-  const earlier = kept.map(({ at: { rest } }) => [rest, Math.min(before[rest] ?? 0, nowMs - 1)])
+  const earlier = kept.map(({ at: { slot } }) => [slot, Math.min(before[slot] ?? 0, nowMs - 1)])
   return {
     at: next,
-    sentAt: { ...Object.fromEntries(earlier), [sent.rest]: nowMs },
+    sentAt: { ...Object.fromEntries(earlier), [sent.slot]: nowMs },
     inherited: { from: newest, files: copiesIn(next.version, kept) },
   }
 }
@@ -94,9 +95,9 @@ export async function completeLonePom(
   const [newest, ...earlier] = (await buildsOf(repository, build.package, base)).map(({ version }) => version)
   const source = earlier.find((one) => filesOf(one).some(({ at }) => isMainFile(at.rest)))
   if (newest?.version !== build.version || !source || source.review?.state === 'rejected') return undefined
-  const present = new Set([...sent, ...filesOf(build).map(({ at }) => at.rest)])
-  const kept = filesOf(source).filter(({ at }) => !present.has(at.rest) && !present.has(at.rest.replace(SIGNATURE, '')))
-  const takenOver = kept.map(({ at }) => [at.rest, Date.parse(build.publishedAt) - 1])
+  const present = new Set([...sent, ...filesOf(build).map(({ at }) => at.slot)])
+  const kept = filesOf(source).filter(({ at }) => !present.has(at.slot) && !present.has(at.slot.replace(SIGNATURE, '')))
+  const takenOver = kept.map(({ at }) => [at.slot, Date.parse(build.publishedAt) - 1])
   return { files: copiesIn(build.version, kept), sentAt: { ...sentAt, ...Object.fromEntries(takenOver) } }
 }
 
@@ -117,9 +118,9 @@ function filesOf({ files }: VersionRecord): BuildFile[] {
   })
 }
 
-/** A publish sends each file once, so it began after the file with this suffix was last sent. */
-function beginningOfPublish(before: SendTimes, rest: string, nowMs: number): number {
-  const lastMs = before[rest] ?? 0
+/** A publish sends each file once, so it began after the file in this slot was last sent. */
+function beginningOfPublish(before: SendTimes, slot: string, nowMs: number): number {
+  const lastMs = before[slot] ?? 0
   const times = [...Object.values(before).filter((ms) => ms > lastMs), nowMs].sort((a, b) => a - b)
   const pauses = times.map((ms, at) => ms - (times[at - 1] ?? lastMs))
   const longMs = pauses.reduce((most, ms) => Math.max(most, ms * LONG_SHARE), LEAST_PAUSE_MS)

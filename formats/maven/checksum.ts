@@ -11,7 +11,8 @@ import { empty, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { computeDigest } from '../generic/sidecar.js'
 import { readBody } from '../text/body.js'
-import { artifactAt, type Checksum, isMoving } from './layout.js'
+import { artifactAt, type Checksum } from './layout.js'
+import { isMoving } from './mirrored-path.js'
 import { newestPath } from './snapshot.js'
 
 const BODY_LIMIT = 4096

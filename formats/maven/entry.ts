@@ -4,7 +4,7 @@
  *     {"base":"1.1","packaging":"jar","about":{…}}      with facts from the POM
  *     {"base":"1.1-SNAPSHOT","packaging":"jar"}         without `packaging`, the version is still being deployed, and indexes omit it
  *     {"base":"1.1","packaging":"jar","isEarly":true}   the POM came before the main file, so it may not be the newest yet (announced.ts)
- *     {"base":"1.1","packaging":""}                     packaging unknown: listed by an upstream, or deployed without a POM
+ *     {"base":"1.1","packaging":""}                     packaging unknown: listed by an upstream, deployed without a POM, or published for Ivy
  *     {"base":"1.1-SNAPSHOT","sentAt":{".jar":…}}       the files were sent without a build (assigned-build.ts)
  *     {"prefix":"hello","artifactId":"…","name":"…"}    a plugin of a group, under the version 'plugin:{artifactId}'
  *     {"versioning":{"latest":"…","release":"…"}}       for a package as a whole: the newest versions according to an upstream
@@ -29,7 +29,7 @@ export interface MavenEntry {
   licensedBy?: VersionKey | undefined
 }
 
-/** When each file of a build was last sent, by the part of its name after the version. Milliseconds since 1970. */
+/** When each file of a build was last sent, by its slot (layout.ts). Milliseconds since 1970. */
 export type SendTimes = Readonly<Record<string, number>>
 
 /** The newest versions of an artifact, as an upstream states them next to its list of versions. */

@@ -40,7 +40,7 @@ export function factsOfPom(project: XmlNode): VersionFacts {
 }
 
 /** The address of the text counts where it says more than the name. */
-function licenceOf(name: string | undefined, url: string | undefined): string | undefined {
+export function licenceOf(name: string | undefined, url: string | undefined): string | undefined {
   const [named, linked] = [normalLicence(name), normalLicence(url)]
   const isExact = named !== undefined && !named.startsWith('LicenseRef-')
   return isExact || linked === undefined ? (name ?? url) : linked

@@ -7,11 +7,12 @@ import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { listing } from '../generic/listing.js'
+import { needsBuild } from './assigned-build.js'
 import { checksumOfChecksum, checksumOfFile, checksumOfText } from './checksum.js'
-import { artifactAt, checksumOf, isMoving, metadataFolder, PREFIXES } from './layout.js'
+import { artifactAt, checksumOf, metadataFolder, PREFIXES } from './layout.js'
 import { mergedSnapshot } from './merged-snapshot.js'
 import { metadataOf } from './metadata.js'
+import { folderReply } from './module-folder.js'
 import { newestPath } from './snapshot.js'
 
 type FileCall = RouteCall<{ path: string }>
@@ -21,7 +22,7 @@ const MOVING = { 'cache-control': 'no-cache' }
 
 export async function get(call: FileCall): Promise<Reply> {
   const { path } = call.params
-  if (path === '' || path.endsWith('/')) return listing(call)
+  if (path === '' || path.endsWith('/')) return folderReply(call)
   if (isPartial(call)) throw missing(call)
   const reply = (await mergedReply(call, path)) ?? (await call.send(path))
   if (reply) return reply
@@ -98,7 +99,7 @@ async function newestReply(call: FileCall, path: string): Promise<Reply | undefi
 
 /** Resolves paths such as a-1.1-SNAPSHOT.jar. No file is stored under such a name. */
 async function newestFile({ repository }: FileCall, path: string): Promise<FileRecord | undefined> {
-  const asked = isMoving(path) ? artifactAt(path) : undefined
-  const found = asked && (await newestPath(repository, asked))
+  const asked = artifactAt(path)
+  const found = asked && needsBuild(asked) ? await newestPath(repository, asked) : undefined
   return found === undefined ? undefined : repository.file(found)
 }

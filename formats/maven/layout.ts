@@ -1,4 +1,4 @@
-// Maven's repository layout. Only this file parses paths:
+// Maven's repository layout. Those of Ivy are in ivy-layout.ts.
 //
 //     {g/r/o/u/p}/{artifact}/{version}/{artifact}-{version}[-{classifier}].{extension}
 //     {g/r/o/u/p}/{artifact}/1.1-SNAPSHOT/{artifact}-1.1-20261120.042440-1[-{classifier}].{extension}     one build of a snapshot
@@ -10,6 +10,7 @@
 // A package is named group:artifact. Its versions are releases, and builds of snapshots (1.1-20261120.042440-1).
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkPath } from '../generic/path.js'
+import { isIvyDescriptor, ivyFileAt } from './ivy-layout.js'
 
 export interface Build {
   /** yyyyMMdd.HHmmss in UTC. */
@@ -26,8 +27,10 @@ export interface ArtifactPath {
   base: string
   /** The version in the records. It equals `base` when the file name does not contain a build. */
   version: string
-  /** The part of the file name after the version, such as '-sources.jar'. */
+  /** The part of the file name after the version, such as '-sources.jar'. In Ivy's layouts it is a path, such as '/jars/lib.jar'. */
   rest: string
+  /** Tells the files of a version apart. It is `rest`, preceded by the beginning of the file name if that is not the artifact. */
+  slot: string
 }
 
 export type Checksum = 'md5' | 'sha1' | 'sha256' | 'sha512'
@@ -35,6 +38,8 @@ export type Checksum = 'md5' | 'sha1' | 'sha256' | 'sha512'
 export const METADATA = 'maven-metadata.xml'
 /** Lists the path prefixes that exist in a repository. Maven 4 requests nothing outside of them. */
 export const PREFIXES = '.meta/prefixes.txt'
+/** Servers read these characters in different ways, so a path with one of them may be another spelling of a blocked file. */
+export const UNSAFE = /[\\:;%"<>|?*#\p{C}]/u
 const INDEX = /^\.index\/nexus-maven-repository-index[\w.-]*\.(?:gz|properties)$/
 const SNAPSHOT = 'SNAPSHOT'
 const ID = /^[A-Za-z0-9_.-]+$/
@@ -43,19 +48,46 @@ const BUILD = /^(.*)(\d{8}\.\d{6})-(\d{1,9})$/
 /** Throws `invalid` for paths that no build tool would request. */
 export function parseArtifact(path: string): ArtifactPath {
   checkPath(path, { devices: true })
+  const found = inMavenLayout(path)
+  const ivy = typeof found === 'string' ? inIvyLayout(path) : found
+  if (!ivy) throw invalid(String(found))
+  return ivy
+}
+
+/** Returns a sentence if the path is not in this layout. */
+function inMavenLayout(path: string): ArtifactPath | string {
   const segments = path.split('/')
   const [file = '', base = '', artifact = ''] = segments.splice(-3).reverse()
-  if (segments.length === 0)
-    throw invalid(`${path} is not of the form group/artifact/version/artifact-version.extension`)
+  if (segments.length === 0) return `${path} is not of the form group/artifact/version/artifact-version.extension`
   for (const segment of [...segments, artifact])
-    if (!ID.test(segment)) throw invalid(`${JSON.stringify(segment)} is no part of a group or artifact id`)
-  if (segments.some((segment) => segment.includes('.'))) throw invalid('A group is spelled with slashes in a path')
-  if (/[:"<>|?*]/.test(base)) throw invalid(`${JSON.stringify(base)} is no version`)
-  if (!isSnapshot(base) && isBuild(base)) throw invalid(`${base} is a build of a snapshot: it belongs into that folder`)
+    if (!ID.test(segment)) return `${JSON.stringify(segment)} is no part of a group or artifact id`
+  if (segments.some((segment) => segment.includes('.'))) return 'A group is spelled with slashes in a path'
+  if (/[:"<>|?*]/.test(base)) return `${JSON.stringify(base)} is no version`
+  if (!isSnapshot(base) && isBuild(base)) return `${base} is a build of a snapshot: it belongs into that folder`
   const group = segments.join('.')
   const named = parseFileName(file, artifact, base)
-  if (!named) throw invalid(`${file} does not name the version ${base} that its folder names`)
-  return { path, package: `${group}:${artifact}`, group, artifact, base, ...named }
+  if (!named) return `${file} does not name the version ${base} that its folder names`
+  const stem = file.slice(0, -named.version.length - named.rest.length - 1)
+  const slot = stem === artifact ? named.rest : stem + named.rest
+  return { path, package: `${group}:${artifact}`, group, artifact, base, ...named, slot }
+}
+
+function inIvyLayout(path: string): ArtifactPath | undefined {
+  const found = UNSAFE.test(path) ? undefined : ivyFileAt(path)
+  if (!found) return undefined
+  const { group, artifact, revision: base, build, below: rest } = found
+  const isValid = [...group.split('.'), artifact].every((id) => ID.test(id)) && !isBuild(base)
+  if (!isValid || (build !== undefined && build.replace(BUILD, `$1${SNAPSHOT}`) !== base)) return undefined
+  return { path, package: `${group}:${artifact}`, group, artifact, base, version: build ?? base, rest, slot: rest }
+}
+
+export function isInIvyLayout({ rest }: Pick<ArtifactPath, 'rest'>): boolean {
+  return rest.startsWith('/')
+}
+
+/** Whether only Ivy's clients look for the file. */
+export function isForIvy(path: string): boolean {
+  return isIvyDescriptor(path) || isInIvyLayout(artifactAt(path) ?? { rest: '' })
 }
 
 /** Like `parseArtifact`, but returns undefined instead of throwing. */
@@ -69,7 +101,8 @@ export function artifactAt(path: string): ArtifactPath | undefined {
 }
 
 /** The path of the same file in the given build. */
-export function pathInBuild({ path, version, rest }: ArtifactPath, build: string): string {
+export function pathInBuild({ path, base, version, rest }: ArtifactPath, build: string): string {
+  if (isInIvyLayout({ rest }) && version === base) return `${path.slice(0, -rest.length)}/${build}${rest}`
   return path.slice(0, path.length - rest.length - version.length) + build + rest
 }
 
@@ -96,8 +129,8 @@ export function packageAt(folder: string): string {
 export function folderOf(name: string): string | undefined {
   const [group = '', artifact = '', more] = name.split(':')
   const segments = [...(group === '' ? [] : group.split('.')), artifact]
-  if (more !== undefined || segments.some((segment) => !ID.test(segment) || /^\.+$/.test(segment))) return undefined
-  return segments.join('/')
+  const isOdd = (segment: string) => /^\.*$|\//.test(segment) || UNSAFE.test(segment)
+  return more !== undefined || segments.some(isOdd) ? undefined : segments.join('/')
 }
 
 /** The metadata in the folder of a release looks like that of an artifact whose id is a version. Returns the artifact of that release. */
@@ -118,24 +151,11 @@ export function isAboutRepository(path: string): boolean {
   return path === 'archetype-catalog.xml' || path === PREFIXES || INDEX.test(path)
 }
 
-/**
- * True when the content at a path can change: files about the repository as a whole, the metadata of a snapshot, and the newest build under
- * the name without a build.
- */
-export function isMoving(path: string): boolean {
-  if (isAboutRepository(path)) return true
-  const slash = path.lastIndexOf('/')
-  if (!isSnapshot(path.slice(0, Math.max(0, slash)))) return false
-  if (metadataFolder(path) !== undefined) return true
-  const at = artifactAt(path)
-  return at !== undefined && at.version === at.base
-}
-
-/** POMs and Gradle's module files are descriptions, also those of parents and BOMs. */
+/** POMs, Gradle's module files and Ivy's descriptors are descriptions, also those of parents and BOMs. */
 export function roleOf(path: string): 'description' | 'pointer' | undefined {
   if (isAboutRepository(path) || metadataFolder(path) !== undefined) return 'pointer'
-  const described = checksumOf(path)?.path ?? path
-  return /\.(?:pom|module)(?:\.(?:asc|sig|sigstore|sigstore\.json))?$/.test(described) ? 'description' : undefined
+  const described = (checksumOf(path)?.path ?? path).replace(/\.(?:asc|sig|sigstore|sigstore\.json)$/, '')
+  return /\.(?:pom|module)$/.test(described) || isIvyDescriptor(described) ? 'description' : undefined
 }
 
 export function packageOfGroup(group: string): string {

@@ -4,12 +4,13 @@ import type { OfferedVersion, PackageListing } from '../../protocol/contract/rec
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { reader } from '../../protocol/runtime/reading/reader.js'
 import { isoTime } from '../text/time.js'
-import { child, childrenNamed, childText, parseXml, type XmlNode } from '../text/xml.js'
+import { childrenNamed, parseXml, type XmlNode } from '../text/xml.js'
 import { pluginVersion, writeListed, writeVersioning } from './entry.js'
+import { MAVEN_XML } from './pom.js'
 
-const LIMITS = { elements: 400_000, depth: 20 }
+const LIMITS = { elements: 400_000, depth: 20, ...MAVEN_XML }
 const MAX_VERSION = 256
-const BEGINNING = '1970-01-01T00:00:00.000Z'
+export const BEGINNING = '1970-01-01T00:00:00.000Z'
 const ID = /^[\w.-]{1,200}$/
 
 export const readUpstreamMetadata = reader({
@@ -40,8 +41,8 @@ export function parseMetadata(document: Uint8Array): PackageListing {
 }
 
 /** The metadata does not contain the times of publication. */
-function versionOffer(version: string): OfferedVersion[] {
-  if (version.length > MAX_VERSION || !/^[^\s/:"<>|?*\\]+$/.test(version)) return []
+export function versionOffer(version: string): OfferedVersion[] {
+  if (version.length > MAX_VERSION || !/^(?:[^\s/:"<>|?*\\]| )+$/.test(version)) return []
   return [{ version, publishedAt: '', files: [], meta: writeListed(version) }]
 }
 
@@ -50,6 +51,15 @@ function pluginOffer(plugin: XmlNode, publishedAt: string): OfferedVersion[] {
   if (!ID.test(prefix) || !ID.test(artifactId)) return []
   const meta = JSON.stringify({ prefix, artifactId, name: (childText(plugin, 'name') ?? artifactId).slice(0, 500) })
   return [{ version: pluginVersion(artifactId), publishedAt, files: [], meta }]
+}
+
+/** Merged metadata may have an element twice, and clients then take the last one. */
+function child(element: XmlNode | undefined, name: string): XmlNode | undefined {
+  return childrenNamed(element, name).at(-1)
+}
+
+function childText(element: XmlNode | undefined, name: string): string | undefined {
+  return child(element, name)?.text.trim() || undefined
 }
 
 /** Converts yyyyMMddHHmmss, in UTC. */

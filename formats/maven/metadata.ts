@@ -10,7 +10,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { escapeXml } from '../text/xml.js'
 import { announced, announcedBases, type DescribedVersion } from './announced.js'
 import { isPluginVersion, type PluginEntry, readEntry, readPlugin, readVersioning, type Versioning } from './entry.js'
-import { buildVersion, isSnapshot, packageAt, snapshotAt, splitRest } from './layout.js'
+import { buildVersion, isForIvy, isInIvyLayout, isSnapshot, packageAt, snapshotAt, splitRest } from './layout.js'
 import { buildsOf, fileSuffixes, type SnapshotBuild } from './snapshot.js'
 import { sortVersions } from './version-order.js'
 
@@ -72,7 +72,8 @@ async function renderFolder(repository: Repository, name: string): Promise<Rende
   const plugins: PluginEntry[] = []
   for await (const { meta, files } of repository.versions(name)) {
     const entry = readEntry(meta)
-    if (entry?.packaging !== undefined) described.push({ version: { files }, entry })
+    if (entry?.packaging !== undefined && isForMaven({ version: { files }, entry }))
+      described.push({ version: { files }, entry })
     const plugin = readPlugin(meta)
     // When two members have a plugin for the same prefix, the first member wins, as for packages.
     if (plugin && !plugins.some(({ prefix }) => prefix === plugin.prefix)) plugins.push(plugin)
@@ -95,7 +96,7 @@ async function renderFolder(repository: Repository, name: string): Promise<Rende
 
 async function renderSnapshot(repository: Repository, name: string, base: string): Promise<RenderedIndex | undefined> {
   const known = await repository.package(name)
-  const builds = announced(await buildsOf(repository, name, base))
+  const builds = announced((await buildsOf(repository, name, base)).filter(isForMaven))
   // Old clients and Gradle look for all files in this one build, and request its POM first.
   const newest = builds.find(({ entry }) => entry.packaging !== '') ?? builds[0]
   if (!known || !newest) return undefined
@@ -105,12 +106,17 @@ async function renderSnapshot(repository: Repository, name: string, base: string
   return renderDocument([coordinates(name), element('version', base), `<versioning>${body}</versioning>`], known)
 }
 
+/** Maven cannot use a version that was published only for Ivy. */
+function isForMaven({ version, entry }: DescribedVersion): boolean {
+  return entry.packaging !== '' || !version.files.some(({ path }) => isForIvy(path))
+}
+
 /** Lists the newest build for each combination of classifier and extension. `builds`: newest first. */
 function snapshotVersions(base: string, builds: SnapshotBuild[]): string {
   const rows = new Map<string, string>()
   for (const { version, build } of builds) {
     for (const rest of fileSuffixes(version)) {
-      if (rows.has(rest)) continue
+      if (rows.has(rest) || isInIvyLayout({ rest })) continue
       const { classifier, extension } = splitRest(rest)
       const updated = element('updated', build.timestamp.replace('.', ''))
       const kind = `${optional('classifier', classifier || undefined)}${element('extension', extension)}`

@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { reader } from '../../protocol/runtime/reading/reader.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import type { ArtifactPath } from './layout.js'
-import { MAVEN_XML, POM_LIMIT, parsePom, readProject } from './pom.js'
+import { MAVEN_XML, POM_LIMIT, parsePom, pomOf, readProject } from './pom.js'
 import { modelOf } from './pom-model.js'
 
 export const DESCRIPTOR_LIMIT = 8 * 1024 * 1024
@@ -17,6 +17,14 @@ export const readPom = reader({
   mostBytes: POM_LIMIT,
   inPlaceBytes: IN_PLACE_BYTES,
   read: (bytes: Buffer, at: ArtifactPath) => parsePom(bytes, at),
+})
+
+export const readMirroredPom = reader({
+  module: new URL('./pom.reader.js', import.meta.url),
+  what: "The upstream's POM",
+  mostBytes: POM_LIMIT,
+  inPlaceBytes: IN_PLACE_BYTES,
+  read: (bytes: Buffer, base: string) => pomOf(readProject(bytes), base),
 })
 
 export const readPomModel = reader({

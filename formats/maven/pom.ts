@@ -34,15 +34,23 @@ export function parsePom(bytes: Uint8Array, at: ArtifactPath): Pom {
   const parent = child(project, 'parent')
   const inherited = (field: string) => childText(project, field) ?? childText(parent, field)
   checkField('groupId', inherited('groupId'), at.group)
-  checkField('artifactId', childText(project, 'artifactId'), at.artifact)
+  // sbt also sends the POM of a plugin under its name without the versions of Scala and sbt.
+  const plain = at.artifact.replace(/_\d[\d.]{0,9}_\d[\d.]{0,9}$/, '')
+  checkField('artifactId', childText(project, 'artifactId'), at.artifact, plain)
   checkField('version', inherited('version'), ...(isSnapshot(at.base) ? [at.base, at.version] : [at.base]))
+  return pomOf(project, at.base)
+}
+
+/** `base`: the version that the path names. Throws `invalid`. */
+export function pomOf(project: XmlNode, base: string): Pom {
+  const parent = child(project, 'parent')
   const pom = { packaging: childText(project, 'packaging') ?? 'jar', about: factsOfPom(project) }
   const [group, artifact, written] = ['groupId', 'artifactId', 'version'].map((field) => childText(parent, field))
   if (!group || !artifact || !written || childrenNamed(child(project, 'licenses'), 'license').length > 0) return pom
   // The modules of one build share a placeholder for their version.
   return {
     ...pom,
-    licensedBy: { package: `${group}:${artifact}`, version: written.includes('${') ? at.base : written },
+    licensedBy: { package: `${group}:${artifact}`, version: written.includes('${') ? base : written },
   }
 }
 

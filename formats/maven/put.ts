@@ -24,6 +24,8 @@ import { storeAgain } from '../generic/repeated.js'
 import { putChecksum } from './checksum.js'
 import { showFinishedVersions } from './finished.js'
 import { passLicenceDown, withParentLicence } from './inherited-licence.js'
+import { readIvyFacts } from './ivy.reader.js'
+import { isIvyDescriptor } from './ivy-layout.js'
 import { type ArtifactPath, checksumOf, isSnapshot, metadataFolder, parseArtifact } from './layout.js'
 import { checkVersionPolicy } from './policy.js'
 import { POM_LIMIT, type Pom } from './pom.js'
@@ -85,7 +87,7 @@ async function receive(
   if ((headers.get('content-encoding') ?? 'identity').toLowerCase() !== 'identity')
     throw new RegistryError('invalid', 'Send the file without a Content-Encoding: it is stored as it arrives')
   const poms: Pom[] = []
-  const isPom = at.rest === '.pom'
+  const isPom = at.rest === '.pom' || isIvyDescriptor(at.path)
   const stored = await target.receive(isPom ? parseWhileStreaming({ request, principal }, at, poms) : body, {
     hashes: HASHES,
     limit: isPom ? POM_LIMIT : FILE_LIMIT,
@@ -96,7 +98,7 @@ async function receive(
   return { stored, pom: poms[0] }
 }
 
-/** Yields the same bytes. The stream only ends normally when they are a valid POM, so that no invalid POM is stored. */
+/** Yields the same bytes. The stream only ends normally when they are a valid POM or Ivy's descriptor, so that no invalid POM is stored. */
 async function* parseWhileStreaming(
   { request, principal }: Pick<FileCall, 'request' | 'principal'>,
   at: ArtifactPath,
@@ -107,6 +109,15 @@ async function* parseWhileStreaming(
     chunks.push(Buffer.from(chunk))
     yield chunk
   }
-  const reading = readPom(Buffer.concat(chunks), at, clientOf(request, principal))
+  const [bytes, client] = [Buffer.concat(chunks), clientOf(request, principal)]
+  const reading =
+    at.rest === '.pom'
+      ? readPom(bytes, at, client)
+      : readIvyFacts(bytes, undefined, client).then((about): Pom => ({ packaging: '', about }), ignoreMalformed)
   poms.push((await waivableReading(request, reading)) ?? { packaging: '', about: {} })
+}
+
+/** Ivy reads more of XML than Cairn does, such as document types. Such a descriptor is stored without its facts. */
+function ignoreMalformed(error: unknown): undefined {
+  if (!(error instanceof RegistryError && error.kind === 'invalid')) throw error
 }

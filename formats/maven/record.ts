@@ -17,7 +17,7 @@ import { refuseOtherBytes } from '../generic/record.js'
 import { lacksMainFile, SIGNATURE } from './announced.js'
 import { type AssignedBuild, assignBuild, needsBuild } from './assigned-build.js'
 import { describedIn, readEntry, withSendTimes, writeEntry } from './entry.js'
-import { type ArtifactPath, artifactAt } from './layout.js'
+import { type ArtifactPath, artifactAt, isForIvy, isInIvyLayout } from './layout.js'
 import { PLUGIN, pluginSteps, readDescriptor } from './plugin.js'
 import type { Pom } from './pom.js'
 
@@ -68,9 +68,14 @@ async function changeFor(
 ): Promise<PackageChange> {
   const before = await repository.version(at.package, at.version)
   const others = before?.files ?? inherited?.files ?? []
-  const hasOldPom = inherited?.files.some(({ path }) => artifactAt(path)?.rest === '.pom')
-  const pom = sentPom ?? (inherited && hasOldPom ? describedIn(inherited.from.meta) : undefined)
+  const isPom = ({ path }: Pick<PackageFile, 'path'>) => artifactAt(path)?.rest === '.pom'
+  const isDescribed = inherited?.files.some((one) => isPom(one) || isForIvy(one.path))
+  // A POM says more than Ivy's descriptor.
+  const own = isPom(at) || !others.some(isPom) ? sentPom : undefined
   const known = readEntry(before?.meta ?? '')
+  // Ivy needs no descriptor, so nothing tells when a version in its layouts is complete.
+  const ivy = isInIvyLayout(at) && known?.packaging === undefined ? { packaging: '' } : undefined
+  const pom = own ?? (inherited && isDescribed ? describedIn(inherited.from.meta) : ivy)
   const packaging = pom?.packaging ?? known?.packaging
   const plugin = await pluginOf(repository, at, packaging, others, file).catch((error: unknown) => {
     // Builds that name a plugin in full need no prefix, so an import takes a plugin whose descriptor cannot be read.

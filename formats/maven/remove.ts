@@ -13,7 +13,8 @@ import { empty, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pluginVersion, readEntry, withoutPom } from './entry.js'
-import { artifactAt, packageAt, packageOfGroup } from './layout.js'
+import { packageOfFolder } from './ivy-layout.js'
+import { artifactAt, packageOfGroup } from './layout.js'
 import { pluginSteps, readDescriptor } from './plugin.js'
 
 export async function remove(call: RouteCall<{ path: string }>): Promise<Reply> {
@@ -22,7 +23,7 @@ export async function remove(call: RouteCall<{ path: string }>): Promise<Reply> 
   const folder = params.path.replace(/\/$/, '')
   const slash = folder.lastIndexOf('/')
   const file = await repository.file(params.path)
-  const name = file?.package ?? packageAt(folder.slice(0, Math.max(0, slash)))
+  const name = file?.package ?? packageOfFolder(folder.slice(0, slash + 1)) ?? ''
   await changePackage(call, name, async () => {
     const steps = await (file ? fileSteps(repository, file) : folderSteps(repository, name, folder.slice(slash + 1)))
     if (steps.length === 0) throw new RegistryError('missing', `There is no ${params.path} in ${repository.key}`)

@@ -1,23 +1,20 @@
 /**
- * Reads other Maven repositories as upstreams. The maven-metadata.xml of an artifact or a group becomes a listing of its versions and
- * plugins. Files are not listed there: each is requested by its path, whether there is metadata or not. Checksum files are not requested
- * for clients, because they are computed from the stored bytes.
+ * Reads other Maven and Ivy repositories as upstreams. The maven-metadata.xml of an artifact or a group becomes a listing of its versions and
+ * plugins, and so does the page of a module's folder (module-folder.ts). Files are not listed there: each is requested by its path, whether
+ * there is metadata or not (mirrored-path.ts).
  */
 
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { encodePath } from '../../protocol/http/path.js'
 import { factsIn } from './arrived.js'
-import {
-  artifactAt,
-  checksumOf,
-  folderOf,
-  isAboutRepository,
-  isMoving,
-  METADATA,
-  metadataFolder,
-  packageAt,
-  snapshotAt,
-} from './layout.js'
+import { readFolderPage } from './ivy.reader.js'
+import { canonicalName, listedFolder } from './ivy-layout.js'
+import { folderOf, isSnapshot, METADATA } from './layout.js'
 import { readUpstreamMetadata } from './maven-metadata.reader.js'
+import { isModuleFolder, isMoving, ownerOf } from './mirrored-path.js'
+
+const READING = { client: 'upstreams' }
 
 export const upstream: UpstreamProtocol = {
   factsIn,
@@ -25,16 +22,18 @@ export const upstream: UpstreamProtocol = {
   probe: { sample: 'junit:junit' },
   listing: {
     ask: (name) => {
+      const listed = listedFolder(name)
+      if (listed) return isModuleFolder(listed) ? { path: encodePath(listed) } : undefined
       const folder = folderOf(name)
-      return folder === undefined ? undefined : { path: `${folder}/${METADATA}` }
+      return folder === undefined ? undefined : { path: encodePath(`${folder}/${METADATA}`) }
     },
-    parse: (_, document) => readUpstreamMetadata(document, undefined, { client: 'upstreams' }),
-    packageOf: (path) => fileAt(path)?.package,
-    unlisted: (path) => fileAt(path)?.version,
-    datedBy: ({ package: name, version }) => {
-      const folder = folderOf(name)
-      const path = `${folder}/${version}/${name.slice(name.indexOf(':') + 1)}-${version}.pom`
-      return folder !== undefined && !isMoving(path) && artifactAt(path) ? [path] : []
+    parse: (name, document, { url }) =>
+      listedFolder(name) ? readFolderPage(document, url, READING) : readUpstreamMetadata(document, undefined, READING),
+    packageOf: (path) => ownerOf(path)?.package,
+    unlisted: (path) => ownerOf(path)?.version,
+    datedBy: (key) => {
+      const path = isSnapshot(key.version) ? undefined : descriptionOf(key)
+      return path !== undefined && ownerOf(path)?.version === key.version ? [path] : []
     },
   },
   mutable: isMoving,
@@ -42,15 +41,10 @@ export const upstream: UpstreamProtocol = {
   sumBeside: (path) => (isMoving(path) ? undefined : { path: `${path}.sha1`, hash: 'sha1' }),
 }
 
-/**
- * The package and version of a path that is stored as a file: a file of an artifact, or a document that only the upstream can generate,
- * such as the metadata of a snapshot.
- */
-function fileAt(path: string): { package: string; version: string } | undefined {
-  if (isAboutRepository(path)) return { package: path, version: '' }
-  if (checksumOf(path)) return undefined
-  const folder = metadataFolder(path)
-  if (folder === undefined) return artifactAt(path)
-  const snapshot = snapshotAt(folder)
-  return snapshot && { package: packageAt(snapshot.folder), version: snapshot.base }
+/** The POM of a version, or Ivy's descriptor for a revision in a folder that Maven's layout does not have. */
+function descriptionOf({ package: spelled, version }: VersionKey): string | undefined {
+  const [name, listed] = [canonicalName(spelled), listedFolder(spelled)]
+  const folder = folderOf(name)
+  if (listed && listed !== `${folder}/`) return `${listed}${version}/ivys/ivy.xml`
+  return folder && `${folder}/${version}/${name.slice(name.indexOf(':') + 1)}-${version}.pom`
 }

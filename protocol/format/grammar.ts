@@ -12,6 +12,8 @@ export interface Grammar {
   readonly hasLowercasePaths?: true
   /** The prefix of all paths of a package, used to check access. undefined: it can have any path. Default: its name. */
   path?(name: string): string | undefined
+  /** For ecosystems with further layouts: the patterns that cover there what a pattern covers in that of `path`. A deny holds for them, too. */
+  inOtherLayouts?(pattern: string): readonly string[]
   /**
    * Negative if `a` comes before `b`. Short forms (`1.4`) are allowed. undefined: one of them is not a version. Default: versions have no
    * order.

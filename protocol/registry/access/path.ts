@@ -25,9 +25,10 @@ export function writtenPath(path: string, isExact: boolean): string {
   return isExact || /^$|[/*]$/.test(path) ? path : `${path}*`
 }
 
-/** The pattern and, if that differs, the pattern with the package name at its beginning in the canonical spelling. */
+/** The pattern with those that cover the same packages: in the canonical spelling of the name at its beginning, or in other layouts. */
 export function spellingsOf(pattern: string, grammar: Grammar | undefined): string[] {
   if (grammar?.hasLowercasePaths) return [pattern.toLowerCase()]
+  if (grammar?.inOtherLayouts) return [pattern, ...grammar.inOtherLayouts(bare(pattern).replace(END, '/'))]
   const canonical = grammar?.path ? undefined : grammar?.name?.bind(grammar)
   return canonical ? [...new Set([pattern, pattern.replace(/^\/?[^/*\0]+/, (name) => canonical(name))])] : [pattern]
 }

@@ -230,7 +230,7 @@ describe('Maven artifacts from an upstream', () => {
     })
 
   it('invalid versions and plugins are left out, and duplicates are merged', () => {
-    const odd = ['1', '1', '../x', 'a b', '', 'x'.repeat(300), 'plugin:x', '2']
+    const odd = ['1', '1', '../x', 'a\tb', '', 'x'.repeat(300), 'plugin:x', '2']
     const { versions } = parseMetadata(
       Buffer.from(
         `${metadata({ versions: odd })}`.replace(
@@ -245,13 +245,13 @@ describe('Maven artifacts from an upstream', () => {
     )
   })
 
-  it('only valid names, and files that Maven would look for, are requested', async () => {
+  it('only valid names and safe paths are requested', async () => {
     const { listing } = reading
     assert.equal(listing?.ask('org.left:app', new URL(upstream.url))?.path, 'org/left/app/maven-metadata.xml')
     assert.equal(listing?.ask(':left', new URL(upstream.url))?.path, 'left/maven-metadata.xml')
     for (const name of ['a', 'a:..', '..:a', 'a..b:c', 'a:b:c', 'a/b:c', 'a:b?c', ':'])
       assert.equal(listing?.ask(name, new URL(upstream.url)), undefined, name)
-    for (const path of ['robots.txt', '.index/x.gz', 'org/left/x.jar', `${APP}/1/other.jar`, `${APP}/1/app-2.jar`])
+    for (const path of [`${APP};x/1/app-1.jar`, `${APP}/1/app%252e.jar`, 'a:b', `${APP}/maven-metadata.xml.asc`])
       assert.equal((await get(path)).status, 404)
     assert.equal(upstream.asked.length, 0)
   })
