@@ -25,7 +25,7 @@ import { readLeaf, readPage, readRegistration } from './nuget/registration.js'
 import { removedWith, restoredWith } from './nuget/removed.js'
 import { readServiceIndex } from './nuget/service-index.js'
 import { upstream } from './nuget/upstream.js'
-import { findPackages, readPackage, searchFeed } from './nuget/v2/feed.js'
+import { downloadLatest, findPackages, readPackage, searchFeed } from './nuget/v2/feed.js'
 import { packageKey } from './nuget/v2/key.js'
 import { readMetadata, readService } from './nuget/v2/service.js'
 import { compareVersions } from './nuget/version.js'
@@ -50,6 +50,8 @@ function feedAt(at: '/v2' | ''): FormatRoute[] {
       params: { key: /Packages\([^/]*\)/ },
       subject: ({ key = '' }) => idOf(packageKey(key).id),
     }),
+    read(`${at}/package/:id`, downloadLatest, OF_PACKAGE),
+    read(`${at}/package/:id/:version`, download, OF_PACKAGE),
     // PSResourceGet downloads from here if the address contains "artifactory".
     read(`${at}/Download/:id/:version`, download, OF_PACKAGE),
   ]
@@ -84,7 +86,6 @@ export const nuget: Format = {
     write('POST', '/:place/:id/:version', relist, { ...OF_PACKAGE, params: { place: PUSH, version: VERSION } }),
 
     read('/v2', readService),
-    read('/v2/package/:id/:version', download, OF_PACKAGE),
     ...feedAt('/v2'),
     ...feedAt(''),
     // Nexus has downloads here.

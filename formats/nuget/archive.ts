@@ -32,11 +32,16 @@ export async function readArchive(bytes: Bytes, signal?: AbortSignal): Promise<P
   const all = await readDirectory(bytes, PACKAGE_LIMITS, signal)
   await checkHeaders(bytes, all, signal)
   const entries = await distinctFiles(bytes, all, signal)
-  const [entry, ...others] = entries.filter(({ name }) => /^[^/]+\.nuspec$/i.test(name))
-  if (!entry || others.length > 0) throw invalid(`has ${entry ? 'more than one' : 'no'} .nuspec in its top folder`)
-  const document = await readEntry(bytes, entry, NUSPEC_LIMIT, signal)
+  const document = await readNuspec(bytes, entries, signal)
   if (pace.isDue) await pace.rest()
   return { entries, nuspec: parseNuspec(document), document }
+}
+
+/** The bytes of the .nuspec, whatever they say. Throws `invalid`. */
+export async function readNuspec(bytes: Bytes, entries: readonly ZipEntry[], signal?: AbortSignal): Promise<Buffer> {
+  const [entry, ...others] = entries.filter(({ name }) => /^[^/]+\.nuspec$/i.test(name))
+  if (!entry || others.length > 0) throw invalid(`has ${entry ? 'more than one' : 'no'} .nuspec in its top folder`)
+  return readEntry(bytes, entry, NUSPEC_LIMIT, signal)
 }
 
 /** Names may be percent-encoded in a package. Clients decode them, and look them up without case. */

@@ -6,8 +6,9 @@
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { readDirectory } from '../archive/zip.js'
 import { readEntry as unpackEntry } from '../archive/zip-content.js'
-import { findPart, readArchive } from './archive.js'
+import { findPart, PACKAGE_LIMITS, readArchive, readNuspec } from './archive.js'
 import { knownVersion, knownVersions, noPackage } from './known.js'
 import { idOf, packagePath } from './name.js'
 
@@ -25,8 +26,22 @@ export async function readVersions(call: RouteCall<{ id: string }>): Promise<Rep
 export async function readFile(call: RouteCall<{ id: string; version: string; file: string }>): Promise<Reply> {
   const { id, version, file } = call.params
   const reply = await call.send([id, version, file].join('/').toLowerCase())
-  if (!reply) throw new RegistryError('missing', `There is no ${file} here`)
-  return reply
+  if (reply) return reply
+  if (idOf(file) === `${idOf(id)}.nuspec` && call.repository.upstream)
+    return unpackNuspec(call, idOf(id), idOf(version))
+  throw new RegistryError('missing', `There is no ${file} here`)
+}
+
+/** Upstreams of version 2 have the nuspec only in the package. */
+function unpackNuspec(call: RouteCall<unknown>, id: string, version: string): Promise<Reply> {
+  call.requireAccess('read', packagePath(id, version))
+  return call.index(id, `nuspec ${version}`, async () => {
+    const file = await call.repository.file(packagePath(id, version))
+    if (!file) return undefined
+    const [bytes, { signal }] = [await call.repository.open(file), call.request]
+    const document = await readNuspec(bytes, await readDirectory(bytes, PACKAGE_LIMITS, signal), signal)
+    return { contentType: 'application/xml', body: document, modified: file.publishedAt }
+  })
 }
 
 /** GET {v2}/package/{id}/{version}: any spelling of the version. */

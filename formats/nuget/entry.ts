@@ -21,11 +21,17 @@ export interface EntryFields extends JsonObject {
 export interface PackageEntry extends EntryFields {
   /** The author's spelling. */
   id: string
-  /** Normalised, with build metadata. */
+  /** With build metadata. It is normalised, unless an upstream spells it otherwise. */
   version: string
   /** Unlisted versions can be restored, and are not shown in searches. */
   listed: boolean
+  /** An upstream of version 2 calls a lower version its latest one. */
+  isPassedOver?: boolean
+  passedProperties?: PassedProperties
 }
+
+/** What an upstream of version 2 says beyond the fields of version 3, such as the state of Chocolatey's moderation. Feeds pass it on. */
+export type PassedProperties = Record<string, { type: string; value: string }>
 
 /** What a client can read and wants to see. */
 export interface ClientView {

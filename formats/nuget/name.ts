@@ -9,6 +9,11 @@ export function isId(text: string): boolean {
   return text.length <= MAX_ID && ID.test(text)
 }
 
+/** Upstreams have ids with other letters, and older ones that break today's rules. */
+export function isMirroredId(text: string): boolean {
+  return text.length <= 2 * MAX_ID && /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.+-]*$/u.test(text)
+}
+
 /** Throws `invalid`. */
 export function checkId(text: string): void {
   if (!isId(text))

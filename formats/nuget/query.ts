@@ -35,7 +35,7 @@ async function versionsOf(call: RouteCall<unknown>, id: string, asked: ReturnTyp
 }
 
 function resultOf(call: RouteCall<unknown>, { entry, versions }: FoundPackage, at: string) {
-  const { dependencyGroups: _, releaseNotes: _notes, listed: _listed, ...fields } = entry
+  const { dependencyGroups: _, releaseNotes: _notes, listed: _listed, passedProperties: _passed, ...fields } = entry
   const url = registrationUrl(call, entry.id, at)
   return {
     ...fields,

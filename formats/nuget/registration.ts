@@ -119,11 +119,12 @@ async function leafOf(call: RegistrationCall, { record, entry }: KnownVersion) {
     '@type': 'Package',
     catalogEntry: {
       ...shownFields(call, record, entry),
+      passedProperties: undefined,
       '@id': `${url}/${version}.json`,
       '@type': 'PackageDetails',
       published: publishedAt,
       packageContent,
-      vulnerabilities: await vulnerabilitiesOf(call, id, version),
+      vulnerabilities: await vulnerabilitiesOf(call, id, version, entry.vulnerabilities),
     },
     packageContent,
     registration: `${url}/index.json`,

@@ -38,7 +38,9 @@ function parseResources(document: unknown, at: URL): Resources {
 
 /** undefined: the upstream has no service index. */
 export async function askServiceIndex(ask: AskUpstream): Promise<Resources | undefined> {
-  const document = await parseAnswer(await ask({ path: SERVICE_INDEX }))
+  const answer = await ask({ path: SERVICE_INDEX })
+  // Feeds of version 2 take the name for a query that they do not know.
+  const document = answer.status === 400 || answer.status === 406 ? undefined : await parseAnswer(answer)
   return document === undefined ? undefined : parseResources(document, UPSTREAM)
 }
 

@@ -14,6 +14,7 @@ import { type KnownVersion, knownVersions } from './known.js'
 import { idOf } from './name.js'
 import { askServiceIndex, resourceAt } from './resources.js'
 import { shownFields } from './shown.js'
+import { searchFeedAt } from './v2/upstream-feed.js'
 
 export interface SearchRequest extends ClientView {
   query: string
@@ -70,10 +71,14 @@ export async function searchPackages(
 
 async function searchAt(
   ask: Parameters<typeof askServiceIndex>[0],
-  { query, packageType, prerelease, semver2, take }: SearchRequest,
+  request: SearchRequest,
   skip: number,
 ): Promise<UpstreamMatches | undefined> {
-  const url = resourceAt(await askServiceIndex(ask), 'SearchQueryService')
+  const { query, packageType, prerelease, semver2, take } = request
+  const resources = await askServiceIndex(ask)
+  // Version 2 knows no types of packages.
+  if (!resources) return packageType ? { objects: [], total: 0 } : searchFeedAt(ask, request, skip)
+  const url = resourceAt(resources, 'SearchQueryService')
   if (!url) return undefined
   const asked = { q: query, skip, take, prerelease, ...(packageType ? { packageType } : {}) }
   for (const [name, value] of Object.entries({ ...asked, ...(semver2 ? { semVerLevel: '2.0.0' } : {}) }))

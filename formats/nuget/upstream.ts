@@ -1,6 +1,7 @@
 /**
- * Reads other NuGet registries of version 3 as upstreams. Their service index says where everything is. The registration of a package
- * becomes its listing; packages are fetched from where the client itself would fetch them.
+ * Reads other NuGet registries as upstreams. In version 3, their service index says where everything is, and the registration of a package
+ * becomes its listing. In version 2, the feed of its versions does (v2/upstream-feed.ts). Both give the same records, so clients of either
+ * version can use either upstream. Packages are fetched from where the client itself would fetch them.
  */
 
 import type { UpstreamFile } from '../../protocol/contract/records/files.js'
@@ -12,8 +13,18 @@ import { isObject, type JsonObject, parseLongJson, stringIn } from '../text/json
 import { linkFrom } from '../text/link.js'
 import { plausibleTime } from '../text/time.js'
 import { readFields, writeEntry } from './entry.js'
-import { idOf, isId, nuspecPath, packagePath } from './name.js'
+import { idOf, isMirroredId, nuspecPath, packagePath } from './name.js'
 import { type Resources, readResources, resourceAt, SERVICE_INDEX } from './resources.js'
+import {
+  askForVersions,
+  FEED_METADATA,
+  FIND_PACKAGES,
+  feedLink,
+  isLikeFeed,
+  offersIn,
+  passedOverIn,
+  promisedBy,
+} from './v2/upstream-feed.js'
 import { keyOf } from './version.js'
 
 const INDEX_SECONDS = 3600
@@ -26,28 +37,75 @@ const UNLISTED = /^1900-/
 export const upstream: UpstreamProtocol = {
   whereToFind: '“dotnet nuget list source” prints it',
   askClient: { command: 'dotnet', args: ['nuget', 'list', 'source', '--format', 'Short'], address: /^E (https?:\S+)/m },
-  probe: { entry: { paths: [SERVICE_INDEX], pattern: /"resources"/, isRequired: () => true } },
+  probe: {
+    entry: {
+      paths: [SERVICE_INDEX, FEED_METADATA],
+      pattern: /"resources"|<(?:\w{1,20}:)?Edmx/,
+      isRequired: () => true,
+    },
+  },
   entry: SERVICE_INDEX,
   listing: {
-    locate: async (source) => {
-      const registrations = resourceAt(await resourcesOf(source), 'RegistrationsBaseUrl')
-      if (!registrations) throw new RegistryError('upstream', `The upstream ${hostOf(source)} lists no packages`)
-      return registrations
+    locate,
+    ask: (name, located) => {
+      if (!isMirroredId(name) || idOf(name) !== name) return undefined
+      if (located.pathname.endsWith(FIND_PACKAGES)) return askForVersions(name, located)
+      return { path: new URL(`./${name}/index.json`, withSlash(located)).href }
     },
-    ask: (name, registrations) =>
-      isId(name) && idOf(name) === name
-        ? { path: new URL(`${name}/index.json`, withSlash(registrations)).href }
-        : undefined,
-    parse: parseRegistration,
+    parse: (id, document, source) =>
+      (/^\s*</.test(Buffer.from(document.subarray(0, 100)).toString()) ? parseFeed : parseRegistration)(
+        id,
+        document,
+        source,
+      ),
     packageOf: (path) => {
       if (path === SERVICE_INDEX) return OF_UPSTREAM
       const [id = '', version = '', file, more] = path.split('/')
       const isFile = file === `${id}.${version}.nupkg` || file === `${id}.nuspec`
-      return isFile && more === undefined && isId(id) && keyOf(version) === version ? id : undefined
+      return isFile && more === undefined && isMirroredId(id) && keyOf(version) === version ? id : undefined
     },
     unlisted: (path) => (path === SERVICE_INDEX ? '' : undefined),
   },
   mutable: (path) => path === SERVICE_INDEX,
+}
+
+/** The address of the registrations, or that of the function of version 2. If the upstream has neither, the first failure says why. */
+async function locate(source: Pick<DocumentSource, 'base' | 'read'>): Promise<URL> {
+  const ofIndex = async () => {
+    const registrations = resourceAt(await resourcesOf(source), 'RegistrationsBaseUrl')
+    if (!registrations) throw new RegistryError('upstream', `The upstream ${hostOf(source)} lists no packages`)
+    return registrations
+  }
+  const ofFeed = async () => {
+    const document = await source.read(FEED_METADATA, INDEX_SECONDS)
+    if (document && Buffer.from(document).includes('Edmx')) return new URL(FIND_PACKAGES, source.base)
+    throw new RegistryError('upstream', `The upstream ${hostOf(source)} has no ${FEED_METADATA}`)
+  }
+  const [likely, other] = isLikeFeed(source.base) ? [ofFeed, ofIndex] : [ofIndex, ofFeed]
+  return likely().catch((error: unknown) => {
+    if (!(error instanceof RegistryError) || error.kind === 'unavailable') throw error
+    return other().catch(() => Promise.reject(error))
+  })
+}
+
+/** Like `parseRegistration`. */
+async function parseFeed(id: string, document: Uint8Array, source: DocumentSource): Promise<UpstreamListing> {
+  const { offers, isPaged } = await offersIn(document, source)
+  const own = offers.filter(({ entry }) => idOf(entry.id) === id)
+  const isPassedOver = passedOverIn(own)
+  const versions = new Map<string, OfferedVersion>()
+  const urls = new Map<string, string>()
+  for (const offer of own) {
+    if (pace.isDue) await pace.rest()
+    const [version, url] = [keyOf(offer.entry.version), feedLink(new URL(source.url), offer.link)]
+    if (version === undefined || !url || versions.has(version)) continue
+    const [path, promised] = [packagePath(id, version), promisedBy(offer)]
+    const meta = writeEntry({ ...offer.entry, ...(isPassedOver(offer) && { isPassedOver: true }) })
+    const files: UpstreamFile[] = [{ path, offered: true, ...(promised && { promised }) }]
+    urls.set(path, url.href)
+    versions.set(version, { version, publishedAt: offer.publishedAt ?? '', meta, files })
+  }
+  return { ...listingOf(versions, urls), isUnconditional: isPaged }
 }
 
 /** Skips entries that are not about this package, and versions that are none. Throws `invalid` and `upstream`. */
@@ -71,6 +129,10 @@ export async function parseRegistration(
       urls.set(nuspecPath(id, offer.version), new URL(nuspecPath(id, offer.version), withSlash(content)).href)
     versions.set(offer.version, { ...offer, files: filesOf(id, offer.version, leaf, content !== undefined) })
   }
+  return listingOf(versions, urls)
+}
+
+function listingOf(versions: ReadonlyMap<string, OfferedVersion>, urls: ReadonlyMap<string, string>): UpstreamListing {
   const sorted = [...versions.values()].sort((a, b) => (a.publishedAt < b.publishedAt ? -1 : 1))
   return { created: sorted[0]?.publishedAt || BEGINNING, modified: '', meta: '', tags: {}, versions: sorted, urls }
 }

@@ -19,6 +19,7 @@ import { parseAnswer } from '../text/upstream-answer.js'
 import { AT } from './address.js'
 import { normalRange } from './range.js'
 import { askServiceIndex, readResources, resourceAt, SERVICE_INDEX, UPSTREAM } from './resources.js'
+import { isLikeFeed } from './v2/upstream-feed.js'
 
 /** Clients read no more pages than this. */
 const MAX_PAGES = 16
@@ -36,12 +37,12 @@ export async function hasVulnerabilities(
   repository: Repository,
 ): Promise<boolean> {
   if (call.audit({ allowsGap: true })) return true
-  const { type, members = [] } = repository.record
+  const { type, members = [], upstream = '' } = repository.record
   for (const key of members) {
     const member = call.elsewhere(key, '')
     if (member && (await hasVulnerabilities(call, member))) return true
   }
-  if (type !== 'remote') return false
+  if (type !== 'remote' || isLikeFeed(upstream)) return false
   try {
     const file = await repository.file(SERVICE_INDEX)
     if (!file) return false
@@ -83,18 +84,23 @@ export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Rep
   return longJson(all, headers)
 }
 
-/** The field of a registration that `dotnet list package --vulnerable` reads. undefined: the registry knows no advisory about the version. */
+/** The field of a registration that `dotnet list package --vulnerable` reads. `told`: that of the upstream. undefined: there are none. */
 export async function vulnerabilitiesOf(
   call: RouteCall<unknown>,
   id: string,
   version: string,
+  told: unknown,
 ): Promise<JsonObject[] | undefined> {
+  const passed = Array.isArray(told) ? told.filter(isObject) : []
+  const known = passed.map(({ advisoryUrl: url }) => ({ url }))
   const findings = (await call.audit({ allowsGap: true })?.findings(id, version)) ?? []
-  const listed = findings.map(({ advisory }) => ({
-    advisoryUrl: advisoryUrl(advisory, call.request),
-    severity: String(CLIENT_SEVERITIES.indexOf(clientSeverity(advisory))),
-  }))
-  return listed.length === 0 ? undefined : listed
+  const listed = findings
+    .filter(({ advisory }) => !isAmong(advisory, known))
+    .map(({ advisory }) => ({
+      advisoryUrl: advisoryUrl(advisory, call.request),
+      severity: String(CLIENT_SEVERITIES.indexOf(clientSeverity(advisory))),
+    }))
+  return passed.length + listed.length === 0 ? undefined : [...passed, ...listed]
 }
 
 /** Adds the advisories of the registry that the upstreams have not told. */

@@ -3,25 +3,21 @@
  * project, and restored by lock file; a module is published and installed.
  */
 import assert from 'node:assert/strict'
-import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { packageRoot } from '../../deploy/root.js'
 import { nuget } from '../../formats/nuget.js'
 import { TOKEN } from '../../protocol/format/client-guide.js'
 import { guidesOf } from '../../protocol/format/client-lines.js'
 import { stepsOf } from '../../protocol/format/guide-text.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
-import { type Client, newHome, program, type RunOptions, succeeds } from './client.js'
+import { newHome, program, type RunOptions, succeeds } from './client.js'
+import { DOTNET, DOTNET_VARIABLES, PWSH } from './dotnet.js'
 import { checkLockFile } from './lock-files.js'
 
-const INSTALLED = join(packageRoot(), '.build', 'clients', 'dotnet')
-const SDK = join(INSTALLED, 'lib', 'dotnet')
-const PWSH: Client = { name: 'pwsh', command: [join(INSTALLED, 'powershell', 'pwsh')] }
 const SHELL = program('sh')
 /** micromamba, which brings them, is on few machines. */
-const skip = existsSync(SDK) ? false : 'dotnet is not installed; .ci/clients dotnet installs it'
+const skip = DOTNET.command ? false : 'dotnet is not installed; .ci/clients dotnet installs it'
 const LIBRARY =
   '<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net10.0</TargetFramework><RestorePackagesWithLockFile>true</RestorePackagesWithLockFile><IncludeSymbols>true</IncludeSymbols><SymbolPackageFormat>snupkg</SymbolPackageFormat></PropertyGroup></Project>'
 const MODULE = "@{ RootModule = 'Fern.psm1'; ModuleVersion = '1.0.0'; Author = 'Ann'; Description = 'About ferns' }"
@@ -82,17 +78,7 @@ describe('dotnet and PowerShell', { skip }, () => {
     await writeFile(join(home, '.nuget', 'NuGet', 'NuGet.Config'), '<configuration><packageSources /></configuration>')
     const cwd = await mkdtemp(join(home, 'project-'))
     await writeFile(join(cwd, `${name}.csproj`), LIBRARY)
-    const variables = {
-      PATH: [SDK, process.env.PATH].join(delimiter),
-      DOTNET_ROOT: SDK,
-      DOTNET_CLI_TELEMETRY_OPTOUT: '1',
-      DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE: '1',
-      DOTNET_NOLOGO: '1',
-      DOTNET_SYSTEM_GLOBALIZATION_INVARIANT: '1',
-      POWERSHELL_TELEMETRY_OPTOUT: '1',
-      POWERSHELL_UPDATECHECK: 'Off',
-    }
-    return { home, cwd, variables }
+    return { home, cwd, variables: DOTNET_VARIABLES }
   }
 
   function paste(at: RunOptions, ...script: string[]): Promise<string> {

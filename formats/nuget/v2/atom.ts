@@ -58,21 +58,31 @@ function entryOf({ base }: Base, version: FeedVersion, namespaces: string): stri
     `<entry${namespaces}><id>${address}</id>`,
     '<category term="NuGetGallery.V2FeedPackage" scheme="http://schemas.microsoft.com/ado/2007/08/dataservices/scheme"/>',
     `<link rel="edit" title="V2FeedPackage" href="${address}"/><title type="text">${escapeXml(id)}</title>`,
-    `<summary type="text">${escapeXml(stringIn(summary))}</summary><updated>${newest([version])}</updated>`,
-    `<author><name>${escapeXml(stringIn(authors))}</name></author>`,
+    `<summary type="text">${textOf(stringIn(summary))}</summary><updated>${newest([version])}</updated>`,
+    `<author><name>${textOf(stringIn(authors))}</name></author>`,
     `<content type="application/zip" src="${escapeXml(`${base}${AT.v2}/package/${idOf(id)}/${key}`)}"/>`,
     `<m:properties>${propertiesOf(version)}</m:properties></entry>`,
   ].join('')
 }
 
 function propertiesOf(version: FeedVersion): string {
-  return [...PROPERTIES]
-    .map(([name, { type, of }]) => {
-      const typed = type === 'String' ? `d:${name}` : `d:${name} m:type="Edm.${type}"`
-      const value = of(version)
-      return value === undefined ? `<${typed} m:null="true"/>` : `<${typed}>${escapeXml(String(value))}</d:${name}>`
+  const { passedProperties, totalDownloads } = version.entry
+  const own = [...PROPERTIES].map(
+    ([name, { type, of }]) => [name, { type: `Edm.${type}`, value: of(version) }] as const,
+  )
+  const counted = typeof totalDownloads === 'number' && { DownloadCount: { type: 'Edm.Int64', value: totalDownloads } }
+  return Object.entries({ ...Object.fromEntries(own), ...counted, ...passedProperties })
+    .filter(([name]) => /^[A-Za-z_]\w*$/.test(name))
+    .map(([name, { type, value }]) => {
+      const typed = type === 'Edm.String' ? `d:${name}` : `d:${name} m:type="${escapeXml(type)}"`
+      return value === undefined ? `<${typed} m:null="true"/>` : `<${typed}>${textOf(String(value))}</d:${name}>`
     })
     .join('')
+}
+
+/** JSON can hold control characters that XML cannot, and one of them would make clients refuse the whole feed. */
+function textOf(text: string): string {
+  return escapeXml(text.replace(/[^\P{Cc}\t\n\r]|[\ufffe\uffff]/gu, ''))
 }
 
 function newest(versions: readonly FeedVersion[]): string {

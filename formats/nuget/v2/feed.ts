@@ -13,6 +13,7 @@ import type { RouteCall } from '../../../protocol/format/route.js'
 import { type Reply, text } from '../../../protocol/http/reply.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { countOf } from '../../search/client-search.js'
+import { plausibleTime } from '../../text/time.js'
 import { AT } from '../address.js'
 import { type ClientView, kindOf, sees } from '../entry.js'
 import { type KnownVersion, knownVersion, knownVersions, noPackage } from '../known.js'
@@ -39,7 +40,7 @@ const PAGE = 100
 const MAX_PAGE = 6000
 const NO_STORE = { 'cache-control': 'no-store' }
 const HEADERS = { 'content-type': 'application/atom+xml; charset=utf-8', ...NO_STORE }
-const EVERYTHING: Filter = { matches: () => true, id: undefined }
+const EVERYTHING: Filter = { matches: () => true, id: undefined, word: undefined }
 
 export async function findPackages(call: RouteCall<unknown>): Promise<Reply> {
   const asked = parseRequest(call)
@@ -63,6 +64,16 @@ export async function readPackage(call: RouteCall<{ key: string }>): Promise<Rep
   return { status: 200, headers: HEADERS, body: writeEntryDocument(call, found) }
 }
 
+/** GET {v2}/package/{id}: the latest stable version, with which Chocolatey installs itself. */
+export async function downloadLatest(call: RouteCall<{ id: string }>): Promise<Reply> {
+  const id = idOf(call.params.id)
+  const versions = versionsFrom(call, await knownVersions(call, id), { prerelease: true, semver2: true })
+  const latest = versions.find(({ isLatest }) => isLatest) ?? versions.find(({ isAbsoluteLatest }) => isAbsoluteLatest)
+  if (!latest) throw noPackage(id)
+  const location = `${call.base}${AT.v2}/package/${encodeURIComponent(id)}/${latest.key}`
+  return { status: 302, headers: { location, ...NO_STORE } }
+}
+
 export async function searchFeed(call: RouteCall<{ list: string }>): Promise<Reply> {
   const asked = parseRequest(call)
   const name = call.params.list.startsWith('Search') ? 'Search' : 'Packages'
@@ -79,11 +90,18 @@ async function search(
 ): Promise<FeedVersion[]> {
   const most = isWhole ? MAX_MATCHES : skip + top + 1
   const asked = {
-    query: filter.id === undefined ? unquoted(query.get('searchTerm') ?? '') : `packageid:"${filter.id}"`,
+    query: unquoted(query.get('searchTerm') ?? '') || (filter.word ?? ''),
     packageType: '',
     prerelease: !isSearch || query.get('includePrerelease')?.toLowerCase() === 'true',
     semver2,
     take: Math.min(most, MAX_SHOWN),
+  }
+  // Chocolatey installs by such a query, so its answer must follow the rules, and must not need the upstream's search.
+  if (filter.id !== undefined) {
+    const id = idOf(filter.id)
+    const known = call.may('read', id) ? await knownVersions(call, id) : []
+    const shown = versionsFrom(call, known, asked).filter(({ entry }) => entry.listed || !isSearch)
+    return inOrder(await matching(shown, filter), query.get('$orderby'))
   }
   const versions: FeedVersion[] = []
   for (let at = 0; versions.length < most && at < MAX_MATCHES; at += asked.take) {
@@ -132,7 +150,7 @@ function reply(call: RouteCall<unknown>, title: string, asked: FeedRequest, foun
 /** `known`: in the order of versions. Unlisted versions are never the latest. */
 function versionsFrom(call: Pick<RouteCall, 'base'>, known: readonly KnownVersion[], view: ClientView): FeedVersion[] {
   const usable = known.filter(({ entry }) => sees(view, kindOf(entry)))
-  const listed = usable.filter(({ entry }) => entry.listed)
+  const listed = usable.filter(({ entry }) => entry.listed && !entry.isPassedOver)
   const absoluteLatest = listed.at(-1)
   const latest = listed.findLast(({ entry }) => !isPrerelease(parseVersion(entry.version) ?? { labels: [] }))
   return usable.map((version) => {
@@ -154,7 +172,9 @@ function foundVersions(call: Pick<RouteCall, 'base'>, { entry, known }: FoundPac
   if (known.length > 0) return versionsFrom(call, known, view)
   const key = keyOf(entry.version) ?? entry.version
   const isLatest = !key.includes('-')
-  return [{ key, entry, publishedAt: undefined, size: undefined, isLatest, isAbsoluteLatest: true }]
+  return [
+    { key, entry, publishedAt: plausibleTime(entry.published), size: undefined, isLatest, isAbsoluteLatest: true },
+  ]
 }
 
 /** `orderBy`: as in 'Version desc'. Only the first property counts. */

@@ -11,6 +11,8 @@ export interface Filter {
   matches(version: FeedVersion): boolean
   /** The only package that can match. */
   id: string | undefined
+  /** A text that the id of every match contains. It narrows the search at an upstream. */
+  word: string | undefined
 }
 
 interface Expression {
@@ -19,6 +21,7 @@ interface Expression {
   property?: string
   literal?: string
   id?: string | undefined
+  word?: string | undefined
 }
 
 const MAX_FILTER = 4000
@@ -28,8 +31,8 @@ const TOKEN = /\s*(?:(datetime)?('(?:[^']|'')*')|(-?\d+(?:\.\d+)?)[LMDF]?|([A-Za
 /** Throws `invalid`. */
 export function parseFilter(text: string): Filter {
   if (text.length > MAX_FILTER) throw invalid('is too long')
-  const { of, id } = new FilterReader(text.trim()).whole()
-  return { matches: (version) => of(version) === true, id }
+  const { of, id, word } = new FilterReader(text.trim()).whole()
+  return { matches: (version) => of(version) === true, id, word }
 }
 
 const COMPARISONS: Readonly<Record<string, (order: number) => boolean>> = {
@@ -86,7 +89,11 @@ class FilterReader {
     let left = this.#negated()
     while (this.#take('and')) {
       const [one, other] = [left, this.#negated()]
-      left = { of: (version) => one.of(version) === true && other.of(version) === true, id: one.id ?? other.id }
+      left = {
+        of: (version) => one.of(version) === true && other.of(version) === true,
+        id: one.id ?? other.id,
+        word: one.word ?? other.word,
+      }
     }
     return left
   }
@@ -139,7 +146,9 @@ class FilterReader {
     const second = this.#take(',') ? this.#either() : undefined
     this.#expect(')')
     const of = (version: FeedVersion) => run(lower(first.of(version)), lower(second?.of(version)))
-    return { of, ...(second === undefined && first.property ? { property: first.property } : {}) }
+    const [whole, part] = run === FUNCTIONS.substringof ? [second, first] : [first, second]
+    const word = whole?.property === 'Id' ? part?.literal : undefined
+    return { of, word, ...(second === undefined && first.property ? { property: first.property } : {}) }
   }
 
   #take(token: string): boolean {

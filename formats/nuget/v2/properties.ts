@@ -2,7 +2,7 @@
 
 import { stringIn } from '../../text/json.js'
 import { licenceOf, type PackageEntry, writeEntry } from '../entry.js'
-import { isPrerelease, parseVersion } from '../version.js'
+import { isPrerelease, parseVersion, writeVersion } from '../version.js'
 
 export interface FeedVersion {
   /** The version as in records. */
@@ -38,7 +38,7 @@ export const PROPERTIES: ReadonlyMap<string, Property> = new Map(
   Object.entries({
     Id: stated('id'),
     Version: stated('version'),
-    NormalizedVersion: { type: 'String', of: ({ key }) => key },
+    NormalizedVersion: { type: 'String', of: ({ key, entry }) => normalised(entry.version) ?? key },
     Title: { type: 'String', of: ({ entry }) => stringIn(entry.title) || entry.id },
     Authors: stated('authors'),
     Copyright: stated('copyright'),
@@ -67,6 +67,12 @@ export const PROPERTIES: ReadonlyMap<string, Property> = new Map(
     Tags: { type: 'String', of: ({ entry: { tags } }) => (tags.length === 0 ? undefined : ` ${tags.join(' ')} `) },
   } satisfies Record<string, Property>),
 )
+
+/** The labels keep their case, and PowerShell names files after them. */
+function normalised(version: string): string | undefined {
+  const parsed = parseVersion(version)
+  return parsed && writeVersion({ ...parsed, metadata: '' })
+}
 
 /** 'id:range:framework|…'. A framework without dependencies has an entry of its own. */
 function dependenciesOf({ dependencyGroups }: PackageEntry): string {

@@ -8,6 +8,7 @@ import { parseFilter } from '../../../formats/nuget/v2/filter.js'
 import { AT, BASE, installedFile, listing, sourceWith } from '../../fuzz/format-targets.js'
 import { type FuzzTarget, ofBytes, ofText } from '../../fuzz/target.js'
 import { bytesOf } from '../../support/go-module.js'
+import { feedOf } from '../../support/nuget-feed.js'
 import { nuspecOf, packageOf } from '../../support/nuget-package.js'
 
 const SERVICE_INDEX = JSON.stringify({
@@ -56,6 +57,7 @@ export function readers(): FuzzTarget[] {
       ],
       sourceWith({ 'index.json': SERVICE_INDEX }),
     ),
+    listing('nuget', 'leaf', [feedOf([{ id: 'Leaf', version: '1.0', dependencies: { Moss: '[1.0,2)' } }], BASE)]),
     ofBytes('NuGet service indexes', (input) => readResources(input, new URL(BASE)), SERVICE_INDEX),
     installedFile('app/packages.lock.json', '{"dependencies":{"net8.0":{"Leaf":{"resolved":"2.0.0"}}}}'),
     installedFile('leaf.nuspec', '<package><metadata><id>Leaf</id><version>1.0.0</version></metadata></package>'),

@@ -35,6 +35,8 @@ export const routes: RouteFacts = {
     'GET /v2/:list': { need: 'list' },
     'GET /FindPackagesById()': { need: 'list', query: (id) => `?id='${id}'` },
     'GET /:list': { need: 'list' },
+    'GET /v2/package/:id': { empty: 'it redirects to the latest version' },
+    'GET /package/:id': { empty: 'it redirects to the latest version' },
     // These two routes only unlist a version.
     'DELETE /:place/:id/:version': { need: 'write' },
     'DELETE /:id/:version': { need: 'write' },

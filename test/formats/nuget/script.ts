@@ -252,7 +252,7 @@ export const nugetScript: Script = {
       name: 'version 2 finds the versions of a package, and one of them',
       run: async (place) => {
         const all = await feed(place, "/v2/FindPackagesById()?id='Matrix.Plain'&semVerLevel=2.0.0")
-        assert.deepEqual(textsIn(all, 'd:NormalizedVersion'), ['1.0.0', '1.1.0-beta.2'])
+        assert.deepEqual(textsIn(all, 'd:NormalizedVersion'), ['1.0.0', '1.1.0-Beta.2'])
         assert.deepEqual(textsIn(all, 'd:IsLatestVersion'), ['true', 'false'])
         assert.deepEqual(textsIn(all, 'd:IsAbsoluteLatestVersion'), ['false', 'true'])
         const latest = await feed(place, "/v2/FindPackagesById()?id='matrix.plain'&$filter=IsLatestVersion")
@@ -271,9 +271,9 @@ export const nugetScript: Script = {
       hosted: true,
       run: async (place) => {
         const search = "/v2/Search()?searchTerm='matrix'&includePrerelease=true&semVerLevel=2.0.0"
-        assert.deepEqual(textsIn(await feed(place, search), 'd:NormalizedVersion'), ['1.0.0', '1.1.0-beta.2'])
+        assert.deepEqual(textsIn(await feed(place, search), 'd:NormalizedVersion'), ['1.0.0', '1.1.0-Beta.2'])
         const latest = `${search}&$filter=IsAbsoluteLatestVersion`
-        assert.deepEqual(textsIn(await feed(place, latest), 'd:NormalizedVersion'), ['1.1.0-beta.2'])
+        assert.deepEqual(textsIn(await feed(place, latest), 'd:NormalizedVersion'), ['1.1.0-Beta.2'])
         const page = await feed(place, `${search}&$top=1&$inlinecount=allpages`)
         assert.deepEqual(textsIn(page, 'm:count'), ['2'])
         const [, next = ''] = /<link rel="next" href="([^"]+)"/.exec(page) ?? []
@@ -281,7 +281,7 @@ export const nugetScript: Script = {
           place,
           next.replaceAll('&#38;', '&').replaceAll('&#39;', "'").slice(place.readFrom.length),
         )
-        assert.deepEqual(textsIn(more, 'd:NormalizedVersion'), ['1.1.0-beta.2'])
+        assert.deepEqual(textsIn(more, 'd:NormalizedVersion'), ['1.1.0-Beta.2'])
         const count = await read(
           place,
           "/v2/Packages()/$count?$filter=tolower(Id) eq 'matrix.plain' and IsPrerelease eq false",
