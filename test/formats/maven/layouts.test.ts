@@ -142,7 +142,7 @@ describe("files outside of Maven's own layout", () => {
       ...grant('bob', 'own', {
         id: `${id}`,
         path,
-        exact: !path.endsWith('/'),
+        ...(!path.endsWith('/') && { exact: true }),
         effect: 'deny',
         actions: [],
         denied: ['read'],
