@@ -25,8 +25,12 @@ export function packedFile(path: string, bytes: Uint8Array): PackedFile {
 }
 
 /** The entries are requested in order, each after the content of the one before has been read. */
-export async function* packTgz(entries: PackedEntries): AsyncGenerator<Uint8Array, void, undefined> {
-  const source = Readable.from(copiedChunks(tarOf(entries)))
+export function packTgz(entries: PackedEntries): AsyncGenerator<Uint8Array, void, undefined> {
+  return gzipped(tarOf(entries))
+}
+
+export async function* gzipped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  const source = Readable.from(copiedChunks(chunks))
   const stream = createGzip()
   // The stream is read below, and reports its errors there.
   pipeline(source, stream, () => undefined)

@@ -16,20 +16,35 @@ export interface ZipCopy {
   mode?: number
 }
 
+export interface WrittenZipEntry extends Omit<ZipCopy, 'entry'> {
+  entry: ZipContentFacts
+  packed: AsyncIterable<Uint8Array>
+}
+
+type ZipContentFacts = Pick<ZipEntry, 'isDeflated' | 'crc' | 'compressed' | 'size'>
+
 /** Throws `invalid`, and `RangeError` for an archive that would need 64-bit sizes. */
-export async function* copyEntries(
+export function copyEntries(
   bytes: Bytes,
   copies: readonly ZipCopy[],
   signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, undefined> {
+  async function* entries(): AsyncGenerator<WrittenZipEntry, void, undefined> {
+    const sources = copies.map(({ entry }) => entry)
+    let i = 0
+    for await (const read of readPacked(bytes, sources, signal)) yield { name: '', ...copies[i++], ...read }
+  }
+  return writeZip(entries())
+}
+
+/** Throws `RangeError` for an archive that would need 64-bit sizes. */
+export async function* writeZip(entries: AsyncIterable<WrittenZipEntry>): AsyncGenerator<Uint8Array, void, undefined> {
   const directory: Buffer[] = []
-  let [i, offset] = [0, 0]
-  const sources = copies.map(({ entry }) => entry)
-  for await (const { entry, packed } of readPacked(bytes, sources, signal)) {
-    const copy = copies[i++]
-    const name = Buffer.from(copy?.name ?? '')
+  let offset = 0
+  for await (const { entry, packed, mode, name: written } of entries) {
+    const name = Buffer.from(written)
     const facts = commonHeader(entry, name)
-    directory.push(directoryHeader(facts, name, offset, copy?.mode))
+    directory.push(directoryHeader(facts, name, offset, mode))
     yield Buffer.concat([LOCAL, facts, name])
     yield* packed
     offset += LOCAL.length + facts.length + name.length + entry.compressed
@@ -50,7 +65,7 @@ const MADE_ON_UNIX = 0x0300
 const MAX_16 = 0xffff
 
 /** The fields that the local header and the directory header have in common (APPNOTE 4.3.7, from the version on). */
-function commonHeader({ isDeflated, crc, compressed, size }: ZipEntry, name: Buffer): Buffer {
+function commonHeader({ isDeflated, crc, compressed, size }: ZipContentFacts, name: Buffer): Buffer {
   const facts = Buffer.alloc(26)
   facts.writeUInt16LE(VERSION, 0)
   facts.writeUInt16LE(UTF8_NAMES, 2)

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { deflateSync } from 'node:zlib'
-import { readPack } from '../../formats/terraform/git-pack.js'
-import { committedFiles } from '../../formats/terraform/git-tree.js'
+import { readPack } from '../../formats/archive/git-pack.js'
+import { committedFiles } from '../../formats/archive/git-tree.js'
 import { type FuzzTarget, ofBytes } from './target.js'
 
 const PROJECT = 'https://forge.test/leaf.git'

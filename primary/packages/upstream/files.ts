@@ -9,6 +9,7 @@ import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { FileSource, LocatedFile, OwningVersion } from '../../../protocol/format/upstream.js'
+import { ignoreOutage } from '../../../protocol/registry/kinds/checks.js'
 import { earliest, latest } from '../../../protocol/registry/kinds/dates.js'
 import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
 import type { FileDraft } from '../../../protocol/registry/kinds/remote/drafts.js'
@@ -27,7 +28,7 @@ import { type Documents, documentOf } from './documents.js'
 import { Download, type RequestAgain } from './download.js'
 import { forgeRefusal, isAtForge } from './forges.js'
 import { gunzippedBody, isGzippedInTransit } from './gzipped-body.js'
-import { convertedBody, locateFile, replyWith } from './located-files.js'
+import { convertedBody, locateFile, locatorOf, replyWith } from './located-files.js'
 import { isMutable } from './mutable.js'
 import { PartSources } from './part-sources.js'
 import {
@@ -101,7 +102,8 @@ export class UpstreamFiles {
     const asked = [repository, wanted, claim] as const
     const request = () => (isConditional ? this.#revalidate(...asked) : this.#request(...asked))
     const drafted = draft && (await this.#replay(repository, wanted, draft))
-    const found = drafted ?? (await (isLocated ? this.#requestLocated(...asked) : request()))
+    const found =
+      drafted ?? (await (isLocated ? this.#requestLocated(...asked) : this.#orElsewhere(request(), ...asked)))
     if (!found) return undefined
     const { reply, again, owner, source } = found
     const isOfForge = isAtForge(this.#parts.requests, repository, wanted.path, reply.url)
@@ -213,6 +215,31 @@ export class UpstreamFiles {
     }
     const reply = await request({}, claim)
     return reply && { ...found, reply, again }
+  }
+
+  /** Tries the other places of a file whose listed address fails. If none has it, the first outcome counts. */
+  async #orElsewhere(
+    first: Promise<FileReply | undefined>,
+    repository: RepositoryRecord,
+    { path, package: subject, owner, held }: OriginFileRequest,
+    claim: TurnClaim,
+  ): Promise<FileReply | undefined> {
+    const { requests } = this.#parts
+    const { locateElsewhere } = requests.formatOf(repository).upstream ?? {}
+    if (!locateElsewhere || (await isAnswered(first.then((found) => found?.reply)))) return first
+    const owned = await owner()
+    if (!owned || held) return first
+    const found = await blamingUpstream(requests.baseOf(repository), async () => {
+      for await (const { url, content } of locateElsewhere(path, locatorOf(this.#parts, repository, subject))) {
+        if (content !== undefined) return { reply: replyWith(content, new URL(url)), owner: owned }
+        const again = this.#again(repository, { subject, url: new URL(url), headers: UNENCODED, isFile: true })
+        const sending = again({}, claim)
+        const reply = (await isAnswered(sending)) && (await sending)
+        if (reply) return { reply, again, owner: owned }
+      }
+      return undefined
+    })
+    return found ?? first
   }
 
   async #revalidate(
@@ -342,6 +369,14 @@ export class UpstreamFiles {
       if (!isTaken || (await metadata.file(scope, path))?.digest !== stored.digest) throw error
     }
   }
+}
+
+/** Whether a request has led to the file. Any other reply is cancelled. */
+async function isAnswered(sending: Promise<UpstreamReply | undefined>): Promise<boolean> {
+  const reply = await sending.catch(ignoreOutage)
+  if (reply && [200, 304].includes(reply.status) && !isLabelledAsPage(reply.headers)) return true
+  reply?.cancel()
+  return false
 }
 
 function refusalOf(

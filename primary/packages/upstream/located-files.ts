@@ -6,8 +6,11 @@ import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.
 import { copiedChunks, singleChunk } from '../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
+import { type Documents, documentOf } from './documents.js'
+import { isMutable } from './mutable.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'
 import type { UpstreamRequester } from './requests.js'
 import type { SideDocuments } from './side-documents.js'
@@ -15,6 +18,9 @@ import type { SideDocuments } from './side-documents.js'
 interface LocatingParts {
   requests: UpstreamRequester
   sideDocuments: Pick<SideDocuments, 'sourceOf'>
+  documents: Pick<Documents, 'get'>
+  metadata: Pick<Metadata, 'file'>
+  blobs: Pick<Blobs, 'open'>
 }
 
 const MAX_BYTES = 256 * 1024
@@ -22,11 +28,20 @@ const SHOWN_BYTES = 200
 
 /** `subject`: the package of the file. undefined: the upstream has no such file. */
 export function locateFile(
-  { requests, sideDocuments }: LocatingParts,
+  parts: LocatingParts,
   repository: RepositoryRecord,
   subject: string,
   path: string,
 ): Promise<LocatedFile | undefined> {
+  const { requests } = parts
+  const source = locatorOf(parts, repository, subject)
+  return blamingUpstream(requests.baseOf(repository), () =>
+    requests.formatOf(repository).upstream?.locateFile?.(path, source),
+  )
+}
+
+export function locatorOf(parts: LocatingParts, repository: RepositoryRecord, subject: string): FileLocator {
+  const { requests, sideDocuments, documents, metadata, blobs } = parts
   const base = requests.baseOf(repository)
   const get: FileLocator['get'] = async (address, query, mostBytes = MAX_BYTES) => {
     const reply = await requests.get(repository, { subject, url: new URL(address, base), headers: {}, ...query })
@@ -36,8 +51,13 @@ export function locateFile(
     if (reply.status !== 204) requireFound(reply)
     return { url: reply.url.href, headers: reply.headers, body: await readDocument(reply, mostBytes) }
   }
-  const source = { ...sideDocuments.sourceOf(repository, subject), get }
-  return blamingUpstream(base, () => requests.formatOf(repository).upstream?.locateFile?.(path, source))
+  const recorded: FileLocator['recorded'] = async (path) => {
+    const file = await metadata.file(repository.scope, path)
+    const isFixed = !isMutable(repository, requests.formatOf(repository), path)
+    return file && { digest: file.digest, isFixed, open: () => blobs.open(file, repository.scope) }
+  }
+  const listedUrls = async () => (await documentOf(documents, repository, subject))?.urls ?? {}
+  return { ...sideDocuments.sourceOf(repository, subject), get, recorded, listedUrls }
 }
 
 async function queryRefusal(reply: UpstreamReply): Promise<RegistryError> {

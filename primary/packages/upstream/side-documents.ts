@@ -25,9 +25,9 @@ const REMEMBERED = 100
 
 export class SideDocuments {
   readonly #parts: SideDocumentsParts
-  readonly #known = new LRUCache<string, { atMs: number; document: Promise<Uint8Array | undefined> }>({
-    max: REMEMBERED,
-  })
+  /** A copy stays until a newer one has arrived, so a failed request does not fail those who accept its age. */
+  readonly #known = new LRUCache<string, { atMs: number; document: Uint8Array | undefined }>({ max: REMEMBERED })
+  readonly #reading = new Map<string, { atMs: number; document: Promise<Uint8Array | undefined> }>()
 
   constructor(parts: SideDocumentsParts) {
     this.#parts = parts
@@ -98,12 +98,17 @@ export class SideDocuments {
   ): Promise<Uint8Array | undefined> {
     const key = `${repository.scope}\0${url.href}${summarize ? ' summary' : ''}`
     const nowMs = this.#parts.nowMs()
-    const known = this.#known.get(key)
-    if (known && nowMs - known.atMs < maxAgeMs) return known.document
-    const document = this.read(repository, name, url, summarize)
-    this.#known.set(key, { atMs: nowMs, document })
-    document.catch(() => this.#known.delete(key))
-    return document
+    for (const copy of [this.#known.get(key), this.#reading.get(key)])
+      if (copy && nowMs - copy.atMs < maxAgeMs) return copy.document
+    const reading = { atMs: nowMs, document: this.read(repository, name, url, summarize) }
+    this.#reading.set(key, reading)
+    try {
+      const document = await reading.document
+      if (this.#reading.get(key) === reading || !this.#known.has(key)) this.#known.set(key, { atMs: nowMs, document })
+      return document
+    } finally {
+      if (this.#reading.get(key) === reading) this.#reading.delete(key)
+    }
   }
 }
 

@@ -1,4 +1,4 @@
-/** Reads the commits and trees in a pack of Git (gitformat-pack) that was sent without offset deltas. Throws `invalid` and `too_large`. */
+/** Reads the objects in a pack of Git (gitformat-pack) that was sent without offset deltas. Throws `invalid` and `too_large`. */
 import { createHash } from 'node:crypto'
 import { inflate } from 'node:zlib'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -12,12 +12,12 @@ interface GitObject {
   content: Buffer
 }
 
-/** Contents of files are passed over, and so are their deltas, whose bases are then unknown. */
-const KEPT_TYPES: Record<number, string> = { 1: 'commit', 2: 'tree' }
+const TYPES: Record<number, string> = { 1: 'commit', 2: 'tree', 3: 'blob' }
 const DELTA = 7
 const MOST_BYTES = 64 * 1024 * 1024
 
-export async function readPack(pack: Buffer, hash: GitHash): Promise<Map<string, GitObject>> {
+/** Without `keepsFiles`, the contents of files are passed over, and so are their deltas, whose bases are then unknown. */
+export async function readPack(pack: Buffer, hash: GitHash, keepsFiles = false): Promise<Map<string, GitObject>> {
   if (pack.length < 12 || pack.toString('latin1', 0, 4) !== 'PACK') throw malformedGitData()
   const budget = new Budget("The forge's pack", { objects: 200_000, 'unpacked bytes': MOST_BYTES, steps: 2_000_000 })
   const cursor = new PackCursor(pack, 12)
@@ -32,8 +32,8 @@ export async function readPack(pack: Buffer, hash: GitHash): Promise<Map<string,
     const { content, packedBytes } = await inflated(pack.subarray(cursor.at))
     budget.spend('unpacked bytes', content.length)
     cursor.take(packedBytes)
-    const type = KEPT_TYPES[code]
-    if (type) found.push({ type, content })
+    const type = TYPES[code]
+    if (type && (keepsFiles || type !== 'blob')) found.push({ type, content })
     if (base)
       deltas
         .set(base, deltas.get(base) ?? [])

@@ -6,10 +6,11 @@ import type { FileLocator } from '../../protocol/format/upstream.js'
 import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { type GitHash, inflated, malformedGitData, readPack } from './git-pack.js'
-import { MOST_ENTRIES } from './link-tree.js'
 
 export interface CommittedFile {
   id: string
+  /** The type and permissions of Unix. */
+  mode: number
   isSubmodule: boolean
 }
 
@@ -18,7 +19,8 @@ type ReadGitObject = (id: string) => Promise<Buffer | undefined>
 
 const VERSION_2 = { 'git-protocol': 'version=2' }
 /** A forge that cannot filter sends the contents of the files, too. */
-const MOST_BYTES = 16 * 1024 * 1024
+const MOST_BYTES = 32 * 1024 * 1024
+const MOST_ENTRIES = 100_000
 
 export function hashOfId(id: string): GitHash {
   return id.length === 40 ? 'sha1' : 'sha256'
@@ -30,26 +32,54 @@ export async function committedFiles(
   project: string,
   commit: string,
 ): Promise<Map<string, CommittedFile> | undefined> {
+  return (await readCommit(get, project, commit, false))?.files
+}
+
+/** The commit that a tag or a branch names; undefined: the project has neither. Both of Git's ways over HTTP list them alike. */
+export async function commitNamed(get: FileLocator['get'], project: string, name: string): Promise<string | undefined> {
+  const listed = await get(`${project}/info/refs?service=git-upload-pack`, undefined, MOST_BYTES)
+  for (const reference of [`tags/${name}^{}`, `tags/${name}`, `heads/${name.replace(/^origin\//, '')}`])
+    for (const separator of ' \t') {
+      const end = listed?.body.indexOf(`${separator}refs/${reference}\n`) ?? -1
+      if (end >= 40) return listed?.body.toString('latin1', end - 40, end)
+    }
+  return undefined
+}
+
+/** With `withContents`, `read` gives the contents of the files, too. */
+export async function readCommit(
+  get: FileLocator['get'],
+  project: string,
+  commit: string,
+  withContents: boolean,
+): Promise<{ files: Map<string, CommittedFile>; read: ReadGitObject } | undefined> {
   const greeting = await get(`${project}/info/refs?service=git-upload-pack`, { headers: VERSION_2 }, MOST_BYTES)
   if (!greeting) return undefined
   const offer = greeting.body.toString('latin1', 0, 4096)
   // A project that was renamed redirects, and a POST could not follow.
   const read = offer.includes('version 2')
-    ? await fromPack(get, new URL('../git-upload-pack', greeting.url).href, commit, offer)
+    ? await fromPack(get, new URL('../git-upload-pack', greeting.url).href, commit, offer, withContents)
     : fromLooseObjects(get, new URL('../objects/', greeting.url).href)
   const top = /^tree (\w+)/.exec((await read(commit))?.toString('latin1', 0, 70) ?? '')?.[1]
-  return top === undefined ? undefined : filesBelow(top, read)
+  const files = top === undefined ? undefined : await filesBelow(top, read)
+  return files && { files, read }
 }
 
-async function fromPack(get: FileLocator['get'], url: string, commit: string, offer: string): Promise<ReadGitObject> {
+async function fromPack(
+  get: FileLocator['get'],
+  url: string,
+  commit: string,
+  offer: string,
+  withContents: boolean,
+): Promise<ReadGitObject> {
   const lines = (...texts: (string | false)[]) =>
     texts.map((text) => (text ? `${(text.length + 5).toString(16).padStart(4, '0')}${text}\n` : '')).join('')
   const command = lines('command=fetch', offer.includes('object-format=') && `object-format=${hashOfId(commit)}`)
-  const filter = /\bfilter\b/.test(offer) && 'filter blob:none'
+  const filter = !withContents && /\bfilter\b/.test(offer) && 'filter blob:none'
   const body = Buffer.from(`${command}0001${lines(`want ${commit}`, 'deepen 1', filter, 'no-progress', 'done')}0000`)
   const headers = { ...VERSION_2, 'content-type': 'application/x-git-upload-pack-request' }
   const reply = await get(url, { headers, body }, MOST_BYTES)
-  const objects = reply && (await readPack(packIn(reply.body), hashOfId(commit)))
+  const objects = reply && (await readPack(packIn(reply.body), hashOfId(commit), withContents))
   return async (id) => objects?.get(id)?.content
 }
 
@@ -71,7 +101,7 @@ function fromLooseObjects(get: FileLocator['get'], folder: string): ReadGitObjec
   const budget = new Budget('The Git repository', { requests: 1000, 'unpacked bytes': MOST_BYTES })
   return async (id) => {
     budget.spend('requests')
-    const reply = await get(`${folder}${id.slice(0, 2)}/${id.slice(2)}`)
+    const reply = await get(`${folder}${id.slice(0, 2)}/${id.slice(2)}`, undefined, MOST_BYTES)
     if (!reply) return undefined
     const { content } = await inflated(reply.body)
     budget.spend('unpacked bytes', content.length)
@@ -97,7 +127,7 @@ async function filesBelow(top: string, read: ReadGitObject): Promise<Map<string,
       budget.spend('entries')
       budget.spend('characters in names', path.length)
       if (mode === 0o040000) folders.push([`${path}/`, id])
-      else files.set(path, { id, isSubmodule: mode === 0o160000 })
+      else files.set(path, { id, mode, isSubmodule: mode === 0o160000 })
       at = end
     }
   }
