@@ -20,6 +20,8 @@ export interface TerraformEntry {
   folder?: string
   /** Why a module's dependencies may be incomplete. */
   gaps?: string[]
+  /** Why an upstream has deprecated a module's version, as clients print it. */
+  deprecation?: { reason: string; link: string } | undefined
   about?: VersionFacts
 }
 
@@ -37,9 +39,10 @@ export interface ProviderArchive {
   platform: string
   /** Unknown for archives that an upstream only lists. */
   sha256: string | undefined
+  size: number | undefined
 }
 
-export function readEntry(meta: string): Required<Omit<TerraformEntry, 'about'>> {
+export function readEntry(meta: string): Required<Omit<TerraformEntry, 'about' | 'deprecation'>> {
   const { protocols, contents, signed, folder, gaps } = fieldsIn(meta)
   const hashes = Object.entries(isObject(contents) ? contents : {})
   return {
@@ -59,7 +62,8 @@ export function signedSumsIn(value: unknown): SignedSums {
 export function archivesOf({ files }: Pick<Manifest, 'files'>): ProviderArchive[] {
   return files.flatMap((file) => {
     const platform = PROVIDER_FILE.exec(lastSegment(file.path))?.[3]
-    return platform ? [{ path: file.path, platform, sha256: 'digest' in file ? file.digest : undefined }] : []
+    const stored = 'digest' in file ? file : undefined
+    return platform ? [{ path: file.path, platform, sha256: stored?.digest, size: stored?.size }] : []
   })
 }
 

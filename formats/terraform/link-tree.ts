@@ -47,6 +47,8 @@ const LINKED_FILE_BYTES = 32 * MIB
 
 export class LinkTree {
   hasLinks = false
+  /** Whether a folder was added that is the top itself. */
+  namesTop = false
   readonly #top: TreeFolder = { kind: 'folder', parent: undefined, children: new Map() }
   readonly #budget = new Budget('The module, with its links resolved,', {
     entries: MOST_ENTRIES,
@@ -61,6 +63,7 @@ export class LinkTree {
   }
 
   addFolder(path: string): void {
+    this.namesTop ||= stepsOf(path).length === 0
     this.#folderAt(stepsOf(path), path)
   }
 

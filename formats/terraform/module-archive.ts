@@ -23,6 +23,8 @@ export interface ModuleArchive {
   hasLinks: boolean
   /** The folder that contains everything else; '': there is none. */
   onlyFolder: string
+  /** Whether the archive has an entry for its own top, as `tar -C FOLDER .` writes one. */
+  namesTop: boolean
   /** If a forge has made the archive: why a clone may have other files. */
   whyUnlikeClone: string | undefined
   /** Whether the module may read a file among its tests, examples, documentation or hidden files. */
@@ -59,6 +61,7 @@ async function readTar(bytes: Bytes, isUpload: boolean, signal: AbortSignal): Pr
   return {
     hasLinks: tree.hasLinks,
     onlyFolder: tree.onlyFolder,
+    namesTop: tree.namesTop,
     whyUnlikeClone: differences.reason(),
     isReached: (path) => differences.isReached(`/${path}`),
     repack: async (wrapper) =>
@@ -117,6 +120,7 @@ async function readZip(bytes: Bytes, isUpload: boolean, signal: AbortSignal): Pr
   return {
     hasLinks: tree.hasLinks,
     onlyFolder: tree.onlyFolder,
+    namesTop: tree.namesTop,
     whyUnlikeClone: undefined,
     isReached: () => false,
     repack: async (wrapper) => copyEntries(bytes, zipCopies(entries, await tree.resolve(wrapper)), signal),

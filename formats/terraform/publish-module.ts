@@ -61,7 +61,7 @@ async function prepared(
   const bytes = await repository.open(upload)
   const archive = await readModuleArchive(bytes, ending, signal, { isUpload: true })
   // A module may consist of submodules alone.
-  const wrapper = archive.onlyFolder === 'modules' ? '' : checkedFolder(archive.onlyFolder)
+  const wrapper = archive.namesTop || archive.onlyFolder === 'modules' ? '' : checkedFolder(archive.onlyFolder)
   if (wrapper === '' && !archive.hasLinks) return { files: [upload], entry: await moduleEntry(bytes, ending, signal) }
   const stored = await call.target().receive(await archive.repack(wrapper), { limit: MOST_BYTES, signal })
   const packed = { path: packedPath(upload.path), ...stored }

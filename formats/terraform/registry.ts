@@ -5,6 +5,8 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply, text } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
+import { fieldsIn } from '../text/facts.js'
+import type { JsonObject } from '../text/json.js'
 import { archivesOf, readEntry } from './entry.js'
 import { uploadedPath } from './name.js'
 import { knownVersion, type ProviderRelease, providerRelease } from './release.js'
@@ -19,7 +21,7 @@ export function readModuleVersions(call: RouteCall<{ module: string }>): Promise
     call,
     call.params.module,
     'registry',
-    ({ version }) => ({ version }),
+    ({ version, meta }) => ({ version, deprecation: fieldsIn(meta).deprecation }),
     (versions) => ({ modules: [{ versions }] }),
   )
 }
@@ -32,7 +34,7 @@ export function readProviderVersions(call: RouteCall<{ name: string }>): Promise
       .map(({ platform }) => platform.split('_'))
       .map(([os, arch]) => ({ os, arch })),
   })
-  return listVersions(call, call.params.name, 'registry', itemOf, (versions) => ({ versions }))
+  return listVersions(call, call.params.name, 'registry', itemOf, (versions, { warnings }) => ({ versions, warnings }))
 }
 
 export function listVersions<Item>(
@@ -40,7 +42,7 @@ export function listVersions<Item>(
   asked: string,
   variant: string,
   itemOf: (version: VersionRecord) => Item,
-  documentOf: (items: Item[]) => object,
+  documentOf: (items: Item[], notes: JsonObject) => object,
 ): Promise<Reply> {
   const name = asked.toLowerCase()
   return call.index(name, variant, async () => {
@@ -51,14 +53,18 @@ export function listVersions<Item>(
     }
     const known = items.length > 0 ? await call.repository.package(name) : undefined
     return (
-      known && { contentType: 'application/json', body: JSON.stringify(documentOf(items)), modified: known.modified }
+      known && {
+        contentType: 'application/json',
+        body: JSON.stringify(documentOf(items, fieldsIn(known.meta))),
+        modified: known.modified,
+      }
     )
   })
 }
 
 export async function readProvider(call: RouteCall<PlatformParams>): Promise<Reply> {
   const { os, arch } = call.params
-  const { version, path, filename, shasum, keys } = await releaseFor(call)
+  const { version, path, filename, shasum, keys, packages } = await releaseFor(call)
   const sums = `v1/providers/${version.package}/${version.version}/download/${os}/${arch}/SHA256SUMS`
   const document = {
     protocols: readEntry(version.meta).protocols,
@@ -70,6 +76,7 @@ export async function readProvider(call: RouteCall<PlatformParams>): Promise<Rep
     shasums_url: call.signedUrl(sums),
     shasums_signature_url: call.signedUrl(`${sums}.sig`),
     signing_keys: { gpg_public_keys: keys },
+    packages,
   }
   return json(document, 200, UNCACHED)
 }

@@ -16,8 +16,20 @@ export interface ModuleArchiveSource {
   folder: string
   /** The address's `?checksum=`. */
   promised?: PromisedHashes
+  /** The address of a list of checksums, if `?checksum=` names one. */
+  checksumFile?: string
+  /** Set for a tar archive that comes with another compression than gzip. */
+  compression?: TarCompression
   /** Set if clients would clone. */
   forge?: ForgeProject
+}
+
+export type TarCompression = 'xz' | 'bzip2'
+
+/** An address without the ending of an archive. Its server tells the source when it is asked with `?terraform-get=1`. */
+export interface ModuleReferral {
+  referrer: string
+  folder: string
 }
 
 export interface ForgeProject {
@@ -28,6 +40,16 @@ export interface ForgeProject {
 }
 
 const SHORT = /^(?:github\.com|bitbucket\.org)\//
+/** The types of archives that clients unpack into a folder. */
+const ARCHIVES = new Map<string, Pick<ModuleArchiveSource, 'ending' | 'compression'>>([
+  ['zip', { ending: 'zip' }],
+  ['tar.gz', { ending: 'tar.gz' }],
+  ['tgz', { ending: 'tar.gz' }],
+  ['tar.xz', { ending: 'tar.gz', compression: 'xz' }],
+  ['txz', { ending: 'tar.gz', compression: 'xz' }],
+  ['tar.bz2', { ending: 'tar.gz', compression: 'bzip2' }],
+  ['tar.tbz2', { ending: 'tar.gz', compression: 'bzip2' }],
+])
 /** The names of hashes, by the number of their digits. */
 const HASHES: Record<number, string> = { 32: 'md5', 40: 'sha1', 64: 'sha256', 128: 'sha512' }
 
@@ -36,7 +58,7 @@ function isGitSource(address: string): boolean {
 }
 
 /** `base`: the URL of the document with the address. Throws `upstream` and `invalid`, without the address, which may contain a secret. */
-export function archiveSource(address: string, base: string): ModuleArchiveSource {
+export function archiveSource(address: string, base: string): ModuleArchiveSource | ModuleReferral {
   const written = SHORT.test(address) ? `https://${address}` : address.replace(/^(?:git|https?)::/, '')
   if (!/^(?:https?:\/|\.{0,2})\//.test(written) || !URL.canParse(written, base)) throw unmirrorable()
   const url = new URL(written, base)
@@ -48,20 +70,24 @@ export function archiveSource(address: string, base: string): ModuleArchiveSourc
     if (checksum) throw uncheckable()
     return { ...atForge(url), ending: 'tar.gz', folder: below === '' ? '*' : `*/${below}` }
   }
-  const type = url.searchParams.get('archive') ?? /\.(zip|tgz|tar\.gz)$/.exec(path)?.[1]
-  if (type !== 'zip' && type !== 'tgz' && type !== 'tar.gz') throw unmirrorable()
+  const type = url.searchParams.get('archive') ?? [...ARCHIVES.keys()].find((one) => path.endsWith(`.${one}`))
+  const archive = ARCHIVES.get(type ?? '')
+  if (type !== undefined && !archive) throw unmirrorable()
   // The other parameters may be signed, so they keep their spelling.
   url.search = url.search
     .slice(1)
     .split('&')
     .filter((one) => !/^(?:archive|checksum)=/.test(one))
     .join('&')
-  const promised = checksum ? { promised: promisedBy(checksum) } : {}
-  return { url: url.href, ending: type === 'zip' ? 'zip' : 'tar.gz', folder: below, ...promised }
+  if (!archive && checksum) throw uncheckable()
+  if (!archive) return { referrer: `${url.href}${url.search ? '&' : '?'}terraform-get=1`, folder: below }
+  const found = { url: url.href, ...archive, folder: below }
+  if (checksum?.startsWith('file:')) return { ...found, checksumFile: checksum.slice('file:'.length) }
+  return checksum ? { ...found, promised: promisedBy(checksum) } : found
 }
 
 /** Clients read TYPE:DIGITS, and take the type from the length if it is left out. */
-function promisedBy(checksum: string): PromisedHashes {
+export function promisedBy(checksum: string): PromisedHashes {
   const [, named, digits = ''] = /^(?:(\w{1,6}):)?([0-9a-f]+)$/.exec(checksum.toLowerCase()) ?? []
   const hash = HASHES[digits.length]
   if (hash === undefined || (named ?? hash) !== hash) throw uncheckable()
@@ -90,8 +116,8 @@ function atForge({ origin, hostname, pathname, searchParams }: URL): { url: stri
   return { url, forge }
 }
 
-function unmirrorable(): RegistryError {
+export function unmirrorable(): RegistryError {
   const sentence =
-    'The upstream names a source for this module that Cairn cannot fetch: only .zip, .tar.gz and Git over HTTP are mirrored'
+    'The upstream names a source for this module that Cairn cannot fetch: only archives and Git over HTTP are mirrored'
   return new RegistryError('upstream', sentence)
 }

@@ -1,13 +1,14 @@
 /**
  * Reads other registries by the two registry protocols. Their lists of versions name no addresses, so each archive is located by its own
  * download document. That document is never passed on, since its addresses would lead past Cairn and may be signed. The .json file beside
- * the archive keeps the rest, with the publisher's checksums, signature and keys unchanged.
+ * the archive keeps the rest.
  */
 
 import type { UpstreamFile } from '../../protocol/contract/records/files.js'
 import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type {
+  DatingDocument,
   DocumentSource,
   FileLocator,
   LocatedFile,
@@ -17,11 +18,13 @@ import type {
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import { objectsIn } from '../text/facts.js'
-import { isObject, type JsonObject, parseJson, parseLongJson, stringIn, stringsIn } from '../text/json.js'
+import { fieldsIn, objectsIn, textOr } from '../text/facts.js'
+import { isObject, type JsonObject, parseLongJson, stringIn, stringsIn } from '../text/json.js'
+import { plausibleTime } from '../text/time.js'
 import { DISCOVERY } from './discovery.js'
 import type { TerraformEntry } from './entry.js'
-import { converterFor } from './mirrored-module.js'
+import { converterFor, recompressed } from './mirrored-module.js'
+import { locateProvider } from './mirrored-provider.js'
 import {
   COMMON_PLATFORM,
   kindOf,
@@ -32,12 +35,14 @@ import {
   type TerraformFile,
   USUAL_PLATFORMS,
 } from './name.js'
-import type { ProviderRelease } from './release.js'
-import { archiveSource } from './source.js'
+import { findArchive } from './source-lookup.js'
+import { objectIn, urlIn } from './upstream-answer.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 const DISCOVERY_SECONDS = 600
 const LIST = "The upstream's list of versions"
+const MOST_WARNINGS = 20
+const LONGEST_NOTICE = 2000
 const MIRRORED_MODULE: TerraformEntry = { gaps: ["the configuration of an upstream's module is not read"] }
 
 export const upstream: UpstreamProtocol = {
@@ -59,6 +64,9 @@ export const upstream: UpstreamProtocol = {
   },
   // Only the archives of providers are sure to come with the same bytes again.
   mayBeGenerated: (path) => !isProviderArchive(path),
+  mutable: describesProvider,
+  describesVersion: describesProvider,
+  dateBeside,
   async locateFile(path, source) {
     const file = storedFileAt(path)
     if (!file) return undefined
@@ -69,6 +77,19 @@ export const upstream: UpstreamProtocol = {
 
 function isProviderArchive(path: string): boolean {
   return path.endsWith('.zip') && storedFileAt(path)?.platform !== undefined
+}
+
+/** A registry mends keys and signatures after a release. */
+function describesProvider(path: string): boolean {
+  return path.endsWith('.json') && storedFileAt(path)?.platform !== undefined
+}
+
+/** Beyond the protocol, HashiCorp's registry has a document about each version of a module, with the time at which it took the version in. */
+function dateBeside(path: string): DatingDocument | undefined {
+  const file = storedFileAt(path)
+  if (!file || file.platform) return undefined
+  const read = (document: Uint8Array) => plausibleTime(fieldsIn(Buffer.from(document).toString()).published_at)
+  return { path: `v1/modules/${file.package}/${file.version}`, read }
 }
 
 /** A repository of another product may have no discovery document. Its services are then at the usual paths. */
@@ -101,13 +122,25 @@ async function parseVersions(name: string, document: Uint8Array): Promise<Upstre
       version,
       publishedAt: '',
       files,
-      meta: JSON.stringify(isModule ? MIRRORED_MODULE : { protocols }),
+      meta: JSON.stringify(isModule ? { ...MIRRORED_MODULE, deprecation: deprecationIn(item) } : { protocols }),
     })
   }
   // Registries list versions in no fixed order, and an unchanged listing must lead to the same record.
   const { compare } = new Intl.Collator('en', { numeric: true })
   const versions = [...offers.values()].sort((a, b) => compare(a.version, b.version))
-  return { created: BEGINNING, modified: '', meta: '', tags: {}, versions }
+  const warnings = stringsIn(isObject(about) && about.warnings)
+    .slice(0, MOST_WARNINGS)
+    .map((one) => one.slice(0, LONGEST_NOTICE))
+  const meta = warnings.length > 0 ? JSON.stringify({ warnings }) : ''
+  return { created: BEGINNING, modified: '', meta, tags: {}, versions }
+}
+
+function deprecationIn({ deprecation }: JsonObject): TerraformEntry['deprecation'] {
+  if (!isObject(deprecation)) return undefined
+  return {
+    reason: textOr(deprecation.reason, LONGEST_NOTICE) ?? '',
+    link: textOr(deprecation.link, LONGEST_NOTICE) ?? '',
+  }
 }
 
 /** The protocol lets a list leave out the platforms. The download document then tells whether a usual one exists. */
@@ -120,40 +153,6 @@ function offeredArchives(key: VersionKey, listed: readonly JsonObject[]): Upstre
     .map((path) => ({ path, offered: true }))
 }
 
-async function locateProvider(
-  { version, platform = '', ending }: TerraformFile,
-  folder: string,
-  source: FileLocator,
-): Promise<LocatedFile | undefined> {
-  const reply = await source.get(`${folder}${version}/download/${platform.replace('_', '/')}`)
-  if (!reply) return undefined
-  const told = objectIn(reply.body)
-  const [url, shasum] = [urlIn(told.download_url, reply.url), stringIn(told.shasum).toLowerCase()]
-  if (!/^[0-9a-f]{64}$/.test(shasum))
-    throw new RegistryError('upstream', 'The upstream names no SHA-256 for the provider')
-  if (ending === 'zip') return { url, promised: { sha256: shasum } }
-  const keys = objectsIn(isObject(told.signing_keys) && told.signing_keys.gpg_public_keys)
-  const [sums, signature] = await Promise.all(
-    [told.shasums_url, told.shasums_signature_url].map(async (at) =>
-      at ? source.get(urlIn(at, reply.url)) : undefined,
-    ),
-  )
-  // OpenTofu's registry has providers without a signature, for which it names no keys.
-  if (!sums || (!signature && keys.length > 0))
-    throw new RegistryError('upstream', "The upstream lacks the provider's checksums or their signature")
-  const release: ProviderRelease = {
-    filename: stringIn(told.filename),
-    shasum,
-    sums: sums.body.toString(),
-    signature: signature?.body.toString('base64') ?? '',
-    keys,
-  }
-  // A release that is still being uploaded must not be recorded for good.
-  if (!release.sums.toLowerCase().includes(shasum))
-    throw new RegistryError('upstream', "The provider's checksums at the upstream do not name its archive")
-  return { url, content: JSON.stringify(release) }
-}
-
 async function locateModule(
   file: TerraformFile,
   folder: string,
@@ -163,20 +162,19 @@ async function locateModule(
     (await source.get(`${folder}${file.version}/download`)) ?? (await source.get(`${folder}v${file.version}/download`))
   if (!reply) return undefined
   const address = reply.headers.get('x-terraform-get') ?? stringIn(objectIn(reply.body).location)
-  const { url, ending, folder: inside, promised, forge } = archiveSource(address, reply.url)
+  const {
+    url,
+    ending,
+    folder: inside,
+    promised,
+    forge,
+    compression,
+    top,
+  } = await findArchive(address, reply.url, source.get)
   if (file.ending === 'json') return { url, content: JSON.stringify({ ending, folder: inside }) }
   if (file.ending !== ending) return undefined
-  return { url, ...(promised && { promised }), convert: converterFor(ending, forge && { ...forge, get: source.get }) }
-}
-
-function objectIn(document: Uint8Array): JsonObject {
-  const told = parseJson(document, "The upstream's answer")
-  if (isObject(told)) return told
-  throw new RegistryError('invalid', "The upstream's answer is no JSON object")
-}
-
-function urlIn(value: unknown, base: string): string {
-  const url = typeof value === 'string' && URL.canParse(value, base) ? new URL(value, base) : undefined
-  if (url && /^https?:$/.test(url.protocol)) return url.href
-  throw new RegistryError('invalid', "The upstream's answer lacks an address with http or https")
+  const convert = compression
+    ? recompressed(compression)
+    : converterFor(ending, forge && { ...forge, get: source.get }, top)
+  return { url, ...(promised && { promised }), convert }
 }

@@ -1,5 +1,5 @@
 /** The readers of Terraform, with valid inputs for the fuzzer. */
-import { listing } from '../../fuzz/format-targets.js'
+import { AT, dating, listing } from '../../fuzz/format-targets.js'
 import type { FuzzTarget } from '../../fuzz/target.js'
 
 export function readers(): FuzzTarget[] {
@@ -9,5 +9,6 @@ export function readers(): FuzzTarget[] {
         versions: [{ version: '1.0.0', protocols: ['5.0'], platforms: [{ os: 'linux', arch: 'arm' }] }],
       },
     ]),
+    dating('terraform', 'a/leaf/aws/1.0.0.json', { published_at: AT }),
   ]
 }

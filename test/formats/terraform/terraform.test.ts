@@ -16,6 +16,7 @@ import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { inMemory } from '../../support/builds.js'
 import { grant, MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { ORIGIN } from '../../support/request.js'
+import { tgz } from '../../support/tar-writer.js'
 import { jsonAnswer, moduleTgz, providerPath, providerZip, TerraformUpstream } from '../../support/terraform.js'
 import { bytes, forbiddenUpstream, status } from '../../support/upstream.js'
 import { zip } from '../../support/zip-writer.js'
@@ -203,6 +204,23 @@ describe('Terraform repositories', () => {
         assert.equal((await get(`careful${path}`)).status, 403, path)
   })
 
+  it("a module ages from the registry's own date, which a long document tells", async () => {
+    await remote('dated', { rules: { ...RULES, cooldownDays: 7 } })
+    for (const [name, ageDays, wanted] of [
+      ['big/dated/aws', 8, 200],
+      ['big/fresh/aws', 1, 403],
+    ] as const) {
+      upstream.module(name)
+      const published_at = new Date(fleet.nowMs - ageDays * 86_400_000).toISOString()
+      upstream.registry.answer(
+        `/v1/modules/${name}/1.0.0`,
+        jsonAnswer({ description: 'x'.repeat(100_000), published_at }),
+      )
+      for (const path of [`v1/modules/${name}/versions`, `v1/modules/${name}/1.0.0/download`, `${name}/1.0.0.tar.gz`])
+        assert.equal((await get(`dated/${path}`)).status, wanted, path)
+    }
+  })
+
   it('a module without a date at its forge waits from its first sighting', async () => {
     upstream.module('big/undated/aws')
     await remote('waiting', { rules: { ...RULES, cooldownDays: 7 } })
@@ -235,6 +253,58 @@ describe('Terraform repositories', () => {
     ])
       assert.equal((await anonymous(`/repository/mixed/${path}`)).ok, false, path)
     assert.ok(!upstream.registry.asked.some(({ path }) => /acme/i.test(path)))
+  })
+
+  it("a forge's refusal of a provider's archive is reported, and not remembered as absence", async () => {
+    upstream.provider('big/limited')
+    const { url } = await mirrored('far', 'big/limited')
+    upstream.forge.answer(`/big/limited/1.0.0/Release_v1.0.0_${LINUX}.zip?ticket=hush`, status(403))
+    assert.match(await (await anonymous(url)).text(), /answered 403/)
+    upstream.provider('big/limited')
+    assert.deepEqual(await download(url), providerZip('big/limited', LINUX))
+  })
+
+  it('after a rebuild, both protocols name the checksum of the archive that each platform gets', async () => {
+    upstream.provider('big/rebuilt')
+    await remote('rebuilt', { metadataTtlSeconds: 0 })
+    await download((await mirrored('rebuilt', 'big/rebuilt')).url)
+    upstream.provider('big/rebuilt', undefined, 'again')
+    fleet.nowMs += 3_600_000
+    for (const [platform, build] of Object.entries({ plan9_arm: 'again', [LINUX]: '' })) {
+      const archive = providerZip('big/rebuilt', platform + build)
+      const { archives } = await json('rebuilt/providers/one.example/big/rebuilt/1.0.0.json')
+      const told = await json(`rebuilt/v1/providers/big/rebuilt/1.0.0/download/${platform.replace('_', '/')}`)
+      assert.deepEqual([archives[platform].hashes, told.shasum], [[`zh:${sha256(archive)}`], sha256(archive)])
+      assert.ok(String(await download(told.shasums_url)).includes(told.shasum))
+      assert.deepEqual(await download(told.download_url), archive)
+    }
+  })
+
+  it('the hashes of all platforms are told as OpenTofu 1.12 reads them, for own and for mirrored providers', async () => {
+    const archive = providerZip('acme/widget', LINUX)
+    const unpacked = await providerHash(inMemory(archive), 'acme/widget', AbortSignal.timeout(60_000))
+    const packages = { [LINUX]: { hashes: [`zh:${sha256(archive)}`, unpacked], package_size: archive.length } }
+    assert.deepEqual((await json('own/v1/providers/acme/widget/1.0.0/download/linux/amd64')).packages, packages)
+    upstream.provider('big/hashed')
+    const path = '/p/big/hashed/1.0.0/download/linux/amd64'
+    const document = JSON.parse(await (await fetch(new URL(path, upstream.registry.url))).text())
+    upstream.registry.answer(path, jsonAnswer({ ...document, packages }))
+    assert.deepEqual((await json('far/v1/providers/big/hashed/1.0.0/download/linux/amd64')).packages, packages)
+  })
+
+  it('the only folder of a module stays if the archive was made of the folder above it', async () => {
+    const archive = tgz([{ name: './', type: '5' }, { name: './vpc/main.tf' }])
+    assert.equal(await put('own/acme/single/aws/1.0.0.tar.gz', archive), 201)
+    assert.deepEqual(await download((await json('own/v1/modules/acme/single/aws/1.0.0/download')).location), archive)
+  })
+
+  it('a module is refused if its referrals never end, or if its list of checksums disagrees', async () => {
+    upstream.module('big/circle/aws', '1.0.0', '/again')
+    upstream.registry.answer('/again?terraform-get=1', status(200, { 'x-terraform-get': '/again' }))
+    assert.match(await (await get('far/v1/modules/big/circle/aws/1.0.0/download')).text(), /cannot fetch/)
+    upstream.module('big/summed/aws', '1.0.0', `${upstream.forge.url}team/code/archive/v1.tar.gz?checksum=file:SUMS`)
+    upstream.forge.answer('/team/code/archive/SUMS', bytes(Buffer.from(`SHA256 (v1.tar.gz) = ${sha256('')}\n`)))
+    assert.match(await (await get('far/v1/modules/big/summed/aws/1.0.0/download')).text(), /upstream_mismatch/)
   })
 
   it('a list without platforms still leads to the archives', async () => {
@@ -412,10 +482,16 @@ it("the source addresses of an upstream's modules lead to archives, or are refus
     ['https://forge.example/tarball/v1//*?archive=tar.gz', 'https://forge.example/tarball/v1', '*'],
     ['./a.tgz?ticket=a%20b~', 'https://registry.example/m/a.tgz?ticket=a%20b~', ''],
   ] as const) {
-    const { forge, ...source } = archiveSource(address, base)
+    const { forge, ...source } = { forge: undefined, ...archiveSource(address, base) }
     assert.deepEqual(source, { url, folder, ending: 'tar.gz' })
     assert.equal(forge?.rawFiles, address.startsWith('git::') ? url.replace(/archive\/.*/, 'raw/v1/') : undefined)
   }
-  for (const address of ['git::ssh://git@forge.example/a', 's3::https://a.example/b.zip', 'file:///a.zip', './a', ''])
+  for (const address of [
+    'git::ssh://git@forge.example/a',
+    's3::https://a.example/b.zip',
+    'file:///a.zip',
+    './a?archive=rar',
+    '',
+  ])
     assert.throws(() => archiveSource(address, base), /cannot fetch/)
 })
