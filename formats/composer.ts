@@ -1,7 +1,7 @@
 /**
  * Composer: repositories of PHP packages in the protocol of Composer 2. All archives come from here, also those that an upstream has at a
- * forge, and no entry names a `source`, since Composer would clone that when a download is refused. Composer cannot publish, so packages
- * arrive by PUT. composer/path.ts says where they are stored.
+ * forge, and no entry names an upstream's `source`, since Composer would clone that when a download is refused. Composer cannot publish, so
+ * packages arrive by PUT. composer/path.ts says where they are stored.
  */
 
 import type { Format } from '../protocol/format/format.js'

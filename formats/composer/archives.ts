@@ -4,7 +4,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { currentVersions } from './metadata.js'
-import { isCommit, parseArchivePath } from './path.js'
+import { isCommit, isWholeCommit, parseArchivePath } from './path.js'
 
 type ArchiveCall = RouteCall<{ vendor: string; name: string; version: string; file: string }>
 
@@ -14,9 +14,11 @@ export async function download(call: ArchiveCall): Promise<Reply> {
   if (reply) return reply
   // The addresses of other registries name no reference, so they lead to the archive that the version has now.
   const asked = parseArchivePath(path)
-  if (!asked || isCommit(asked.stem)) throw noArchive(path)
+  if (!asked || isWholeCommit(asked.stem)) throw noArchive(path)
   const [current] = (await currentVersions(call.repository, asked.name)).get(asked.version)?.files ?? []
   if (!current || current.path === path || !call.may('read', current.path)) throw noArchive(path)
+  // A requirement may abbreviate the commit.
+  if (isCommit(asked.stem) && !parseArchivePath(current.path)?.stem.startsWith(asked.stem)) throw noArchive(path)
   return { status: 302, headers: { location: `${call.base}/${current.path}`, 'cache-control': 'no-store' } }
 }
 

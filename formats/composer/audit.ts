@@ -14,7 +14,7 @@ import type { HttpRequest } from '../../protocol/http/request.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { decodeForm } from '../../protocol/runtime/reading/form-fields.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import { AuditAnswers, advisoryUrl, clientSeverity, someOf } from '../text/audit.js'
+import { AuditAnswers, advisoryUrl, clientSeverity, notAuditedError, someOf } from '../text/audit.js'
 import { readBody } from '../text/body.js'
 import { objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
@@ -24,11 +24,13 @@ import { advisoriesIn } from './entry.js'
 import { isName } from './path.js'
 import { purposeOf } from './purpose.js'
 import { askRoot, serviceAddress } from './upstream.js'
+import { isAvailable } from './upstream-index.js'
 import { canonicalVersion, isNamedBranch } from './version.js'
 
 const MAX_FORM = 2 * 1024 * 1024
 /** PHP drops the fields of a form after the first thousand. */
 const NAMES_AT_ONCE = 500
+const DOCUMENTS_AT_ONCE = 8
 
 export async function audit(call: RouteCall<unknown>): Promise<Reply> {
   const form = await decodeForm(await readBody(call.request, MAX_FORM), false)
@@ -37,14 +39,22 @@ export async function audit(call: RouteCall<unknown>): Promise<Reply> {
   const names = [...new Set(asked)].filter(isName)
   const isUpdate = purposeOf(call) === 'update'
   const failures: RegistryError[] = []
-  const answers = await AuditAnswers.of(call, names, (ask, told) =>
-    reportOf(ask, told).catch((error: unknown) => {
+  const ownNames = new Set<string>()
+  const answers = await AuditAnswers.of(call, names, (ask, told, _, withheld) => {
+    for (const [name, reason] of withheld) if (reason === 'own') ownNames.add(name)
+    return reportOf(ask, told).catch((error: unknown) => {
       // One upstream that fails must not cost an update the advisories of the others.
       if (!isUpdate || !(error instanceof RegistryError)) throw error
       return void failures.push(error)
-    }),
-  )
-  const gap = failures[0] ?? answers.whyIncomplete(names)
+    })
+  })
+  // An upstream without an audit service covers only its own packages.
+  const isUnread = (name: string) => !ownNames.has(name) && !answers.reports.some((report) => report.has(name))
+  const unread = answers.audit?.isComplete ? [] : names.filter(isUnread)
+  const gap =
+    failures[0] ??
+    answers.whyIncomplete(names) ??
+    (unread.length > 0 ? notAuditedError(answers.audit, `, and no upstream covers ${someOf(unread)}`) : undefined)
   if (gap && !isUpdate) throw gap
   const advisories = new Map<string, JsonObject[]>()
   for (const name of names) {
@@ -76,11 +86,19 @@ export async function withOwnAdvisories(
 }
 
 /** undefined: the upstream offers no audit of these packages. */
-async function reportOf(ask: AskUpstream, names: readonly string[]): Promise<Map<string, JsonObject[]> | undefined> {
-  const offer = names.length > 0 && (await askRoot(ask))['security-advisories']
-  const path = isObject(offer) ? serviceAddress(offer['api-url']) : undefined
-  if (path === undefined) return undefined
-  const report = new Map<string, JsonObject[]>()
+async function reportOf(ask: AskUpstream, all: readonly string[]): Promise<Map<string, JsonObject[]> | undefined> {
+  const root = all.length > 0 ? await askRoot(ask) : undefined
+  const offer = root?.fields['security-advisories']
+  if (!root || !isObject(offer)) return undefined
+  const path = serviceAddress(offer['api-url'])
+  // Like Composer, Cairn reads the documents only of an upstream that lists its names.
+  if (path === undefined) {
+    const template = offer.metadata ? serviceAddress(root.fields['metadata-url']) : undefined
+    const listed = all.filter((name) => isAvailable(root, name))
+    return template === undefined || listed.length === 0 ? undefined : reportInDocuments(ask, template, listed)
+  }
+  const names = all.filter((name) => isAvailable(root, name) ?? true)
+  const report = new Map(all.map((name): [string, JsonObject[]] => [name, []]))
   for (let at = 0; at < names.length; at += NAMES_AT_ONCE) {
     const some = names.slice(at, at + NAMES_AT_ONCE)
     const body = Buffer.from(String(new URLSearchParams(some.map((name): [string, string] => ['packages[]', name]))))
@@ -90,6 +108,23 @@ async function reportOf(ask: AskUpstream, names: readonly string[]): Promise<Map
     if (answer === undefined) return undefined
     for (const name of some) report.set(name, entriesIn(answer, name))
   }
+  return report
+}
+
+/** Satis has no audit service. */
+async function reportInDocuments(
+  ask: AskUpstream,
+  template: string,
+  names: readonly string[],
+): Promise<Map<string, JsonObject[]>> {
+  const report = new Map<string, JsonObject[]>()
+  const read = async (name: string) => {
+    const document = await parseAnswer(await ask({ path: template.replaceAll('%package%', name) }))
+    const listed = isObject(document) ? document['security-advisories'] : undefined
+    report.set(name, entriesIn({ advisories: { [name]: listed } }, name))
+  }
+  for (let at = 0; at < names.length; at += DOCUMENTS_AT_ONCE)
+    await Promise.all(names.slice(at, at + DOCUMENTS_AT_ONCE).map(read))
   return report
 }
 

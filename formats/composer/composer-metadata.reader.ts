@@ -6,22 +6,27 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Budget, pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { reader } from '../../protocol/runtime/reading/reader.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
-import { isObject, type JsonObject, own, parseJson, stringIn } from '../text/json.js'
+import { objectsIn } from '../text/facts.js'
+import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 import { isoTime, plausibleTime } from '../text/time.js'
-import { advisoriesIn, distOf, writeEntry } from './entry.js'
+import { isConstraint } from './constraint.js'
+import { advisoriesIn, distOf, type ListedDist, writeEntry } from './entry.js'
+import { INDEX, summarize } from './index-summary.js'
+import { bytesWithMarkedKeys, unmarkedJson } from './key-order.js'
 import { expand, MINIFIED } from './minified.js'
-import { archivePath, isCommit, recordedVersion } from './path.js'
-import { canonicalVersion, isBranch, normalize } from './version.js'
+import { archivePath, isCommit, isWholeCommit, recordedVersion } from './path.js'
+import { type ArchiveMirror, archiveAddresses, gitAddress, listedAddresses } from './upstream-addresses.js'
+import { canonicalVersion, isBranch } from './version.js'
 
 export interface ComposerOffers {
   /** The oldest first. */
   versions: OfferedVersion[]
-  /** Addresses of archives, by path. */
+  /** Addresses of archives (upstream-addresses.ts). */
   urls: Map<string, string>
   /** The notes on the package, with the upstream's list of malware and its advisories (package-notes.ts). */
   meta: string
-  /** Further documents with packages, in the protocol of Composer 1. */
-  includes: string[]
+  /** Whether the document names further ones with packages. */
+  hasIncludes: boolean
 }
 
 /** What the upstream's packages.json says about advisories. */
@@ -30,87 +35,116 @@ export interface AuditOffer {
   hasService: boolean
 }
 
-const WHAT = "The upstream's document"
+/** What a document is read with. `url`: its own. */
+export interface OffersContext {
+  name: string
+  url: string
+  audits?: AuditOffer
+  mirrors?: readonly ArchiveMirror[]
+}
+
+/** Rises when a listing records more than before, so that unchanged documents are read again. */
+export const NOTES_REVISION = 2
 /** A short minified document can stand for very long entries. */
-const LIMITS = { versions: 20_000, fields: 1_000_000, 'characters in entries': 64_000_000 }
+export const LIMITS = { versions: 20_000, fields: 1_000_000, 'characters in entries': 64_000_000 }
+const WHAT = "The upstream's document"
 const MAX_ENTRY = 1024 * 1024
-const ROOT = "The upstream's packages.json"
-const ADDRESSES = ['metadata-url', 'providers-lazy-url', 'providers-url', 'search', 'security-advisories']
-const MAX_SUMMARY = 512 * 1024
 const DOOR = {
   module: new URL('./composer-metadata.reader.js', import.meta.url),
   mostBytes: 64 * 1024 * 1024,
   inPlaceBytes: 16 * 1024,
 }
 
-/** Reduces packages.json to its addresses and the names of the packages that it has itself. */
-export const summarizeRoot = reader({
+export const summarizeIndex = reader({
   ...DOOR,
-  what: ROOT,
-  read(bytes: Buffer, _: undefined): Uint8Array {
-    const root = parseJson(bytes, ROOT)
-    if (!isObject(root)) throw new RegistryError('invalid', `${ROOT} is no object`)
-    const summary = JSON.stringify({
-      ...Object.fromEntries(ADDRESSES.map((key) => [key, root[key]])),
-      packages: root.packages && Object.keys(isObject(root.packages) ? root.packages : {}),
-      includes: Boolean(root.includes),
-    })
-    if (summary.length > MAX_SUMMARY) throw pastLimit(ROOT, MAX_SUMMARY, 'characters in names and addresses')
-    return Buffer.from(summary)
-  },
+  what: INDEX,
+  read: (bytes: Buffer, _: undefined): Uint8Array => summarize(parseJson(bytes, INDEX)),
 })
 
 export const readOffers = reader({
   ...DOOR,
   what: WHAT,
-  read: (bytes: Buffer, { name, url, audits }: { name: string; url: string; audits?: AuditOffer }) =>
-    offersIn(parseJson(bytes, WHAT), name, url, audits),
+  read: (bytes: Buffer, context: OffersContext) => offersIn(parseJson(bytesWithMarkedKeys(bytes), WHAT), context),
 })
 
-/** `url`: that of the document. Entries without a valid version are skipped. Throws `invalid` and `too_large`. */
-export function offersIn(document: unknown, name: string, url: string, audits?: AuditOffer): ComposerOffers {
-  if (!isObject(document) || typeof (document.packages ?? document.includes) !== 'object')
+/** Entries without a valid version are skipped. Throws `invalid` and `too_large`. */
+export function offersIn(document: unknown, context: OffersContext): ComposerOffers {
+  if (
+    !isObject(document) ||
+    typeof (document.packages ?? document.includes ?? document.providers ?? document['provider-includes']) !== 'object'
+  )
     throw new RegistryError('invalid', `${WHAT} lists no packages`)
+  const { name, url, audits } = context
   const { packages, minified, filter, includes } = document
-  const listed = isObject(packages) ? own(packages, name) : undefined
+  const listed = Object.entries(isObject(packages) ? packages : {})
+    .filter(([key]) => key.toLowerCase() === name)
+    .flatMap(([, entries]) => (typeof entries === 'object' ? Object.values(entries ?? []) : []))
   const budget = new Budget(WHAT, LIMITS)
   const versions = new Map<string, OfferedVersion>()
   const urls = new Map<string, string>()
   let entry: JsonObject = {}
-  for (const given of Object.values(typeof listed === 'object' ? (listed ?? []) : []).filter(isObject)) {
+  for (const given of listed.filter(isObject)) {
     entry = minified === MINIFIED ? expand(entry, given) : given
     budget.spend('versions')
     budget.spend('fields', Object.keys(entry).length)
     const version = canonicalVersion(stringIn(entry.version))
     if (version === undefined || versions.has(version)) continue
-    const address = addressOf(entry, name, url)
-    const offer = offerOf(entry, name, version, address)
-    budget.spend('characters in entries', offer.meta.length + address.length)
+    const { dist, addresses } = archiveOf(entry, version, context)
+    const offer = offerOf(entry, name, version, dist)
+    budget.spend('characters in entries', offer.meta.length + addresses.join('').length)
     versions.set(version, offer)
-    for (const { path } of offer.files) urls.set(path, address)
+    for (const { path } of offer.files)
+      for (const [key, address] of listedAddresses(path, addresses)) urls.set(key, address)
   }
   const notes = {
     filter: isObject(filter) && Array.isArray(filter.malware) ? { malware: filter.malware } : undefined,
     advisories: audits?.isInDocuments ? advisoriesIn(document['security-advisories']) : undefined,
     hasAuditService: audits?.hasService,
+    // The notices of packages.json concern the repository, and would be printed again for each package.
+    ...(!url.endsWith('/packages.json') && {
+      warnings: noticesIn(document, 'warning'),
+      infos: noticesIn(document, 'info'),
+    }),
+    revision: NOTES_REVISION,
   }
   return {
     versions: [...versions.values()].reverse(),
     urls,
-    meta: limited(JSON.stringify(notes)),
-    includes: isObject(includes) ? Object.keys(includes) : [],
+    meta: limited(unmarkedJson(notes)),
+    hasIncludes: isObject(includes),
   }
 }
 
-function offerOf(entry: JsonObject, name: string, version: string, address: string): OfferedVersion {
-  const dist = address === '' ? undefined : distOf(entry)
+/** `dist` is absent if the version has no archive that Cairn can fetch or make. */
+function archiveOf(
+  entry: JsonObject,
+  version: string,
+  { name, url, mirrors = [] }: OffersContext,
+): { dist?: ListedDist; addresses: string[] } {
+  const source = isObject(entry.source) ? entry.source : {}
+  const offered = distOf(entry)
+  const atWeb = offered ? archiveAddresses(entry, name, url, mirrors) : []
+  const inGit = atWeb.length === 0 && entry.type !== 'metapackage' ? gitAddress(entry, url) : undefined
+  const [dist, addresses] = inGit
+    ? [{ type: 'zip', reference: stringIn(source.reference), shasum: '' }, [inGit]]
+    : [offered, atWeb]
+  if (!dist || addresses.length === 0) return { addresses }
+  if (!isBranch(version)) return { dist, addresses }
   // Without a commit or a checksum, only the address and the time tell that a branch has moved.
-  if (dist && isBranch(version) && !isCommit(dist.reference) && dist.shasum === '')
-    dist.reference = sha256(address + dist.reference + stringIn(entry.time))
+  if (!isCommit(dist.reference) && dist.shasum === '')
+    return { dist: { ...dist, reference: sha256(addresses[0] + dist.reference + stringIn(entry.time)) }, addresses }
+  const takesCommits =
+    dist.shasum === '' && isWholeCommit(dist.reference) && addresses.some((one) => one.includes(dist.reference))
+  const hasSource = source.reference === dist.reference
+  return { dist: { ...dist, ...(takesCommits && { takesCommits }), ...(hasSource && { hasSource }) }, addresses }
+}
+
+function offerOf(entry: JsonObject, name: string, version: string, dist: ListedDist | undefined): OfferedVersion {
   // The server's date for a branch may be older than the commit.
   const publishedAt = isBranch(version) ? '' : (plausibleTime(entry['published-time']) ?? '')
   // The author of a commit chooses its time, which can therefore show that a tag has moved, but never that it is old.
   const committedAt = isoTime(entry.time) ?? ''
+  const spelled = stringIn(entry.name)
   const files: UpstreamFile[] = dist
     ? [
         {
@@ -125,26 +159,30 @@ function offerOf(entry: JsonObject, name: string, version: string, address: stri
     version: recordedVersion(version, dist),
     publishedAt,
     files,
-    meta: limited(writeEntry(entry, stringIn(entry.version), dist)),
+    meta: limited(
+      writeEntry(
+        entry,
+        stringIn(entry.version),
+        dist && asListed(dist, entry),
+        spelled.toLowerCase() === name && spelled !== name ? spelled : undefined,
+      ),
+    ),
   }
 }
 
-/** The address of the archive, with Composer's placeholders filled in; '' if it has none on the web. */
-function addressOf({ dist, version }: JsonObject, name: string, base: string): string {
-  if (!isObject(dist) || typeof dist.url !== 'string' || dist.url === '' || dist.url.length > 4096) return ''
-  const values: JsonObject = {
-    type: dist.type,
-    reference: dist.reference,
-    package: name,
-    version: normalize(stringIn(version)),
-    prettyVersion: version,
-  }
-  const filled = dist.url.replace(/%(package|version|prettyVersion|reference|type)%/g, (_, key: string) =>
-    stringIn(values[key]).slice(0, 256),
-  )
-  const url = URL.canParse(filled, base) ? new URL(filled, base) : undefined
-  // Like Composer, Cairn takes no code over plain http from a repository that uses https.
-  return url && (url.protocol === 'https:' || (url.protocol === 'http:' && base.startsWith('http:'))) ? url.href : ''
+/** A lock file has an empty reference or checksum only if the upstream's entry has that field. */
+function asListed({ reference, shasum, ...dist }: ListedDist, entry: JsonObject): Partial<ListedDist> {
+  const has = (field: string) => isObject(entry.dist) && typeof entry.dist[field] === 'string'
+  return { ...dist, ...((reference || has('reference')) && { reference }), ...(has('shasum') && { shasum }) }
+}
+
+/** The notices that Composer prints, in the form that allows several of them. */
+function noticesIn(document: JsonObject, kind: 'warning' | 'info'): object[] | undefined {
+  const single = { message: document[kind], versions: document[`${kind}-versions`] || '*' }
+  const notices = [single, ...objectsIn(document[`${kind}s`])]
+    .filter(({ message, versions }) => stringIn(message) !== '' && isConstraint(stringIn(versions)))
+    .map(({ message, versions }) => ({ message, versions }))
+  return notices.length > 0 ? notices : undefined
 }
 
 function limited(entry: string): string {

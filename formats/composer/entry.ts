@@ -3,22 +3,42 @@
  * others (`source`, `notification-url`, `dist.mirrors`) lead clients to other servers.
  */
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
-import type { ComposerDist } from './path.js'
+import { unmarkedJson } from './key-order.js'
+import { ARCHIVE_TYPES, type ComposerDist } from './path.js'
 
 const FIELDS = `description keywords homepage license authors type support funding abandoned default-branch time
   require require-dev conflict replace provide suggest
   autoload autoload-dev include-path target-dir bin extra scripts archive php-ext`.split(/\s+/)
 
-/** `version`: as its publisher wrote it. */
-export function writeEntry(fields: JsonObject, version: string, dist: ComposerDist | undefined): string {
-  return JSON.stringify({ version, ...Object.fromEntries(FIELDS.map((key) => [key, fields[key] ?? undefined])), dist })
+/** Entries of earlier versions of Cairn have neither flag. Both lie in `dist`, of which those versions pass on only what they know. */
+export interface ListedDist extends ComposerDist {
+  /** The archives of the branch's other commits can be fetched, too. */
+  takesCommits?: boolean
+  /** The upstream names a `source` for the branch, which makes Composer keep a locked commit. */
+  hasSource?: boolean
+}
+
+/** `version`: as its publisher wrote it. `name`: an upstream's spelling with capitals, after which Composer names the package's folder. */
+export function writeEntry(
+  fields: JsonObject,
+  version: string,
+  dist: Partial<ListedDist> | undefined,
+  name?: string,
+): string {
+  return unmarkedJson({
+    name,
+    version,
+    ...Object.fromEntries(FIELDS.map((key) => [key, fields[key] ?? undefined])),
+    dist,
+  })
 }
 
 /** Reads an entry of a repository or a lock file. undefined: it names no archive that Cairn can serve. */
 export function distOf({ dist }: JsonObject): ComposerDist | undefined {
-  if (!isObject(dist) || (dist.type !== 'zip' && dist.type !== 'tar')) return undefined
+  const type = stringIn(isObject(dist) && dist.type).toLowerCase()
+  if (!isObject(dist) || !ARCHIVE_TYPES.includes(type)) return undefined
   const shasum = stringIn(dist.shasum).toLowerCase()
-  return { type: dist.type, reference: stringIn(dist.reference), shasum: /^[0-9a-f]{40}$/.test(shasum) ? shasum : '' }
+  return { type, reference: stringIn(dist.reference), shasum: /^[0-9a-f]{40}$/.test(shasum) ? shasum : '' }
 }
 
 /** Reads the advisories about one package. PHP writes a list with gaps as an object. undefined: the value is something else. */

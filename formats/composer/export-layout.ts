@@ -5,8 +5,9 @@
 import type { ExportLayout } from '../../protocol/format/layout.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import type { JsonObject } from '../text/json.js'
+import { unmarkedJson } from './key-order.js'
 import { currentAmong, listedEntry } from './metadata.js'
-import { ROOT } from './upstream.js'
+import { ROOT } from './upstream-index.js'
 
 export const layout: ExportLayout = {
   async *documents({ repository, name, versions }) {
@@ -15,7 +16,7 @@ export const layout: ExportLayout = {
       if (pace.isDue) await pace.rest()
       entries[version] = listedEntry(`../${repository.key}`, record)
     }
-    yield { place: `${name}/versions.json`, text: JSON.stringify({ packages: { [name]: entries } }) }
+    yield { place: `${name}/versions.json`, text: unmarkedJson({ packages: { [name]: entries } }) }
   },
   root: (places) => ({
     place: ROOT,

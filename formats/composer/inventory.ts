@@ -10,7 +10,11 @@ import { isoTime } from '../text/time.js'
 import { type ComposerOffers, offersIn, readOffers } from './composer-metadata.reader.js'
 import { distOf } from './entry.js'
 import { isCommit } from './path.js'
-import { ROOT, requestFor, serviceAddress, templateIn } from './upstream.js'
+import { mirrorsIn, requestFor, serviceAddress } from './upstream.js'
+import type { ArchiveMirror } from './upstream-addresses.js'
+import { ROOT, templateIn } from './upstream-index.js'
+
+const NO_NAMES = 'The source does not list the names of its packages'
 
 export const inventory: Inventory = {
   async repositories(registry) {
@@ -21,11 +25,17 @@ export const inventory: Inventory = {
   async *files(registry) {
     const root = await fieldsOf(await requireDocument(registry, ROOT))
     const template = templateIn(root, registry.url.href)
-    if (template)
-      return yield* eachPackage(registry, await namesOf(registry, root), (name) => packageAt(registry, template, name))
-    yield* packagesIn(registry, root)
+    const mirrors = mirrorsIn(root, registry.url.href)
+    // Satis may name its packages only by patterns, but it also writes the files of Composer 1.
+    const hasNames = root['available-packages'] !== undefined || root.list !== undefined || !root.includes
+    if (root['providers-url'] && !template) throw new RegistryError('upstream', NO_NAMES)
+    if (template && hasNames)
+      return yield* eachPackage(registry, await namesOf(registry, root), (name) =>
+        packageAt(registry, template, name, mirrors),
+      )
+    yield* packagesIn(registry, root, mirrors)
     for (const include of keysOf(root.includes))
-      yield* packagesIn(registry, await fieldsOf(await requireDocument(registry, include)))
+      yield* packagesIn(registry, await fieldsOf(await requireDocument(registry, include)), mirrors)
   },
 }
 
@@ -33,18 +43,23 @@ async function namesOf(registry: OtherRegistry, root: JsonObject): Promise<strin
   const list = serviceAddress(root.list)
   const names =
     root['available-packages'] ?? (list && (await fieldsOf(await requireDocument(registry, list))).packageNames)
-  if (!Array.isArray(names)) throw new RegistryError('upstream', 'The source does not list the names of its packages')
+  if (!Array.isArray(names)) throw new RegistryError('upstream', NO_NAMES)
   return stringsIn(names).map((name) => name.toLowerCase())
 }
 
-async function packageAt(registry: OtherRegistry, template: URL, name: string): Promise<InventoryFile[]> {
+async function packageAt(
+  registry: OtherRegistry,
+  template: URL,
+  name: string,
+  mirrors: ArchiveMirror[],
+): Promise<InventoryFile[]> {
   const files = new Map<string, InventoryFile>()
   let hasDocument = false
   for (const document of [name, `${name}~dev`]) {
     const found = await registry.document(requestFor(template, document).path)
     if (!found) continue
     hasDocument = true
-    const offers = await readOffers(found.body, { name, url: found.url.href }, { client: 'imports' })
+    const offers = await readOffers(found.body, { name, url: found.url.href, mirrors }, { client: 'imports' })
     for await (const file of filesOf(name, offers)) files.set(file.path, file)
   }
   return hasDocument ? [...files.values()] : [withoutIndex(name)]
@@ -53,8 +68,12 @@ async function packageAt(registry: OtherRegistry, template: URL, name: string): 
 async function* packagesIn(
   { url }: OtherRegistry,
   { packages }: JsonObject,
+  mirrors: ArchiveMirror[],
 ): AsyncGenerator<InventoryFile, void, undefined> {
-  for (const name of keysOf(packages)) yield* filesOf(name, offersIn({ packages }, name, url.href))
+  for (const [key, entries] of Object.entries(isObject(packages) ? packages : {})) {
+    const name = key.toLowerCase()
+    yield* filesOf(name, offersIn({ packages: { [name]: entries } }, { name, url: url.href, mirrors }))
+  }
 }
 
 async function* filesOf(
@@ -65,7 +84,8 @@ async function* filesOf(
     if (pace.isDue) await pace.rest()
     const [entry, [file]] = [fieldsIn(meta), files]
     const { type, reference = '' } = distOf(entry) ?? {}
-    if (!file || type !== 'zip') yield { path: `${name}/${version}`, refusal: 'The source has no zip archive of it' }
+    if (!file || type !== 'zip' || !urls.has(file.path))
+      yield { path: `${name}/${version}`, refusal: 'The source has no zip archive of it' }
     else
       yield {
         path: file.path,

@@ -8,6 +8,7 @@ import { checkHeaders, readEntry } from '../archive/zip-content.js'
 import { checkLinks } from '../archive/zip-links.js'
 import { parseJson } from '../text/json.js'
 import { isConstraint } from './constraint.js'
+import { bytesWithMarkedKeys } from './key-order.js'
 
 const LIMITS: ZipLimits = {
   directory: 32 * 1024 * 1024,
@@ -71,7 +72,11 @@ export async function readManifest(bytes: Bytes, signal?: AbortSignal): Promise<
   const path = `${isStripped ? folder : ''}composer.json`
   const entry = entries.find(({ name, isIrregular }) => name === path && !isIrregular)
   if (!entry) throw invalidPackage('The archive has no composer.json, neither at its top nor in a single top folder')
-  const document = parseJson(await readEntry(bytes, entry, MAX_MANIFEST, signal), 'composer.json', 10_000)
+  const document = parseJson(
+    bytesWithMarkedKeys(await readEntry(bytes, entry, MAX_MANIFEST, signal)),
+    'composer.json',
+    10_000,
+  )
   checkDecodable(document)
   const { data, problems } = checked(manifestShape, document)
   if (problems) throw invalidPackage(`composer.json is not valid: ${problems.join('; ')}`)

@@ -9,8 +9,8 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { fieldsIn } from '../text/facts.js'
-import { type JsonObject, stringIn } from '../text/json.js'
-import { distOf } from './entry.js'
+import { isObject, type JsonObject, stringIn } from '../text/json.js'
+import { unmarkedJson, withMarkedKeys } from './key-order.js'
 import { MINIFIED, minify } from './minified.js'
 import { advisoryNotes, notesOn, type PackageNotes } from './package-notes.js'
 import { isComposer } from './purpose.js'
@@ -98,7 +98,7 @@ async function* documentOf(
     if (pace.isDue) await pace.rest()
     const entry = listedEntry(base, version)
     if (!entry) continue
-    yield `${previous ? ',' : ''}${JSON.stringify(minify(previous ?? {}, entry))}`
+    yield `${previous ? ',' : ''}${unmarkedJson(minify(previous ?? {}, entry))}`
     previous = entry
   }
   const warning =
@@ -108,12 +108,12 @@ async function* documentOf(
   yield `]},${JSON.stringify({ minified: MINIFIED, ...notes, warning }).slice(1)}`
 }
 
-/** undefined: the version could be installed only from its source, or its archive is withheld. */
+/** Write the result with `unmarkedJson`. undefined: the version has no archive, or that is withheld. */
 export function listedEntry(
   base: string,
   { package: name, meta, files, publishedAt, seenAt }: VersionRecord,
 ): JsonObject | undefined {
-  const entry = fieldsIn(meta)
+  const entry = fieldsIn(withMarkedKeys(meta))
   const archive = files.find((file) => !isAttachment(file))
   if (!archive && entry.type !== 'metapackage') return undefined
   const archivedAt = (archive && 'offered' in archive && archive.publishedAt) || publishedAt
@@ -124,6 +124,18 @@ export function listedEntry(
     ...entry,
     version_normalized: normalize(stringIn(entry.version)),
     'published-time': published,
-    dist: archive && { ...distOf(entry), url: `${base}/${archive.path}` },
+    ...(archive ? archiveFields(base, name, entry, archive.path) : { dist: undefined }),
   }
+}
+
+/**
+ * Composer fills `%reference%` with a commit that a requirement or a lock file names. When it renews a lock file, it keeps the commit of a
+ * branch only if the old and the new entry have a `source` of the same type. This one cannot be cloned, so Composer takes the archive. Its
+ * type differs from a forge's `git` by a capital, which only that comparison heeds: `update mirrors` must replace a forge's entry as a whole.
+ */
+function archiveFields(base: string, name: string, entry: JsonObject, path: string): JsonObject {
+  const { takesCommits, hasSource, type, reference, shasum } = isObject(entry.dist) ? entry.dist : {}
+  const url = `${base}/${takesCommits ? path.replace(`/${reference}.`, '/%reference%.') : path}`
+  const source = hasSource ? { type: 'Git', url: `${base}/${name}.git`, reference } : undefined
+  return { source, dist: { type, reference, shasum, url } }
 }

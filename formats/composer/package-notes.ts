@@ -16,6 +16,9 @@ export interface PackageNotes {
   filter?: unknown
   'security-advisories'?: JsonObject[]
   warning?: string
+  /** The upstream's own notices about the package. */
+  warnings?: unknown
+  infos?: unknown
 }
 
 /** A repository that has the package, with what it has recorded from its upstream's document. */
@@ -32,8 +35,10 @@ export async function notesOn(call: RouteCall<unknown>, name: string, isOfBranch
     const known = await member.package(name)
     if (known) providers.push({ member, told: fieldsIn(known.meta) })
   }
-  const filter = providers.find(({ told }) => told.filter)?.told.filter
-  return { filter, ...(!isOfBranches && (await advisoryNotes(call, name, providers))) }
+  const first = (field: string) => providers.find(({ told }) => told[field])?.told[field]
+  if (isOfBranches) return { filter: first('filter') }
+  const advisories = await advisoryNotes(call, name, providers)
+  return { filter: first('filter'), warnings: first('warnings'), infos: first('infos'), ...advisories }
 }
 
 /** Without `providers`, for a name that Composer has from elsewhere, such as a `path` repository. */

@@ -17,6 +17,9 @@ export interface ComposerDist {
   shasum: string
 }
 
+/** Composer's other types, `file` and `gzip`, are installed under the last segment of their address. */
+export const ARCHIVE_TYPES = ['zip', 'tar', 'xz', 'rar', 'phar']
+
 const NAME = /^[a-z0-9]+(?:[_.-][a-z0-9]+)*\/[a-z0-9]+(?:(?:[_.]|--?)[a-z0-9]+)*$/
 /** Upstreams have packages from before Composer checked names. */
 const OLD_NAME = /^[a-z0-9_-][a-z0-9_.-]*\/[a-z0-9_-][a-z0-9_.-]*$/
@@ -32,6 +35,10 @@ export function isNewName(text: string): boolean {
 
 export function isCommit(text: string): boolean {
   return /^[0-9a-f]{7,64}$/.test(text)
+}
+
+export function isWholeCommit(text: string): boolean {
+  return isCommit(text) && (text.length === 40 || text.length === 64)
 }
 
 /** `version`: in its canonical spelling, as in the functions below. */
@@ -50,9 +57,10 @@ export function plainPath(name: string, version: string, type = 'zip'): string {
 
 /** undefined: no archive has such a path. `stem`: the name of the file without its ending. */
 export function parseArchivePath(path: string): { name: string; version: string; stem: string } | undefined {
-  const [, name = '', folder = '', stem = ''] = /^([^/]+\/[^/]+)\/([^/]+)\/([^/]+)\.(?:zip|tar)$/.exec(path) ?? []
+  const [, name = '', folder = '', stem = '', type = ''] =
+    /^([^/]+\/[^/]+)\/([^/]+)\/([^/]+)\.(\w{2,4})$/.exec(path) ?? []
   const version = canonicalVersion(folder.replaceAll('~', '/'))
-  return isName(name) && version !== undefined ? { name, version, stem } : undefined
+  return isName(name) && version !== undefined && ARCHIVE_TYPES.includes(type) ? { name, version, stem } : undefined
 }
 
 /** Lock files keep the addresses of Gitea (`/files/…`), Artifactory (`/direct-dists/…`) and Nexus, with versions as they were written. */

@@ -69,7 +69,7 @@ async function describe(repository: Repository, name: string): Promise<JsonObjec
 }
 
 async function searchAt(ask: AskUpstream, query: string, type: string): Promise<UpstreamMatches | undefined> {
-  const template = stringIn((await askRoot(ask)).search)
+  const template = stringIn((await askRoot(ask))?.fields.search)
   const encoded = (text: string) => String(new URLSearchParams({ '': text })).slice(1)
   const path = serviceAddress(template.replace('%query%', encoded(query)).replace('%type%', encoded(type)))
   const answer = path && (await parseAnswer(await ask({ path })))

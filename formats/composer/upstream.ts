@@ -1,7 +1,4 @@
-/**
- * Reads other Composer repositories as upstreams. Their packages.json tells where the documents of a package are, or has all packages
- * itself. The hashed provider files of Composer 1 are not read.
- */
+/** Reads other Composer repositories as upstreams. upstream-index.ts finds the documents of a package, and upstream-addresses.ts its archives. */
 
 import type { AskUpstream } from '../../protocol/format/consult.js'
 import type {
@@ -10,19 +7,20 @@ import type {
   UpstreamListing,
   UpstreamProtocol,
 } from '../../protocol/format/upstream.js'
-import { RegistryError } from '../../protocol/runtime/errors.js'
-import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
-import { fieldsIn } from '../text/facts.js'
-import { isObject, type JsonObject, stringIn, stringsIn } from '../text/json.js'
+import { Budget } from '../../protocol/runtime/reading/budget.js'
+import { fieldsIn, objectsIn } from '../text/facts.js'
+import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
-import { type AuditOffer, readOffers, summarizeRoot } from './composer-metadata.reader.js'
+import { type AuditOffer, LIMITS, NOTES_REVISION, readOffers } from './composer-metadata.reader.js'
 import { factsIn } from './facts.js'
+import { IndexSummary } from './index-summary.js'
 import { isCommit, isName, parseArchivePath } from './path.js'
+import type { ArchiveMirror } from './upstream-addresses.js'
+import { locateElsewhere, superseded } from './upstream-archives.js'
+import { includesWith, lacks, locate, providerHash, ROOT, readRoot, requireHash, summaryOf } from './upstream-index.js'
 
-export const ROOT = 'packages.json'
-const ROOT_SECONDS = 600
-const ABSENT_SECONDS = 60
 const BEGINNING = '1970-01-01T00:00:00.000Z'
+const MOST_MIRRORS = 5
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“composer config --global repositories” prints it',
@@ -32,55 +30,17 @@ export const upstream: UpstreamProtocol = {
     locate,
     ask: (name, template) => (isName(name) ? requestFor(template, name) : undefined),
     askMore: (name, template) => (template.href.includes('%package%') ? [requestFor(template, `${name}~dev`)] : []),
-    lacks,
-    isOutdated: (meta) => fieldsIn(meta).hasAuditService === undefined,
+    lacks: async (source, name, maxAgeSeconds) => !isName(name) || lacks(source, name, maxAgeSeconds),
+    isOutdated: (meta) => fieldsIn(meta).revision !== NOTES_REVISION,
     parse,
     packageOf: (path) => parseArchivePath(path)?.name,
+    superseded,
     hasMovableTags: true,
   },
+  locateElsewhere,
   factsIn,
   // This includes branches with a checksum, whose archives cannot be found again once the branch has moved.
   mayBeGenerated: (path) => isCommit(parseArchivePath(path)?.stem ?? ''),
-}
-
-/** Like Composer, Cairn takes a package from packages.json itself if it is there. */
-async function locate({ base, read }: Pick<DocumentSource, 'base' | 'read'>, name = ''): Promise<URL> {
-  const summary = await read(ROOT, ROOT_SECONDS, summaryOf)
-  if (!summary) throw new RegistryError('upstream', `The upstream has no ${ROOT}, or wants credentials for it`)
-  const root = jsonIn(summary)
-  const isInRoot = isObject(root) && stringsIn(root.packages).includes(name)
-  return (!isInRoot && templateIn(root, base)) || new URL(ROOT, base)
-}
-
-/** Spares the download of a packages.json that has all packages itself. Only such a file is read more often for this. */
-async function lacks(
-  { base, read }: Pick<DocumentSource, 'base' | 'read'>,
-  name: string,
-  maxAgeSeconds = ABSENT_SECONDS,
-): Promise<boolean> {
-  const isAbsent = async (seconds: number) => {
-    const summary = await read(ROOT, seconds, summaryOf)
-    const root = summary && jsonIn(summary)
-    return isObject(root) && !root.includes && !stringsIn(root.packages).includes(name) && !templateIn(root, base)
-  }
-  return (await isAbsent(ROOT_SECONDS)) && isAbsent(Math.min(maxAgeSeconds, ABSENT_SECONDS))
-}
-
-function summaryOf(root: Uint8Array): Promise<Uint8Array> {
-  return summarizeRoot(root, undefined, { client: 'upstreams' }).catch((cause: unknown) => {
-    const isUnreadable = cause instanceof RegistryError && ['invalid', 'too_large'].includes(cause.kind)
-    throw isUnreadable ? new RegistryError('upstream', cause.message, { cause }) : cause
-  })
-}
-
-/** The address of the documents of packages, with `%package%` in it. undefined: packages.json has them itself. Throws `upstream`. */
-export function templateIn(root: unknown, base: string): URL | undefined {
-  const fields = isObject(root) ? root : {}
-  const template = stringIn(fields['metadata-url'] ?? fields['providers-lazy-url'])
-  const url = template.includes('%package%') && URL.canParse(template, base) ? new URL(template, base) : undefined
-  if (url && /^https?:$/.test(url.protocol)) return url
-  if (template === '' && !fields['providers-url'] && (fields.packages || fields.includes)) return undefined
-  throw new RegistryError('upstream', `The upstream's ${ROOT} has neither a metadata-url nor packages`)
 }
 
 export function requestFor(template: URL, document: string): DocumentRequest {
@@ -88,11 +48,9 @@ export function requestFor(template: URL, document: string): DocumentRequest {
 }
 
 /** For searches and audits, whose addresses it tells. */
-export async function askRoot(ask: AskUpstream): Promise<JsonObject> {
+export async function askRoot(ask: AskUpstream): Promise<IndexSummary | undefined> {
   const answer = await ask({ path: ROOT })
-  const body = answer.status === 200 ? await summaryOf(answer.body) : answer.body
-  const root = await parseAnswer({ ...answer, body })
-  return isObject(root) ? root : {}
+  return answer.status === 200 ? new IndexSummary(await summaryOf(answer.body)) : void (await parseAnswer(answer))
 }
 
 /** undefined: the value is neither a web address nor a path. */
@@ -101,22 +59,44 @@ export function serviceAddress(value: unknown): string | undefined {
   return /^\/\w/.test(text) || (/^https?:/.test(text) && URL.canParse(text)) ? text : undefined
 }
 
-async function auditOfferOf({ read }: DocumentSource): Promise<AuditOffer> {
-  const summary = await read(ROOT, ROOT_SECONDS, summaryOf)
-  const root = summary && jsonIn(summary)
-  const offer = isObject(root) && isObject(root['security-advisories']) ? root['security-advisories'] : {}
+/** `root`: the fields of packages.json. */
+export function mirrorsIn(root: JsonObject, base: string): ArchiveMirror[] {
+  return objectsIn(root.mirrors)
+    .map((one) => ({ url: stringIn(one['dist-url']), isPreferred: Boolean(one.preferred) }))
+    .filter(({ url }) => url !== '')
+    .map((one) => (one.url.startsWith('/') ? { ...one, url: new URL(base).origin + one.url } : one))
+    .slice(0, MOST_MIRRORS)
+}
+
+function auditOfferIn({ 'security-advisories': given }: JsonObject): AuditOffer {
+  const offer = isObject(given) ? given : {}
   return { isInDocuments: Boolean(offer.metadata), hasService: serviceAddress(offer['api-url']) !== undefined }
 }
 
 async function parse(name: string, document: Uint8Array, source: DocumentSource): Promise<UpstreamListing> {
-  const { url, part } = source
-  const audits = await auditOfferOf(source)
-  const read = (bytes: Uint8Array) => readOffers(bytes, { name, url, audits }, { client: 'upstreams' })
-  const first = await read(document)
-  let offers = first
-  // The first document that has the package provides it, so that the limits of one document hold for all of them.
-  for (const include of first.includes) if (offers.versions.length === 0) offers = await read(await part(include))
-  const { versions, urls, meta } = offers
+  const { url, base, part } = source
+  const root = await readRoot(source)
+  const context = { name, url, audits: auditOfferIn(root.fields), mirrors: mirrorsIn(root.fields, base) }
+  const read = (bytes: Uint8Array) => readOffers(bytes, context, { client: 'upstreams' })
+  const hash = await providerHash(source, root, name)
+  if (hash && url.includes(hash)) requireHash(document, hash)
+  const { versions, urls, meta, hasIncludes } = await read(document)
+  const includes = hasIncludes ? await includesWith(source, new IndexSummary(await summaryOf(document)), name) : []
+  const budget = new Budget("The upstream's list of versions", LIMITS)
+  for (const include of includes) {
+    const more = await read(await part(include.url))
+    const taken = new Set(versions.map(({ version }) => version))
+    const added = more.versions.filter(({ version }) => !taken.has(version))
+    budget.spend('versions', added.length)
+    budget.spend(
+      'characters in entries',
+      added.reduce((sum, one) => sum + one.meta.length, 0),
+    )
+    versions.unshift(...added)
+    for (const [path, address] of more.urls) if (!urls.has(path)) urls.set(path, address)
+  }
   const [created = BEGINNING] = versions.flatMap(({ publishedAt }) => publishedAt || []).sort()
-  return { created, modified: '', meta, tags: {}, versions, urls }
+  // The validators of a document say nothing about one with another hash in its address, nor about a file that is included without a hash.
+  const isUnconditional = Boolean(hash) || includes.some(({ isHashed }) => !isHashed)
+  return { created, modified: '', meta, tags: {}, versions, urls, isUnconditional }
 }

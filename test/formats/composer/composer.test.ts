@@ -23,7 +23,7 @@ describe('Composer repositories', () => {
   const get = (path: string) => ann(`/repository/${path}`)
   const text = async (path: string) => (await get(path)).text()
   const listed = async (document: string) =>
-    (await text(`all/p2/${document}.json`)).match(/(?<="url":"[^"]*\/all\/)[^"]+/g) ?? []
+    (await text(`all/p2/${document}.json`)).match(/(?<="url":"[^"]*\/all\/)[^"]+\.(?:zip|tar)/g) ?? []
   const offer = (suffix: string, ...entries: object[]) => {
     upstream.serve(`/p2/${NAME}${suffix}.json`, { packages: { [NAME]: entries }, minified: 'composer/2.0' })
     fleet.nowMs += 3_600_000
@@ -101,11 +101,17 @@ describe('Composer repositories', () => {
       '',
       entry('3.0.0', '3', ways),
       entry('2.0.0', '2', { dist: '__unset' }),
-      entry('1.0.0', '1', { dist: { type: 'path', url: '../lib' } }),
+      entry('1.0.0', '1', {
+        dist: { type: 'path', url: '../lib' },
+        source: { type: 'git', url: '../lib', reference: 'a' },
+      }),
     )
     for (const path of ['packages', 'p2/acme/log', 'p2/far/lib'])
       assert.doesNotMatch(await text(`all/${path}.json`), /127\.0|source|notif/)
-    assert.deepEqual((await text('all/p2/far/lib.json')).match(/"version":"[^"]*"/g), ['"version":"3.0.0"'])
+    assert.deepEqual((await text('all/p2/far/lib.json')).match(/"version":"[^"]*"/g), [
+      '"version":"3.0.0"',
+      '"version":"2.0.0"',
+    ])
   })
 
   it('a version keeps the fields that it inherits from a blocked one, and a blocked package is listed empty with the reason', async () => {
@@ -328,13 +334,79 @@ describe('Composer repositories', () => {
     assert.equal((await get('all/p2/far/none.json')).status, 404)
   })
 
+  for (const [field, names] of Object.entries({
+    'available-packages': ['Far/Lib'],
+    'available-package-patterns': ['*/Lib'],
+  }))
+    it(`an upstream with ${field} is asked for no other name, and its outage does not fail one`, async () => {
+      upstream.serve('/packages.json', { 'metadata-url': '/p2/%package%.json', [field]: names })
+      offer('', entry('1.0.0', '1'))
+      assert.deepEqual(await listed(NAME), [archive('1.0.0', '1')])
+      assert.equal((await get('all/p2/other/one.json')).status, 404)
+      upstream.index.answer('/packages.json', status(503))
+      fleet.nowMs += 3_600_000
+      for (const name of ['two', 'three']) assert.equal((await get(`all/p2/other/${name}.json`)).status, 404)
+      assert.ok(!upstream.index.asked.some(({ path }) => path.includes('other')))
+    })
+
+  // sonatype-nexus-community/nexus-repository-composer#23
+  it('providers without a hash are read from packages.json, and a document that differs from its hash is refused', async () => {
+    const providers = { [NAME]: { sha256: null }, 'far/torn': { sha256: sha256('') } }
+    upstream.serve('/packages.json', { 'providers-url': '/p/%package%$%hash%.json', providers })
+    upstream.serve(`/p/${NAME}%24.json`, { packages: { [NAME]: { '1.0.0': entry('1.0.0', '1') } } })
+    upstream.serve(`/p/far/torn%24${sha256('')}.json`, { packages: {} })
+    assert.deepEqual(await listed(NAME), [archive('1.0.0', '1')])
+    assert.match(await text('all/p2/far/torn.json'), /does not match its hash/)
+    assert.equal((await get('all/p2/far/none.json')).status, 404)
+  })
+
+  it('a release is noticed in a file that is included without a hash', async () => {
+    upstream.serve('/packages.json', { includes: { 'all.json': {} } })
+    for (const digit of ['1', '2']) {
+      upstream.serve('/all.json', { packages: { [NAME]: [entry(`${digit}.0.0`, digit)] } })
+      fleet.nowMs += 3_600_000
+      assert.deepEqual(await listed(NAME), [archive(`${digit}.0.0`, digit)])
+    }
+  })
+
+  it("an earlier commit of a branch is no way around a block, a minimum age or a release's own rules", async () => {
+    const at = (version: string, digit: string) => {
+      const reference = digit.repeat(40)
+      upstream.forge.answer(`/${reference}`, bytes(composerZip({ name: NAME }, digit)))
+      return entry(version, digit, { dist: { type: 'zip', url: upstream.forge.url + reference, reference } })
+    }
+    offer('', at('1.0.0', '1'))
+    offer('~dev', at('dev-main', '5'))
+    for (const digit of ['2', '3', '4']) at('dev-main', digit)
+    const statusOf = async (digit: string) => (await get(`all/${archive('dev-main', digit)}`)).status
+    assert.deepEqual([await statusOf('1'), await statusOf('2')], [404, 200])
+    assert.equal((await get(`all/${NAME}/dev-main/5555555.zip`)).status, 302)
+    await remote({ cooldownDays: 7 })
+    assert.equal(await statusOf('3'), 403)
+    await remote({ blocked: [{ name: NAME, versions: 'dev-main', reason: 'Broken' }] })
+    assert.equal(await statusOf('4'), 403)
+  })
+
+  it('a version that is only in Git is refused in words if the forge does not send it', async () => {
+    offer('', entry('1.0.0', '1', { dist: undefined }))
+    assert.match(await text(`all/${archive('1.0.0', '1')}`), /only in Git.*upstream_other_auth/)
+  })
+
+  it('an uploaded package keeps the order of keys that are numbers', async () => {
+    const extra = '"extra":{"patches":{"31":"b","2":"a"}}'
+    const body = zip([{ name: 'composer.json', content: `{"name":"acme/log",${extra}}` }])
+    await ann('/repository/own/?version=1', { method: 'PUT', body })
+    assert.ok((await text('own/p2/acme/log.json')).includes(extra))
+  })
+
   it('a short minified document cannot expand without limit', () => {
     const entries = Array.from({ length: 100 }, (_, i) => ({
       version: `1.${i}`,
       ...(i === 0 && { description: 'x'.repeat(1_000_000) }),
     }))
     assert.throws(
-      () => offersIn({ minified: 'composer/2.0', packages: { [NAME]: entries } }, NAME, upstream.index.url),
+      () =>
+        offersIn({ minified: 'composer/2.0', packages: { [NAME]: entries } }, { name: NAME, url: upstream.index.url }),
       { kind: 'too_large' },
     )
   })
@@ -361,6 +433,19 @@ describe('Composer repositories', () => {
     assert.deepEqual(await (await audit('all', 'acme/log', ...names)).json(), { advisories: {} })
     assert.deepEqual(told, names)
     assert.equal((await audit('all', 'acme/log')).status, 404)
+  })
+
+  it('an audit reads the documents of an upstream that has no audit service, and only those of its own packages', async () => {
+    const root = {
+      'metadata-url': '/p2/%package%.json',
+      'available-packages': [NAME],
+      'security-advisories': { metadata: true },
+    }
+    upstream.serve('/packages.json', root)
+    upstream.serve(`/p2/${NAME}.json`, { 'security-advisories': [{ advisoryId: 'PKSA-1', affectedVersions: '*' }] })
+    assert.match(await (await audit('far', NAME)).text(), /PKSA-1/)
+    assert.match(await (await audit('far', NAME, 'other/one')).text(), /nothing was audited/)
+    assert.ok(!upstream.index.asked.some(({ path }) => path.includes('other')))
   })
 
   it('an audit fails if one public name was withheld from the upstream', async () => {

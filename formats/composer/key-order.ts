@@ -1,0 +1,21 @@
+/**
+ * JavaScript sorts the keys of an object that are numbers, and PHP keeps their order. Composer's plugins depend on that order, as for patches
+ * that are named after issues. Such keys therefore carry a mark between parsing and writing. What is stored and sent has no marks.
+ */
+
+/** A character for private use, as JSON escapes it. */
+const MARK = '\\ue000'
+
+export function withMarkedKeys(json: string): string {
+  return json.replace(/(?<!\\)"(\d{1,10}"\s{0,20}:)/g, `"${MARK}$1`)
+}
+
+/** Latin-1 keeps every byte. */
+export function bytesWithMarkedKeys(json: Buffer): Buffer {
+  return Buffer.from(withMarkedKeys(json.toString('latin1')), 'latin1')
+}
+
+/** Like `JSON.stringify`, for a value that was parsed with marks. */
+export function unmarkedJson(value: object): string {
+  return JSON.stringify(value).replace(/"\ue000(?=\d{1,10}":)/g, '"')
+}
