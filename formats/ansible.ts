@@ -67,6 +67,7 @@ export const ansible: Format = {
     admits,
     pinned,
     licence: licenceOf,
+    roleOf: (path) => (path.endsWith('.json') ? 'description' : undefined),
   },
   facts,
   installed,

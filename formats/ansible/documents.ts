@@ -8,6 +8,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { compareSemver } from '../text/semver.js'
+import { currentEntry, undescribed } from './description.js'
 import { readEntry } from './entry.js'
 import { archiveName, archivePath, collectionPath } from './names.js'
 import { pageAskedIn, pageLinks } from './paging.js'
@@ -63,14 +64,13 @@ export async function readVersions(call: RouteCall<CollectionParams>): Promise<R
   })
 }
 
-export function readVersion(call: VersionCall): Promise<Reply> {
+export async function readVersion(call: VersionCall): Promise<Reply> {
   const [name, { version }] = [fullName(call.params), call.params]
-  const render = async () => {
-    const record = await call.repository.version(name, version)
-    if (!record) throw noVersion(call.repository, name, version)
-    return rendered(record.publishedAt, versionDocument(call, record))
-  }
-  return call.index(name, `version ${version}`, render, version)
+  const listed = await call.repository.version(name, version)
+  if (!listed) throw noVersion(call.repository, name, version)
+  const record = { ...listed, meta: await currentEntry(call.repository, listed) }
+  const render = async () => rendered(record.publishedAt, versionDocument(call, record))
+  return call.index(name, `version ${version} ${sha256(record.meta)}`, render, version)
 }
 
 export function noVersion({ key }: Repository, name: string, version: string): RegistryError {
@@ -80,12 +80,7 @@ export function noVersion({ key }: Repository, name: string, version: string): R
 function versionDocument(call: VersionCall, record: VersionRecord): object {
   const { package: name, version } = record
   const { metadata, requires_ansible, signatures, mirrored } = readEntry(record.meta)
-  // The client would retry after a 502, and then fail on an empty entry in its own cache instead of printing this sentence.
-  if (!metadata)
-    throw new RegistryError(
-      'unavailable',
-      `The upstream lists ${name} ${version}, but has failed to describe it; try again later`,
-    )
+  if (!metadata) throw new RegistryError('missing', undescribed(record))
   const archive = record.files.find(({ path }) => path === archivePath(name, version))
   const sums = archive && 'digest' in archive ? { sha256: archive.digest, size: archive.size } : mirrored
   if (!archive || !sums) throw noVersion(call.repository, name, version)

@@ -7,7 +7,7 @@ import { fieldsIn, objectsIn, textOr, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 
 export interface CollectionEntry {
-  /** undefined: the upstream lists the version, but has failed to send its document. */
+  /** undefined: the upstream lists the version, but its document has not been read. */
   metadata: CollectionMetadata | undefined
   requires_ansible: string | null
   signatures: CollectionSignature[]

@@ -1,8 +1,10 @@
-/** What the entry of a version says about it. */
+/** What the entry or a file of a version says about it. */
 
 import type { Manifest } from '../../protocol/contract/records/packages.js'
+import type { ArrivedUpstreamFile } from '../../protocol/format/arrived-file.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import { factsOf, linksOf } from '../text/facts.js'
+import { factsOf, linksOf, textsIn } from '../text/facts.js'
+import { isObject, parseLongJson } from '../text/json.js'
 import { readEntry } from './entry.js'
 
 export function facts({ meta }: Manifest): VersionFacts {
@@ -21,6 +23,16 @@ export function facts({ meta }: Manifest): VersionFacts {
       kind: 'runtime',
     })),
   })
+}
+
+/** Blocks by licence must also hold for a version that the listing does not describe yet. */
+export async function factsIn({ path, entry, read }: ArrivedUpstreamFile): Promise<VersionFacts> {
+  const isDescription = path.endsWith('.json')
+  const bytes = await (isDescription ? read(path) : entry(/^(?:\.\/)?MANIFEST\.json$/))
+  const document = bytes && (await parseLongJson(bytes, 'The description of the collection'))
+  const info = isObject(document) && document[isDescription ? 'metadata' : 'collection_info']
+  const licence = isObject(info) ? joinLicences(textsIn([info.license].flat())) : undefined
+  return licence === undefined ? {} : { licence }
 }
 
 export function licenceOf(meta: string): string | undefined {

@@ -6,16 +6,18 @@ import { emptyContent, type LockContent, type LockSupport, withoutVersion } from
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { stringIn } from '../text/json.js'
 import { isYamlObject, parseYaml, type YamlObject, type YamlValue } from '../text/yaml.js'
-import { archivePath, isName } from './names.js'
+import { readEntry } from './entry.js'
+import { archivePath, descriptionPath, isName } from './names.js'
 import { pinned } from './requirement.js'
 
 export const lock: LockSupport = {
   names: 'requirements.yml',
   files: [{ name: /requirements\.ya?ml/, read: readRequirements }],
   async find(repository, { package: name, version }) {
-    if (!(await repository.version(name, version))) return undefined
-    const path = archivePath(name, version)
-    return [{ name: path, path, sums: [] }]
+    const record = await repository.version(name, version)
+    if (!record) return undefined
+    const descriptions = readEntry(record.meta).metadata ? [] : [descriptionPath(name, version)]
+    return [archivePath(name, version), ...descriptions].map((path) => ({ name: path, path, sums: [] }))
   },
 }
 

@@ -46,6 +46,15 @@ export function parseArchivePath(path: string): VersionKey | undefined {
     : undefined
 }
 
+/** Only remote repositories have this file (description.ts). */
+export function descriptionPath(name: string, version: string): string {
+  return archivePath(name, version).replace(/tar\.gz$/, 'json')
+}
+
+export function parseDescriptionPath(path: string): VersionKey | undefined {
+  return path.endsWith('.json') ? parseArchivePath(path.replace(/json$/, 'tar.gz')) : undefined
+}
+
 /** The path of a collection's document below the folder of the API's version 3. */
 export function collectionPath(name: string): string {
   return `collections/${name.replace('.', '/')}/`

@@ -1,7 +1,8 @@
 /**
- * Turns an upstream's list of versions into entries, by reading the document of each version that is new or has changed. One version fails
- * alone. It is left out if its document is absent or malformed. If the request fails, the version stays listed without a description, so
- * that no client silently gets an older one, and the next check asks again.
+ * Turns an upstream's list of versions into entries. Only the newest versions and those that the repository needs are described here, each
+ * by a request for its document. The others are listed without a description, which description.ts fetches on demand. One version fails
+ * alone. It is left out if its document is absent or malformed. If the request fails, the version stays listed, so that no client silently
+ * gets an older one.
  */
 import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
 import type { DocumentSource, FindRecordedEntry } from '../../protocol/format/upstream.js'
@@ -12,20 +13,21 @@ import { parseLongJson } from '../text/json.js'
 import { type CollectionEntry, readEntry } from './entry.js'
 import { archivePath } from './names.js'
 import type { ListedCollectionVersion } from './upstream-pages.js'
-import { readVersionDocument, versionDocumentIn } from './version-document.reader.js'
+import { entryOf, readVersionDocument, versionDocumentIn } from './version-document.reader.js'
 
 export interface VersionDocuments {
   name: string
   /** The address below which each version has its document. */
   folder: string
   read: DocumentSource['read']
+  needsEntry: DocumentSource['needsEntry']
   recorded: FindRecordedEntry | undefined
 }
 
+/** So many documents are requested together. The newest versions are described in any case, since that takes only one such round. */
 const AT_ONCE = 8
 /** One check makes no further requests after so many have failed. The next check goes on from there. */
 const MAX_FAILURES = 10
-const UNDESCRIBED: CollectionEntry = { metadata: undefined, requires_ansible: null, signatures: [] }
 
 /** The oldest version comes first. `isComplete`: every listed version has a current description. Throws `too_large`. */
 export async function offersOf(
@@ -39,11 +41,11 @@ export async function offersOf(
     (a, b) => Number(a.publishedAt < b.publishedAt) - Number(a.publishedAt > b.publishedAt),
   )
   const offers = new Map<string, OfferedVersion>()
-  const waiting = newestFirst.values()
+  const waiting = newestFirst.entries()
   const work = async () => {
-    for (const one of waiting) {
+    for (const [position, one] of waiting) {
       if (pace.isDue) await pace.rest()
-      const entry = await describer.entryOf(one)
+      const entry = await describer.entryOf(one, position < AT_ONCE)
       if (!entry) continue
       const offer = offerOf(documents.name, one, entry)
       budget.spend('characters in entries', offer.meta.length)
@@ -52,11 +54,12 @@ export async function offersOf(
   }
   await Promise.all(Array.from({ length: AT_ONCE }, work))
   const versions = newestFirst.flatMap(({ version }) => offers.get(version) ?? []).reverse()
-  return { versions, isComplete: describer.failures === 0 && versions.length === listed.length }
+  return { versions, isComplete: describer.isComplete && versions.length === listed.length }
 }
 
 class VersionDescriber {
-  failures = 0
+  isComplete = true
+  #failures = 0
   readonly #documents: VersionDocuments
 
   constructor(documents: VersionDocuments) {
@@ -64,19 +67,21 @@ class VersionDescriber {
   }
 
   /** undefined: the version cannot be served. A recorded description stays until the upstream has sent a better one. */
-  async entryOf(listed: ListedCollectionVersion): Promise<CollectionEntry | undefined> {
+  async entryOf(listed: ListedCollectionVersion, isAmongNewest: boolean): Promise<CollectionEntry | undefined> {
+    const { name, needsEntry } = this.#documents
     const recorded = readEntry((await this.#documents.recorded?.(listed.version)) ?? '')
     const known = recorded.mirrored && recorded
     if (known?.mirrored?.listedAs === listed.listedAs) return known
-    if (this.failures >= MAX_FAILURES) return known ?? UNDESCRIBED
+    const isWanted = isAmongNewest || ((await needsEntry?.(archivePath(name, listed.version))) ?? true)
     try {
-      return (await this.#request(listed)) ?? known
+      if (isWanted && this.#failures < MAX_FAILURES) return (await this.#request(listed)) ?? known
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
       if (!known && (error.kind === 'invalid' || error.kind === 'too_large')) return undefined
-      this.failures++
-      return known ?? UNDESCRIBED
+      this.#failures++
     }
+    this.isComplete = false
+    return (isWanted && known) || { metadata: undefined, requires_ansible: listed.requiresAnsible, signatures: [] }
   }
 
   async #request({ version, listedAs }: ListedCollectionVersion): Promise<CollectionEntry | undefined> {
@@ -86,9 +91,7 @@ class VersionDescriber {
       Buffer.from(JSON.stringify(await readVersionDocument(document, wanted, { client: 'upstreams' })))
     const summary = await read(`${folder}${version}/`, 0, summarize)
     if (!summary) return undefined
-    const document = versionDocumentIn(await parseLongJson(summary, 'The summary of a version'), wanted)
-    const { metadata, requires_ansible, signatures, artifact } = document
-    return { metadata, requires_ansible, signatures, mirrored: { ...artifact, listedAs } }
+    return entryOf(versionDocumentIn(await parseLongJson(summary, 'The summary of a version'), wanted), listedAs)
   }
 }
 
@@ -98,8 +101,8 @@ function offerOf(
   entry: CollectionEntry,
 ): OfferedVersion {
   const { sha256 } = entry.mirrored ?? {}
-  const files: OfferedVersion['files'] = sha256
-    ? [{ path: archivePath(name, version), offered: true, promised: { sha256 } }]
-    : []
+  const files: OfferedVersion['files'] = [
+    { path: archivePath(name, version), offered: true, ...(sha256 && { promised: { sha256 } }) },
+  ]
   return { version, publishedAt, files, meta: JSON.stringify(entry) }
 }

@@ -5,6 +5,7 @@ import { Budget } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { isObject, parseLongJson, stringIn } from '../text/json.js'
 import { isoTime, plausibleTime } from '../text/time.js'
+import { wordOr } from './entry.js'
 import { isVersion } from './names.js'
 
 export interface ListedCollectionVersion {
@@ -13,6 +14,7 @@ export interface ListedCollectionVersion {
   publishedAt: string
   /** A text that changes when the upstream changes the version. */
   listedAs: string
+  requiresAnsible: string | null
 }
 
 const WHAT = "The upstream's list of versions"
@@ -57,6 +59,7 @@ function listedIn(entry: unknown): ListedCollectionVersion | undefined {
     version: entry.version,
     publishedAt: plausibleTime(entry.created_at) ?? '',
     listedAs: dates.join(' ').trim(),
+    requiresAnsible: wordOr(entry.requires_ansible),
   }
 }
 

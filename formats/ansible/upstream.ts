@@ -13,11 +13,12 @@ import type {
 } from '../../protocol/format/upstream.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { linkFrom } from '../text/link.js'
-import { collectionPath, isName, parseArchivePath } from './names.js'
+import { factsIn } from './facts.js'
+import { collectionPath, isName, parseArchivePath, parseDescriptionPath } from './names.js'
 import { offersOf } from './upstream-offers.js'
 import { readList } from './upstream-pages.js'
 import { locateApi } from './upstream-root.js'
-import { readVersionDocument, VERSION_DOCUMENT_BYTES } from './version-document.reader.js'
+import { entryOf, readVersionDocument, VERSION_DOCUMENT_BYTES } from './version-document.reader.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 
@@ -28,9 +29,17 @@ export const upstream: UpstreamProtocol = {
     locate: locateApi,
     ask: (name, api) => (isName(name) ? { path: `${listAddress(api, name)}?limit=100` } : undefined),
     parse,
-    packageOf: (path) => parseArchivePath(path)?.package,
+    packageOf: (path) => (parseArchivePath(path) ?? parseDescriptionPath(path))?.package,
+    unlisted: (path) => parseDescriptionPath(path)?.version,
   },
   locateFile,
+  factsIn,
+  mutable: isDescription,
+  describesVersion: isDescription,
+}
+
+function isDescription(path: string): boolean {
+  return parseDescriptionPath(path) !== undefined
 }
 
 async function parse(
@@ -43,19 +52,22 @@ async function parse(
   // Galaxy redirects every request for a short path, so the address at which the list has arrived saves a request for each version.
   const arrivedAt = new URL('.', source.url).href
   const folder = arrivedAt.endsWith('/versions/') ? arrivedAt : listAddress(await locateApi(source), name)
-  const { versions, isComplete } = await offersOf(listed, { name, folder, read: source.read, recorded })
+  const { read, needsEntry } = source
+  const { versions, isComplete } = await offersOf(listed, { name, folder, read, needsEntry, recorded })
   const created = versions.find(({ publishedAt }) => publishedAt !== '')?.publishedAt ?? BEGINNING
   return { created, modified: '', meta: '', tags: {}, versions, isUnconditional: hasPages || !isComplete }
 }
 
 /** The address of an archive may be signed and expire, so it is read when the archive is needed. */
 async function locateFile(path: string, source: FileLocator): Promise<LocatedFile | undefined> {
-  const wanted = parseArchivePath(path)
+  const wanted = parseArchivePath(path) ?? parseDescriptionPath(path)
   if (!wanted) return undefined
   const address = `${listAddress(await locateApi(source), wanted.package)}${wanted.version}/`
   const reply = await source.get(address, undefined, VERSION_DOCUMENT_BYTES)
   if (!reply) return undefined
-  const { download_url, artifact } = await readVersionDocument(reply.body, wanted, { client: 'upstreams' })
+  const document = await readVersionDocument(reply.body, wanted, { client: 'upstreams' })
+  const { download_url, artifact } = document
+  if (isDescription(path)) return { url: reply.url, content: JSON.stringify(entryOf(document)) }
   const url = linkFrom(new URL(reply.url), download_url)
   if (url) return { url: url.href, promised: { sha256: artifact.sha256 } }
   throw new RegistryError('upstream', `The upstream names no usable address for ${wanted.package} ${wanted.version}`)

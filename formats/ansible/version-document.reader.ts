@@ -8,6 +8,7 @@ import { reader } from '../../protocol/runtime/reading/reader.js'
 import { textOr } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import {
+  type CollectionEntry,
   type CollectionMetadata,
   type CollectionSignature,
   type MirroredArchive,
@@ -36,6 +37,11 @@ export const readVersionDocument = reader({
   mostBytes: VERSION_DOCUMENT_BYTES,
   read: (bytes: Buffer, wanted: VersionKey) => versionDocumentIn(parseJson(bytes, WHAT), wanted),
 })
+
+export function entryOf(document: GalaxyVersionDocument, listedAs = ''): CollectionEntry {
+  const { metadata, requires_ansible, signatures, artifact } = document
+  return { metadata, requires_ansible, signatures, mirrored: { ...artifact, listedAs } }
+}
 
 /** Throws `invalid`. */
 export function versionDocumentIn(document: unknown, wanted: VersionKey): GalaxyVersionDocument {

@@ -65,6 +65,7 @@ export function publishRequest(
 export interface GalaxyRelease {
   version: string
   dependencies?: Record<string, string>
+  license?: string[]
   /** Fields that replace those of the entry in the list, and of the version's document. */
   listed?: object
   document?: object
@@ -88,9 +89,13 @@ export async function galaxyUpstream(): Promise<GalaxyUpstream> {
   })
   const serve = (path: string, document: object) => server.answer(path, tagged(Buffer.from(JSON.stringify(document))))
   const folderOf = (name: string) => `${PLUGIN}/index/${name.replace('.', '/')}/versions/`
-  const describe = (fullName: string, { version, dependencies = {}, document }: GalaxyRelease, entry: object) => {
+  const describe = (
+    fullName: string,
+    { version, dependencies = {}, license, document }: GalaxyRelease,
+    entry: object,
+  ) => {
     const [namespace, name] = fullName.split('.')
-    const archive = collectionTgz(fullName, version, { dependencies })
+    const archive = collectionTgz(fullName, version, { dependencies, license })
     const filename = `${namespace}-${name}-${version}.tar.gz`
     server.answer(`${PLUGIN}/artifacts/${filename}`, status(302, { location: `/store/${filename}?signature=1` }))
     server.answer(`/store/${filename}?signature=1`, bytes(archive))
@@ -102,7 +107,14 @@ export async function galaxyUpstream(): Promise<GalaxyUpstream> {
       name,
       namespace: { name: namespace, metadata_sha256: null },
       signatures: [],
-      metadata: { authors: ['Ann'], contents: [], dependencies, description: 'Far', license: ['MIT'], tags: [] },
+      metadata: {
+        authors: ['Ann'],
+        contents: [],
+        dependencies,
+        description: 'Far',
+        license: license ?? ['MIT'],
+        tags: [],
+      },
       git_url: null,
       git_commit_sha: null,
       manifest: { format: 1 },
@@ -130,6 +142,7 @@ export async function galaxyUpstream(): Promise<GalaxyUpstream> {
         describe(name, release, entry)
         return { ...entry, marks: [], ...listed }
       })
+      serve(folder.replace(/versions\/$/, ''), { name, updated_at: releases.map(({ version }) => version).join() })
       for (let offset = 0; offset < data.length; offset += PAGE) {
         const next = offset + PAGE < data.length ? `${folder}?limit=${PAGE}&offset=${offset + PAGE}` : null
         const page = { meta: { count: data.length }, links: { next }, data: data.slice(offset, offset + PAGE) }

@@ -19,6 +19,7 @@ import { UpstreamClient, type UpstreamClientOptions } from './client.js'
 import { PostgresCredentials } from './credentials.js'
 import { type Documents, PostgresDocuments } from './documents.js'
 import { FutureSightings } from './future-sightings.js'
+import { hasNodeBefore } from './older-nodes.js'
 import { UpstreamOrigin } from './origin.js'
 import { findRecorded, UpstreamQueries } from './queries.js'
 import { RemoteBlobs } from './remote-blobs.js'
@@ -79,6 +80,7 @@ export async function openUpstreams(
     ledger: admission,
     unjudgedLedger: storage.ledger,
     isJudged: (repository, name) => admission.judges(repository, name),
+    hasNodeBefore: (capability) => hasNodeBefore(pool, capability, storage.clock.nowMs()),
     blobs,
     listings,
     formats,

@@ -25,6 +25,7 @@ import { UpstreamFiles } from './files.js'
 import { UpstreamIndexSets } from './index-sets.js'
 import { checkListing, type ListingCheck, type PackageListingParts } from './listing.js'
 import { lookUp } from './lookup.js'
+import { type NeededEntriesParts, neededEntries } from './needed-entries.js'
 import { type ProbeResult, probeUpstream } from './probe.js'
 import { ReplacedFiles } from './replaced-files.js'
 import { GONE, requireFound } from './reply.js'
@@ -36,7 +37,7 @@ import { TurnClaim } from './turns.js'
 import { UnusableAnswers } from './unusable-answers.js'
 import { WholeDocuments } from './whole-documents.js'
 
-export interface UpstreamOriginParts extends UpstreamRequestsParts {
+export interface UpstreamOriginParts extends UpstreamRequestsParts, Pick<NeededEntriesParts, 'hasNodeBefore'> {
   ledger: Ledger
   /** The ledger behind admission. Default: `ledger`. */
   unjudgedLedger?: Ledger
@@ -226,6 +227,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
     if (!listing) return { known: false, stale: false }
     if (listing.sections) return this.#sections.check(repository, listing.sections, name)
     const base = this.#requests.baseOf(repository)
+    const needsEntry = neededEntries(this.#parts, repository, name, this.#requests.formatOf(repository).grammar)
     const check: ListingCheck = {
       repository,
       listing: drafting ? withoutLargeDocuments(listing) : listing,
@@ -236,7 +238,10 @@ export class UpstreamOrigin implements RepositoryOrigin {
       get: (path, headers) =>
         this.#requests.get(repository, { subject: name, url: new URL(path, base), headers, claim }),
       source: this.#sideDocuments.sourceOf(repository, name),
-      contextOf: (reply, headers) => this.#sideDocuments.contextOf(repository, name, reply, headers),
+      contextOf: (reply, headers) => ({
+        ...this.#sideDocuments.contextOf(repository, name, reply, headers),
+        needsEntry,
+      }),
       elsewhere: (urls) => urlsElsewhere(urls, base),
     }
     const checkOwn = listing.askMore ? checkSplitListing : checkListing

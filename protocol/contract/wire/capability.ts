@@ -9,8 +9,9 @@
  *  3: 0.2.0: a node that is behind, as after its start, does not answer by outdated rights and rules
  *  4: 0.2.0: corrections of the signed time (log/signed-time.ts); `clockMs` in heartbeats
  *  5: 0.2.0: sync policies with `newest`, `platforms` and globs over tags (sync-policy.ts)
+ *  6: 0.2.0: listings with versions whose entries are fetched on demand (`DocumentSource.needsEntry`)
  */
-export const CAPABILITY = 5
+export const CAPABILITY = 6
 
 export function capabilityOf(heartbeat: {
   capability?: number | undefined

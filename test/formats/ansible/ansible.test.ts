@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { admits, pinned } from '../../../formats/ansible/requirement.js'
 import { requiredAnsibleIn } from '../../../formats/ansible/runtime-file.js'
-import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
+import { type BlockRule, NO_RULES } from '../../../protocol/contract/records/repositories.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import {
   collectionTgz,
   type GalaxyRelease,
@@ -79,6 +80,67 @@ describe('Ansible repositories', () => {
     const folder = upstream.documentPath(NAME, '').slice(0, -1)
     upstream.answer(`${folder}?limit=100`, bytes(Buffer.from(JSON.stringify({ data, links: {} }))))
     assert.match(await text('versions/1.0.0/'), /download_url/)
+  })
+
+  describe('an old version of a long list', () => {
+    const ARCHIVE = '/repository/far/far.lib/far-lib-1.0.0.tar.gz'
+    const NEWER = Array.from({ length: 20 }, (_, i) => `2.${19 - i}.0`)
+    const documentRequests = () => upstream.asked.filter(({ path }) => /index.*versions\/\d/.test(path)).length
+    const block = (rule: object) => remote({ rules: { ...NO_RULES, blocked: [{ ...rule, reason: 'Unwanted' }] } })
+    beforeEach(() =>
+      offer(...NEWER, { version: '1.0.0', license: ['GPL-3.0-only'], dependencies: { 'far.base': '*' } }),
+    )
+
+    it('is described on demand, also at a node that is then cut off', async () => {
+      assert.equal((await listed()).length, 21)
+      assert.equal(documentRequests(), 8)
+      const node = fleet.client('node', `Bearer ${await fleet.token('bob')}`)
+      for (const isCutOff of [false, true]) {
+        fleet.cutOff = isCutOff
+        assert.match(await (await node(`${COLLECTION}versions/1.0.0/`)).text(), /far\.base/)
+      }
+      assert.equal(documentRequests(), 9)
+    })
+
+    it('has its entry in the listing once its archive is cached', async () => {
+      await (await ann(ARCHIVE)).arrayBuffer()
+      fleet.nowMs += 3_600_000
+      const record = await fleet.primary.repository(await remote(), fleet.gate.anonymous).version(NAME, '1.0.0')
+      assert.match(record?.meta ?? '', /GPL-3\.0-only/)
+    })
+
+    const digest = sha256(
+      collectionTgz(NAME, '1.0.0', { dependencies: { 'far.base': '*' }, license: ['GPL-3.0-only'] }),
+    )
+    for (const [by, rule] of Object.entries({ licence: { licence: 'GPL*' }, digest: { digest } })) {
+      it(`is not listed under a block by ${by} in a virtual repository`, async () => {
+        const rules = { ...NO_RULES, blocked: [{ ...rule, reason: 'Unwanted' }] as BlockRule[] }
+        await fleet.repository('all', 'ansible', { type: 'virtual', members: ['far'], rules })
+        const list = await (await ann(`${COLLECTION.replace('far', 'all')}versions/`)).text()
+        assert.deepEqual(list.match(/(?<="version":")[^"]+/g), NEWER)
+      })
+
+      it(`is refused at once by a new block by ${by}`, async () => {
+        await listed()
+        await block(rule)
+        upstream.answer(`${upstream.documentPath(NAME, '').slice(0, -1)}?limit=100`, status(503))
+        assert.match(await (await ann(ARCHIVE)).text(), /Unwanted/)
+      })
+    }
+
+    it('waits for a minimum age by its date in the list, and the upstream is not asked about it', async () => {
+      const young = { created_at: new Date(fleet.nowMs).toISOString() }
+      offer(...[...NEWER, '1.1.0'].map((version) => ({ version, listed: young })), '1.0.0')
+      await remote({ rules: { ...NO_RULES, cooldownDays: 7 } })
+      assert.deepEqual(await listed(), ['1.0.0'])
+      assert.match(await text('versions/1.0.0/'), /download_url/)
+      for (const path of [
+        `${COLLECTION}versions/1.1.0/`,
+        ...['json', 'tar.gz'].map((one) => ARCHIVE.replace('0.0.tar.gz', `1.0.${one}`)),
+      ])
+        assert.equal((await ann(path)).status, 403, path)
+      assert.equal(requestsFor('1.1.0'), 0)
+    })
   })
 
   it('an odd version of an upstream fails alone', async () => {
