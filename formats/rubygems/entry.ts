@@ -9,8 +9,8 @@ import type { VersionFacts } from '../../protocol/format/facts.js'
 import { encodeFacts } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import { factsOfSpec } from './facts.js'
-import { conditionsOf, type GemSpec, type Requirement } from './gemspec.js'
-import { versionKey } from './name.js'
+import { conditionsOf, type GemNeeds, type GemSpec, type Requirement } from './gemspec.js'
+import { type GemId, versionKey } from './name.js'
 
 export interface GemEntry {
   line: string
@@ -42,7 +42,7 @@ export function isOffered(meta: string): boolean {
 /** `sha256`: of the gem's file. `at`: ISO 8601. */
 export function writeEntry(spec: GemSpec, sha256: string, at: string): string {
   const entry: GemEntry = {
-    line: lineOf(spec, sha256, at),
+    line: lineOf(spec, { sha256, at }),
     summary: spec.summary,
     authors: spec.authors.join(', '),
     licenses: spec.licenses,
@@ -53,17 +53,21 @@ export function writeEntry(spec: GemSpec, sha256: string, at: string): string {
 
 /** The page of a gem in the compact index, which the list `versions` names by its MD5. */
 export function renderInfo(versions: readonly Pick<VersionRecord, 'meta'>[]): string {
-  return `---\n${versions.map(({ meta }) => `${readEntry(meta).line}\n`).join('')}`
+  return pageOf(versions.map(({ meta }) => readEntry(meta).line))
 }
 
-/** Bundler's cooldown reads `created_at`. */
-function lineOf(spec: GemSpec, sha256: string, at: string): string {
+export function pageOf(lines: readonly string[]): string {
+  return `---\n${lines.map((line) => `${line}\n`).join('')}`
+}
+
+/** Bundler's cooldown reads `created_at`. An upstream's specification tells nothing of the file. */
+export function lineOf(spec: GemId & GemNeeds, file?: { sha256: string; at: string }): string {
   const needed = spec.dependencies.filter(({ isRuntime }) => isRuntime)
   const about = [
-    `checksum:${sha256}`,
+    ...(file ? [`checksum:${file.sha256}`] : []),
     ...unlessAny('ruby', spec.requiredRuby),
     ...unlessAny('rubygems', spec.requiredRubygems),
-    `created_at:${at.slice(0, 19)}Z`,
+    ...(file ? [`created_at:${file.at.slice(0, 19)}Z`] : []),
   ]
   const dependencies = needed.map(({ name, requirement }) => `${name}:${joined(requirement)}`)
   return `${versionKey(spec)} ${dependencies.join(',')}|${about.join(',')}`

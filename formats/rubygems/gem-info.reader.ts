@@ -8,7 +8,7 @@ import { plausibleTime } from '../text/time.js'
 import type { GemEntry } from './entry.js'
 import { gemPath, parseVersionKey, specPath } from './name.js'
 
-const LINE = /^(\d[0-9A-Za-z._-]{0,199}) [^|]*\|(.*)$/
+const LINE = /^(\d[0-9A-Za-z._-]{0,199}) [^|]*(?:\|(.*))?$/
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 
 export const readGemInfo = reader({
@@ -21,7 +21,7 @@ export const readGemInfo = reader({
 
 /** Skips lines that cannot be read, as Bundler does with unknown fields. Throws `upstream`. */
 export function parseInfo(name: string, document: Uint8Array): UpstreamListing {
-  const lines = new TextDecoder().decode(document).split('\n')
+  const lines = new TextDecoder().decode(document).split(/\r?\n/)
   const begin = lines.indexOf('---')
   if (begin < 0) throw new RegistryError('upstream', `The upstream's answer is not the page of the gem ${name}`)
   const urls = new Map<string, string>()

@@ -31,6 +31,9 @@ export interface GemSpec extends GemId {
   rubygems: string
 }
 
+/** What a client must know of a version in order to choose it. */
+export type GemNeeds = Pick<GemSpec, 'dependencies' | 'requiredRuby' | 'requiredRubygems'>
+
 const MAX_TEXT = 64 * 1024
 const MAX_LIST = 5000
 const OPERATOR = /^(?:=|!=|>=?|<=?|~>)$/

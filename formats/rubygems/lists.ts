@@ -13,8 +13,9 @@ import { compareVersions, isPrerelease } from './version.js'
 
 export const LISTS = 'index/'
 
-const [VERSIONS, NAMES] = ['versions', 'names']
-const [SPECS, LATEST, PRERELEASES] = ['specs.4.8.gz', 'latest_specs.4.8.gz', 'prerelease_specs.4.8.gz']
+export const [VERSIONS, NAMES] = ['versions', 'names']
+export const [SPECS, PRERELEASES] = ['specs.4.8.gz', 'prerelease_specs.4.8.gz']
+const LATEST = 'latest_specs.4.8.gz'
 const PATHS = [VERSIONS, NAMES, SPECS, LATEST, PRERELEASES]
 
 export const indexSets: IndexSetSupport = {

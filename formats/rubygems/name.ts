@@ -16,16 +16,18 @@ export interface GemId {
 export const ANY_PLATFORM = 'ruby'
 
 const MAX_NAME = 150
-const NAME = /^(?=.*[A-Za-z])[A-Za-z0-9][A-Za-z0-9._-]*$/
+/** The public registry has older gems with names such as `_`, `-` and `42`, on which others depend. */
+const NAME = /^(?!\.+$)[\w.-]+$/
+const NEW_NAME = /^(?=.*[A-Za-z])[A-Za-z0-9][A-Za-z0-9._-]*$/
 /** Only some systems have a version of their own, such as 'arm64-darwin-23'. */
 const PLATFORM =
-  /[A-Za-z]\w*(?:-[A-Za-z]\w*)*(?:(?<=aix|bsd|dalvik|darwin|dotnet|java|macruby|mswin32|mswin64|solaris)-\d[\d.]*)?/
+  /[A-Za-z]\w*(?:-[A-Za-z]\w*)*(?:(?<=aix|bsd|dalvik|darwin|dotnet|java|macruby|mswin32|mswin64|rubinius|solaris)-\d[\d.]*)?/
 const FILE_NAME = new RegExp(`^(.+?)-(\\d+(?:\\.[0-9A-Za-z]+)*)(?:-(${PLATFORM.source}))?$`)
 const MAX_FILE_NAME = 255
 
 /** Throws `invalid`. */
 export function checkName(name: string): void {
-  if (!isName(name))
+  if (!isName(name) || !NEW_NAME.test(name))
     throw new RegistryError(
       'invalid',
       `${quoted(name, MAX_NAME)} is not a name for a gem: it consists of letters, digits, dots, dashes and underscores, and has at least one letter`,

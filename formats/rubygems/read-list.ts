@@ -14,6 +14,7 @@ import { type FoundList, joinedSpecs } from './all-specs.js'
 import { digestHeaders } from './info.js'
 import { isText } from './lists.js'
 import { recordedList } from './recorded-list.js'
+import { unindexedList } from './unindexed.js'
 
 /** The lines before '---' are about the list itself. */
 const MAX_HEAD = 1024
@@ -81,16 +82,23 @@ async function findList(
 ): Promise<FoundList | undefined> {
   try {
     const file = await repository.file(path)
-    const isBuilt =
-      repository.record.type !== 'remote' && repository.virtual?.members.some(({ record }) => record.type === 'local')
-    if (!file && isBuilt) throw new RegistryError('unavailable', `${repository.key} has no ${path} yet`)
-    if (!file) return undefined
+    if (!file) {
+      if (await hasLocalGems(repository)) throw new RegistryError('unavailable', `${repository.key} has no ${path} yet`)
+      const made = isText(path) ? await unindexedList(repository, path) : undefined
+      return made && listIn(repository, made)
+    }
     // Counts the download: a node fetches new generations of the lists that its clients use.
     if (repository === call.repository && call.request.method === 'GET') await call.file(file)
     return { of: repository, bytes: await repository.open(file), digest: file.digest }
   } catch (error) {
     return listStored(repository, path, error)
   }
+}
+
+async function hasLocalGems({ virtual }: Repository): Promise<boolean> {
+  for (const member of virtual?.members ?? [])
+    if (member.record.type === 'local' && (await member.packages({ limit: 1 })).length > 0) return true
+  return false
 }
 
 async function packedReply(list: Buffer, headers: Record<string, string>): Promise<Reply> {
@@ -106,6 +114,10 @@ async function listStored(repository: Repository, path: string, error: unknown):
   const isCutOff = error instanceof RegistryError && error.kind === 'unavailable'
   const list = isCutOff ? await recordedList(repository.held(), path) : undefined
   if (!list) throw error
+  return listIn(repository, list)
+}
+
+function listIn(repository: Repository, list: Buffer): FoundList {
   return { of: repository, bytes: wholeBytes(list), digest: createHash('sha256').update(list).digest('hex') }
 }
 

@@ -1,79 +1,52 @@
-/** Reads a list of gems in Ruby's Marshal format 4.8: `[[name, Gem::Version, platform], …]`. Nothing in it is ever run. */
-import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { GemId } from './name.js'
+/** Reads what a gem server has in Ruby's own format: its lists of gems, and the specification of each. */
+import type { GemNeeds, Requirement } from './gemspec.js'
+import { type GemId, isName } from './name.js'
+import { unmarshal, unreadable } from './unmarshal.js'
 
-const MAX_DEPTH = 10
+const [MOST_DEPENDENCIES, MOST_CONDITIONS] = [1000, 50]
+const OPERATOR = /^(?:!?=|[<>]=?|~>)$/
+const VERSION = /^\d[\w.-]{0,99}$/
 
-/** Throws `upstream`. */
+/** `[[name, Gem::Version, platform], …]`. Throws `upstream`. */
 export function readSpecs(text: Buffer): GemId[] {
-  const list = text[0] === 4 && text[1] === 8 ? new MarshalReader(text).value(0) : undefined
-  if (!Array.isArray(list)) throw unreadable()
-  return list.map((entry: unknown) => {
-    const [name, version, platform]: unknown[] = Array.isArray(entry) ? entry : []
-    if (typeof name !== 'string' || typeof version !== 'string' || typeof platform !== 'string') throw unreadable()
+  return listOf(unmarshal(text)).map((entry) => {
+    const [name, dumped, written] = listOf(entry)
+    const [version] = listOf(dumped)
+    const parts = written instanceof Map ? ['@cpu', '@os', '@version'].map((field) => written.get(field)) : [written]
+    const platform = parts.filter((part) => typeof part === 'string').join('-')
+    if (typeof name !== 'string' || typeof version !== 'string' || platform === '') throw unreadable()
     return { name, version, platform }
   })
 }
 
-class MarshalReader {
-  readonly #text: Buffer
-  #at = 2
-  /** Later parts refer to earlier objects by their number. */
-  readonly #objects: unknown[] = []
-
-  constructor(text: Buffer) {
-    this.#text = text
-  }
-
-  /** A version becomes its text, and a platform its name. Symbols and constants are of no use here. */
-  value(depth: number): unknown {
-    const type = this.#take(1).toString('latin1')
-    if (depth > MAX_DEPTH) throw unreadable()
-    if (type === '@') return this.#objects[this.#number()]
-    if (type === 'I') {
-      const value = this.value(depth + 1)
-      this.#values(2 * this.#number(), depth)
-      return value
-    }
-    if (type === ':') this.#take(this.#number())
-    else if (type === ';' || type === 'i') this.#number()
-    else if (!'TF0'.includes(type)) {
-      const index = this.#objects.push(undefined) - 1
-      this.#objects[index] = this.#object(type, depth)
-      return this.#objects[index]
-    }
-    return undefined
-  }
-
-  #object(type: string, depth: number): unknown {
-    if (type === '"') return this.#take(this.#number()).toString('utf8')
-    if (type === '[') return this.#values(this.#number(), depth)
-    if (type === 'U') return this.#values(2, depth).flat()[1]
-    if (type !== 'o') throw unreadable()
-    this.value(depth + 1)
-    const fields = this.#values(2 * this.#number(), depth)
-    return fields.filter((field) => typeof field === 'string').join('-')
-  }
-
-  #values(count: number, depth: number): unknown[] {
-    const values: unknown[] = []
-    while (values.length < count) values.push(this.value(depth + 1))
-    return values
-  }
-
-  #number(): number {
-    const first = this.#take(1).readInt8()
-    if (first < 0) throw unreadable()
-    return first > 0 && first < 5 ? this.#take(first).readUIntLE(0, first) : Math.max(0, first - 5)
-  }
-
-  #take(bytes: number): Buffer {
-    this.#at += bytes
-    if (this.#at > this.#text.length) throw unreadable()
-    return this.#text.subarray(this.#at - bytes, this.#at)
-  }
+/** The values of a specification are in the order of Gem::Specification#_dump (ruby-spec.ts). Throws `upstream`. */
+export function readNeeds(text: Buffer): GemNeeds {
+  const dumped = unmarshal(text)
+  if (!Buffer.isBuffer(dumped)) throw unreadable()
+  const values = listOf(unmarshal(dumped))
+  const dependencies = listOf(values[9], MOST_DEPENDENCIES).map((fields) => {
+    const name = fields instanceof Map ? fields.get('@name') : undefined
+    if (!(fields instanceof Map) || typeof name !== 'string' || !isName(name)) throw unreadable()
+    const requirement = requirementIn(fields.get('@requirement') ?? fields.get('@version_requirements'))
+    return { name, isRuntime: fields.get('@type') !== 'development', requirement }
+  })
+  return { dependencies, requiredRuby: requirementIn(values[6]), requiredRubygems: requirementIn(values[7]) }
 }
 
-function unreadable(): RegistryError {
-  return new RegistryError('upstream', "The source's list of gems cannot be read")
+function requirementIn(dumped: unknown): Requirement {
+  if (dumped === undefined) return [['>=', '0']]
+  return listOf(listOf(dumped)[0], MOST_CONDITIONS).map((condition) => {
+    const [written, dumpedVersion] = listOf(condition)
+    // An old parser of YAML turned "=" into an object.
+    const operator = written instanceof Map ? '=' : written
+    const [version] = listOf(dumpedVersion)
+    if (typeof operator !== 'string' || typeof version !== 'string') throw unreadable()
+    if (!OPERATOR.test(operator) || !VERSION.test(version)) throw unreadable()
+    return [operator, version]
+  })
+}
+
+function listOf(value: unknown, most = Number.POSITIVE_INFINITY): unknown[] {
+  if (!Array.isArray(value) || value.length > most) throw unreadable()
+  return value
 }

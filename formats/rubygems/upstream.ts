@@ -22,7 +22,12 @@ export const upstream: UpstreamProtocol = {
   probe: { entry: { paths: ['versions', 'specs.4.8.gz'], pattern: /^(?:created_at:|---|.\x8b)/s } },
   listing: {
     ask: (name) => (isName(name) ? { path: `info/${name}` } : undefined),
-    parse: (name, document) => readGemInfo(document, name, { client: 'upstreams' }),
+    parse: async (name, document, _, recorded) => {
+      const listing = await readGemInfo(document, name, { client: 'upstreams' })
+      // Some servers also send an empty page for a gem that they have never had.
+      return { ...listing, withdrawn: recorded !== undefined && listing.versions.length === 0 }
+    },
+    withdraws: true,
     packageOf: (path) => {
       if (isList(path)) return LISTS
       const [name = '', file = '', more] = path.split('/')

@@ -1,5 +1,5 @@
 /**
- * The real `gem` with gem servers that are folders made by `gem generate_index`, without a compact index: through a remote repository, and
+ * The real `gem` and Bundler with gem servers that are folders made by `gem generate_index`, without a compact index: through a remote repository, and
  * through a virtual one that has gems of its own, too.
  */
 import assert from 'node:assert/strict'
@@ -12,11 +12,11 @@ import { type GemDraft, gemOf } from '../support/gem.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
 import { ORIGIN } from '../support/request.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
-import { missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
+import { built, missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
 
-const GEM = program('gem')
+const [GEM, BUNDLE] = [program('gem'), built('bundle-4')]
 
-describe('gem servers without a compact index', { skip: missing(GEM).skip }, () => {
+describe('gem servers without a compact index', { skip: missing(GEM).skip || missing(BUNDLE).skip }, () => {
   let folder: string
   let fleet: MemoryFleet
   let server: Listening
@@ -92,6 +92,32 @@ describe('gem servers without a compact index', { skip: missing(GEM).skip }, () 
       assert.match(await succeeds(GEM, ['specification', '--remote', name, 'version'], at), new RegExp(version))
     }
   })
+
+  it('Bundler finds the gems of all members of a virtual repository, each at the first member that has it', async () => {
+    assert.deepEqual(await locked('all', 'leaf', 'fern', 'moss'), ['fern (2.0.0)', 'leaf (1.1.0)', 'moss (1.0.0)'])
+  })
+
+  it('Bundler takes no gem of a later upstream with a compact index in its place, and passes over a blocked version', async () => {
+    const open = await scriptedUpstream()
+    upstreams.push(open)
+    open.answer('/versions', bytes(Buffer.from('---\nleaf 9.0.0 0\nreed 1.0.0 0\n')))
+    open.answer('/info/leaf', bytes(Buffer.from('---\n9.0.0 |\n')))
+    open.answer('/info/reed', bytes(Buffer.from('---\n1.0.0 leaf:>= 0|\n')))
+    await fleet.repository('open', 'rubygems', { type: 'remote', upstream: open.url })
+    const blocked = [{ name: 'leaf', versions: '1.1.0', reason: 'a hole' }]
+    const rules = { cooldownDays: 0, cooldownExceptions: [], blocked, reservedNames: [], mergedNames: [] }
+    await fleet.repository('mixed', 'rubygems', { type: 'virtual', members: ['near', 'open'], rules })
+    await fleet.indexer.settled()
+    assert.deepEqual(await locked('mixed', 'reed'), ['leaf (1.0.0)', 'reed (1.0.0)'])
+    assert.equal(open.count('/info/leaf'), 0)
+  })
+
+  async function locked(key: string, ...names: string[]): Promise<string[]> {
+    const at = await machine(key)
+    const lines = [`source "${server.url}/repository/${key}/"`, ...names.map((name) => `gem "${name}"`)]
+    await writeFile(join(at.cwd, 'Gemfile'), lines.join('\n'))
+    return (await succeeds(BUNDLE, ['lock', '--print'], at)).match(/(?<=^ {4})\w+ \(.*/gm) ?? []
+  }
 
   it('a gem that was published here, or that an earlier upstream has, hides the versions of an upstream', async () => {
     const at = await machine('all')

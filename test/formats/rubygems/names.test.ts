@@ -18,7 +18,10 @@ describe('file names of gems', () => {
     'moss.gem': '',
     '1.0.gem': '',
     '-1.0.gem': '',
-    '1-1.0.gem': '',
+    '..-1.0.gem': '',
+    '1-1.0.gem': '1',
+    '--1.gem': '-',
+    'rbx-0.5-universal-rubinius-1.2.gem': 'rbx',
   }
   for (const [file, name] of Object.entries(names))
     it(`${file} belongs to ${name === '' ? 'no gem' : name}`, () => assert.equal(nameInFile(file), name))

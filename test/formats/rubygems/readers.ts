@@ -1,8 +1,10 @@
 /** The readers of RubyGems, with valid inputs for the fuzzer. */
 
+import { inflateSync } from 'node:zlib'
 import { GemReader } from '../../../formats/rubygems/gem-file.js'
 import { readSpec } from '../../../formats/rubygems/gemspec.js'
-import { readSpecs } from '../../../formats/rubygems/read-specs.js'
+import { readNeeds, readSpecs } from '../../../formats/rubygems/read-specs.js'
+import { specFile } from '../../../formats/rubygems/ruby-spec.js'
 import { parseSpecYaml } from '../../../formats/rubygems/yaml.js'
 import { AT, CLIENT, installedFile, listing, SUM, summed } from '../../fuzz/format-targets.js'
 import { type FuzzTarget, ofBytes, streamOf } from '../../fuzz/target.js'
@@ -27,6 +29,17 @@ export function readers(): FuzzTarget[] {
       Buffer.from(
         '\x04\b[\x06[\bI"\tleaf\x06:\x06ETU:\x11Gem::Version[\x06I"\b1.0\x06;\x00TI"\truby\x06;\x00T',
         'latin1',
+      ),
+    ),
+    ofBytes(
+      "specifications in Ruby's Marshal",
+      readNeeds,
+      inflateSync(
+        specFile(
+          readSpec(
+            parseSpecYaml(Buffer.from(gemspecOf({ name: 'leaf', version: '1.0', dependencies: [['moss', '>= 1']] }))),
+          ),
+        ),
       ),
     ),
     installedFile(
