@@ -41,11 +41,10 @@ export const upstream: UpstreamProtocol = {
   listing: {
     ask: (name) => (isName(name) ? { path: `${name}/tags/list?n=${TAGS_AT_ONCE}` } : undefined),
     parse: async (_, document, asking) => {
-      const tags = tagsIn(document)
-      for await (const page of asking.rest()) tags.push(...tagsIn(page))
-      if (tags.length > MAX_TAGS) throw new RegistryError('upstream', `The upstream has more than ${MAX_TAGS} tags`)
-      const named = Object.fromEntries(tags.map((tag) => [tag, '']))
-      return { created: BEGINNING, modified: BEGINNING, meta: '', tags: named, versions: [] }
+      const tags = await allTags(document, asking)
+      const named = Object.fromEntries([...tags].map((tag) => [tag, '']))
+      const isUnconditional = tags.size >= TAGS_AT_ONCE
+      return { created: BEGINNING, modified: BEGINNING, meta: '', tags: named, versions: [], isUnconditional }
     },
     packageOf: (path) => /^(.+)\/(?:blobs|manifests|referrers)\/[^/]+$/.exec(path)?.[1],
   },
@@ -125,6 +124,32 @@ async function referrers(
   const bytes = Buffer.from(referrerIndex(manifests))
   const meta = JSON.stringify({ mediaType: INDEX, size: bytes.length, references: [] })
   return { version: reference, path: `${name}/${reference}`, bytes, meta }
+}
+
+/** Some registries cut the list off at the size of a page, and send no link to the next one. They are asked for what follows the last tag. */
+async function allTags(first: Uint8Array, source: DocumentSource): Promise<Set<string>> {
+  const tags = new Set<string>()
+  const add = (document: Uint8Array) => {
+    const [page, before] = [tagsIn(document), tags.size]
+    for (const tag of page) tags.add(tag)
+    if (tags.size > MAX_TAGS) throw new RegistryError('upstream', `The upstream has more than ${MAX_TAGS} tags`)
+    return page.length === TAGS_AT_ONCE && tags.size > before ? page.at(-1) : undefined
+  }
+  let last = add(first)
+  for await (const page of source.rest()) {
+    add(page)
+    last = undefined
+  }
+  while (last !== undefined) {
+    // Where `last` is an opaque mark, a tag is refused, but such registries send links.
+    const page = await source.part(new URL(`?n=${TAGS_AT_ONCE}&last=${last}`, source.url).href).catch(ignoreRefusal)
+    last = page && add(page)
+  }
+  return tags
+}
+
+function ignoreRefusal(error: unknown): undefined {
+  if (!(error instanceof RegistryError && error.kind === 'upstream')) throw error
 }
 
 function tagsIn(document: Uint8Array): string[] {

@@ -64,6 +64,25 @@ describe('a remote repository of images', () => {
     assert.match(await (await fleet.client('primary')('/v2/far/ancient/manifests/1')).text(), /obsolete schema 1/)
   })
 
+  it('all tags are listed although the upstream cuts its list off without a link', async () => {
+    const all = Array.from({ length: 2000 }, (_, i) => `v${1000 + i}`)
+    const page = (from: number) => bytes(Buffer.from(JSON.stringify({ tags: all.slice(from, from + 1000) })))
+    for (const [query, from] of [
+      ['', 0],
+      ['&last=v1999', 1000],
+      ['&last=v2999', 2000],
+    ] as const)
+      upstream.answer(`/v2/many/tags/list?n=1000${query}`, page(from))
+    const get = fleet.client('node')
+    const first = await get('/v2/all/many/tags/list?n=1500')
+    const rest = await get(/<(.*)>/.exec(first.headers.get('link') ?? '')?.[1] ?? assert.fail())
+    const pages = (await Promise.all([first.json(), rest.json()])) as { tags: string[] }[]
+    assert.deepEqual(
+      pages.flatMap(({ tags }) => tags),
+      all,
+    )
+  })
+
   it('a name with capital letters is the same image, also for a block', async () => {
     assert.equal((await fleet.client('node')('/v2/all/Dated/manifests/1')).status, 200)
     const blocked = [{ name: 'dated', versions: '*', reason: 'a hole' }]
