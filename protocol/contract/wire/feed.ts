@@ -43,9 +43,18 @@ export function encodeFrame(frame: LogFrame): Buffer {
 
 /** Decodes frames from a byte stream. Throws `invalid` if anything is malformed; the rest of the stream is then unusable. */
 export async function* decodeFrames(bytes: AsyncIterable<Uint8Array>): AsyncIterable<LogFrame> {
-  let rest: Buffer = Buffer.alloc(0)
-  for await (const chunk of bytes) rest = yield* framesIn(Buffer.concat([rest, chunk]))
-  refuseRest(rest)
+  let chunks: Uint8Array[] = []
+  // A long frame is joined once, when its last chunk has come.
+  let missing = 0
+  for await (const chunk of bytes) {
+    chunks.push(chunk)
+    missing -= chunk.length
+    if (missing > 0) continue
+    const rest = yield* framesIn(Buffer.concat(chunks))
+    chunks = [rest]
+    missing = rest.length < 4 ? 0 : 4 + rest.readUInt32BE(0) - rest.length
+  }
+  refuseRest(Buffer.concat(chunks))
 }
 
 /** Decodes frames from a complete buffer. The frames are views of it. */
