@@ -4,7 +4,6 @@ import type { Step } from '../../protocol/contract/records/changes.js'
 import type { StoredBlob } from '../../protocol/contract/records/files.js'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { receiveBody } from '../generic/receive.js'
@@ -56,23 +55,33 @@ export class InlineBlobs {
   }
 }
 
-/** The keys are the ids of the blobs. Clients that send the same ones at the same time all succeed. */
+/**
+ * The keys are the ids of the blobs. Clients that send the same ones at the same time all succeed. `changePackage` is not used, because under
+ * a rule it would judge all blobs of the model for each new one.
+ */
 export async function recordBlobs(
   call: RouteCall<unknown>,
   name: string,
   blobs: ReadonlyMap<string, StoredBlob>,
 ): Promise<void> {
-  await changePackage(call, blobsOf(name), async () => {
-    const steps: Step[] = []
-    const shared = { package: blobsOf(name), meta: '{}', publishedAt: call.target().now() }
-    for (const [version, { digest, size, root, hashes }] of blobs) {
-      const file = { path: blobPath(name, version), digest, size, root, hashes }
-      // The ledger refuses other bytes with the same SHA-1.
-      if ((await call.repository.file(file.path))?.digest !== digest)
-        steps.push({ kind: 'publish', manifest: { ...shared, version, files: [file] } })
+  const shared = { package: blobsOf(name), meta: '{}', publishedAt: call.target().now() }
+  const stepsFor = async ([version, { digest, size, root, hashes }]: [string, StoredBlob]): Promise<Step[]> => {
+    const file = { path: blobPath(name, version), digest, size, root, hashes }
+    // The ledger refuses other bytes with the same SHA-1.
+    if ((await call.repository.file(file.path))?.digest === digest) return []
+    return [{ kind: 'publish', manifest: { ...shared, version, files: [file] } }]
+  }
+  const unrecorded = async () => (await Promise.all([...blobs].map(stepsFor))).flat()
+  for (let steps = await unrecorded(); steps.length > 0; ) {
+    try {
+      await call.target().commit(steps, call.principal)
+      return
+    } catch (error) {
+      const left = error instanceof RegistryError && error.kind === 'conflict' ? await unrecorded() : steps
+      if (left.length >= steps.length) throw error
+      steps = left
     }
-    return steps.length > 0 ? { steps, isLocked: false } : undefined
-  })
+  }
 }
 
 /** Only blobs of the same model count, or a hash would give access to the files of others. */

@@ -61,8 +61,17 @@ export class CommitFiles implements Iterable<TreeFile> {
   /** Files with equal bytes repeat their id. */
   blobIds(): string[] {
     const ids: string[] = []
-    for (const page of this.#pages) ids.push(...(Array.isArray(page) ? page.map(blobId) : page.ids.split(' ')))
+    for (const page of this.#pages) ids.push(...idsIn(page))
     return ids
+  }
+
+  async distinctBlobIds(): Promise<string[]> {
+    const ids = new Set<string>()
+    for (const page of this.#pages) {
+      if (pace.isDue) await pace.rest()
+      for (const id of idsIn(page)) ids.add(id)
+    }
+    return [...ids]
   }
 
   copy(): CommitFiles {
@@ -135,6 +144,10 @@ function filesIn(page: FilePage = []): TreeFile[] {
   if (Array.isArray(page)) return page
   if (unpacked?.page !== page) unpacked = { page, files: unpackPage(page) }
   return unpacked.files
+}
+
+function idsIn(page: FilePage): string[] {
+  return Array.isArray(page) ? page.map(blobId) : page.ids.split(' ')
 }
 
 function firstOf(page: FilePage): string {

@@ -1,8 +1,9 @@
 /** A commit consists of blobs that it shares with others. They are judged, promoted and restored with it, and removed with their last commit. */
 
 import type { Step } from '../../protocol/contract/records/changes.js'
-import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import type { FileRecord, Manifest } from '../../protocol/contract/records/packages.js'
 import type { Principal } from '../../protocol/contract/records/principal.js'
+import type { NamedPart } from '../../protocol/format/composition.js'
 import type { Format } from '../../protocol/format/format.js'
 import type { PromotionSupport } from '../../protocol/format/promotion.js'
 import type { PackageRecords, Repository } from '../../protocol/format/repository.js'
@@ -33,13 +34,14 @@ export const parts: NonNullable<Format['parts']> = {
       }
     },
     subjectOf: () => undefined,
-    treeOf: (commit) =>
-      Array.from(entryIn(commit).files, (file) => ({
-        name: file.path,
-        path: blobPath(commit.package, blobId(file)),
-        size: file.size,
-      })),
+    treeOf: (commit) => [...lazyTreeOf(commit)],
+    lazyTreeOf,
   },
+}
+
+function* lazyTreeOf(commit: Manifest): Generator<NamedPart, void, undefined> {
+  for (const file of entryIn(commit).files)
+    yield { name: file.path, path: blobPath(commit.package, blobId(file)), size: file.size }
 }
 
 export const promotion: PromotionSupport = {
@@ -59,7 +61,7 @@ export async function retainable(
   const { versions } = await eachVersion(repository, name, {}, keep)
   const needsOf = (commit: string) => async (held: PackageRecords) => {
     const record = await held.version(name, commit)
-    return record ? [...new Set(entryIn(record).files.blobIds())].map((id) => blobPath(name, id)) : []
+    return record ? (await entryIn(record).files.distinctBlobIds()).map((id) => blobPath(name, id)) : []
   }
   return {
     versions: versions.map((one) => ({ ...one, needs: needsOf(one.record.version) })),
@@ -82,7 +84,7 @@ export async function restoredWith(repository: Repository, file: FileRecord): Pr
   const { package: name } = file
   if (modelOf(name) !== name) return []
   const steps: Step[] = []
-  for (const version of blobsIn((await collect((await repository.open(file)).read(), file.size)).toString()))
+  for (const version of await blobsIn((await collect((await repository.open(file)).read(), file.size)).toString()))
     if (await repository.target?.restorable(blobPath(name, version)))
       steps.push({ kind: 'restore', package: blobsOf(name), version })
   return steps
@@ -149,10 +151,10 @@ async function* commitsOf(
 ): AsyncIterable<{ commit: string; blobs: string[] }> {
   for await (const { version, meta } of repository.versions(name)) {
     if (pace.isDue) await pace.rest()
-    yield { commit: version, blobs: blobsIn(meta) }
+    yield { commit: version, blobs: await blobsIn(meta) }
   }
 }
 
-function blobsIn(meta: string): string[] {
-  return [...new Set(decodeEntry(meta).files.blobIds())]
+function blobsIn(meta: string): Promise<string[]> {
+  return decodeEntry(meta).files.distinctBlobIds()
 }

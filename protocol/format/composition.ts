@@ -13,6 +13,8 @@ export interface Composition {
    * its first file. Default: the parts have no names.
    */
   treeOf?(version: Manifest): NamedPart[]
+  /** The same parts one by one, so that readers can pause in a very long tree. Default: `treeOf` is quick enough. */
+  lazyTreeOf?(version: Manifest): Iterable<NamedPart>
   /** Whether a platform that the links name is the wanted one. Default: all are. */
   suits?(named: string, platform: WantedPlatform): boolean
 }

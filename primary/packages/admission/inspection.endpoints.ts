@@ -119,7 +119,7 @@ export function inspectionEndpoints({ gate, admission, open }: InspectionParts) 
               return first && second && [first, second]
             })
           : { items: [], unchanged: 0, is_complete: true }
-        const json = quarantinedJson(format, version)
+        const json = await quarantinedJson(format, version)
         const parts = (await filesWithParts(context, version)).filter((file) => !includesFile(recent.files, file))
         json.files.push(...parts.map(({ path, size, digest }) => ({ path, size, sha256: digest, is_new: true })))
         return {

@@ -94,7 +94,7 @@ function listEndpoint({ pool, admission }: QuarantineParts) {
       const found = await listUnderReview(pool, which, { after: { package: name, version }, limit: query.limit + 1 })
       const { items, next } = firstPage(found, query.limit, (last) => cursorAt([last.package, last.version]))
       return {
-        items: items.map((one) => quarantinedJson(format, one)),
+        items: await Promise.all(items.map((one) => quarantinedJson(format, one))),
         next,
         total: await countUnderReview(pool, which),
       }

@@ -9,7 +9,10 @@ import { tagOf } from '../../events/sentence.js'
 import { fingerprintOf, type ReviewedVersion } from './decisions.js'
 import { includesFile, noteOf, shownAs } from './versions.js'
 
-export function quarantinedJson(format: Format, reviewed: ReviewedVersion): z.input<typeof quarantinedShape> {
+export async function quarantinedJson(
+  format: Format,
+  reviewed: ReviewedVersion,
+): Promise<z.input<typeof quarantinedShape>> {
   const { state, reasons, since, by, tags = [], arrived } = reviewed.review
   return {
     package: reviewed.package,
@@ -26,7 +29,7 @@ export function quarantinedJson(format: Format, reviewed: ReviewedVersion): z.in
       sha256: file.digest,
       is_new: includesFile(arrived, file),
     })),
-    bytes: treeBytes(format, reviewed),
+    bytes: await treeBytes(format, reviewed),
     fingerprint: fingerprintOf(reviewed),
   }
 }

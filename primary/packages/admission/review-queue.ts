@@ -52,7 +52,7 @@ export async function reviewQueue(
       { scope: repository.scope, state: 'held' },
       { after, limit: page.limit + 1 - found.length },
     )
-    found.push(...versions.map((one) => ({ repository: repository.key, ...quarantinedJson(format, one) })))
+    for (const one of versions) found.push({ repository: repository.key, ...(await quarantinedJson(format, one)) })
   }
   return {
     ...firstPage(found, page.limit, (last) => cursorAt([last.repository, last.package, last.version])),

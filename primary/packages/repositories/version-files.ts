@@ -9,6 +9,7 @@ import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { FileRecord, VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
+import { treePages } from '../../../protocol/format/file-tree.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { VersionFolder } from '../../../protocol/format/growth.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
@@ -174,16 +175,23 @@ async function cachedFiles({ pool }: VersionFilesParts, scope: string, key: Vers
 }
 
 async function sharedFiles(
-  { metadata }: VersionFilesParts,
+  parts: VersionFilesParts,
   { repository, format }: FileHolder,
   version: FiledVersion,
 ): Promise<FilesOfVersion> {
   const found: FilesOfVersion = { stored: [], absent: [] }
   if (!isRecord(version)) return found
-  const tree = format.parts?.composition?.treeOf?.(version) ?? []
-  for (let at = 0; at < tree.length; at += PAGE) {
-    const some = tree.slice(at, at + PAGE)
-    const files = await Promise.all(some.map(({ path }) => metadata.file(repository.scope, path)))
+  let folder: { prefix: string; files: Map<string, FileRecord> } | undefined
+  const lookUp = async (path: string) =>
+    folder && path.startsWith(folder.prefix) ? folder.files.get(path) : parts.metadata.file(repository.scope, path)
+  for await (const some of treePages(format, version)) {
+    // A query for each part of a long tree costs far more than listing their folder.
+    const prefix = some[PAGE - 1]?.path.replace(/[^/]{1,255}$/, '')
+    if (prefix && !folder) {
+      const listed = await filesIn(parts, repository.scope, { prefix, includes: () => true })
+      folder = { prefix, files: new Map(listed.map((file) => [file.path, file])) }
+    }
+    const files = await Promise.all(some.map(({ path }) => lookUp(path)))
     for (const [i, { name }] of some.entries()) {
       const file = files[i]
       if (file) found.stored.push({ file, name, folder: '', addedAt: version.publishedAt })

@@ -2,6 +2,7 @@
 
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { someOf } from '../../../protocol/runtime/some-of.js'
 import {
   type FiledVersion,
@@ -48,18 +49,27 @@ export function inFolder(folder: string, packages: PackageInImage[]): PackageInI
   return folder === '' ? packages : packages.map((one) => ({ ...one, place: folder + one.place }))
 }
 
-function chosenAmong(formats: readonly Format[], { stored, absent }: FilesOfVersion): ChosenFiles {
+async function chosenAmong(formats: readonly Format[], { stored, absent }: FilesOfVersion): Promise<ChosenFiles> {
   if (stored.length <= FEW_FILES && absent.length === 0) return { files: stored, gaps: [] }
   const kinds = new FileKinds(formats)
-  const missing = absent.filter((name) => kinds.suggestsPackages(name))
+  const missing = await filtered(absent, (name) => kinds.suggestsPackages(name))
   const gaps = missing.length > 0 ? [`These files are not stored here: ${someOf(missing, MOST_NAMED)}`] : []
   if (stored.length <= FEW_FILES) return { files: stored, gaps }
-  const likely = new Set(stored.filter(({ name }) => kinds.suggestsPackages(name)))
+  const likely = new Set(await filtered(stored, ({ name }) => kinds.suggestsPackages(name)))
   const files = [
     ...likely,
-    ...stored.filter((one) => !likely.has(one) && !isData(one.name) && !BULK.test(one.name.slice(-24))),
+    ...(await filtered(stored, (one) => !likely.has(one) && !isData(one.name) && !BULK.test(one.name.slice(-24)))),
   ]
   if (files.length > MOST_FILES)
     gaps.push(`Only ${MOST_FILES} of the ${files.length} files that may hold packages are read`)
   return { files: files.slice(0, MOST_FILES), gaps }
+}
+
+async function filtered<T>(items: readonly T[], keeps: (item: T) => boolean): Promise<T[]> {
+  const kept: T[] = []
+  for (const item of items) {
+    if (pace.isDue) await pace.rest()
+    if (keeps(item)) kept.push(item)
+  }
+  return kept
 }

@@ -13,7 +13,7 @@ import type { Format } from '../../format/format.js'
 import { membersOf, type Repository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { Memo } from '../../runtime/memo.js'
-import { pace } from '../../runtime/reading/pace.js'
+import { FEW_ROWS, pace } from '../../runtime/reading/pace.js'
 import type { Gate } from './gate.js'
 
 interface UsedParts {
@@ -82,7 +82,10 @@ async function isUsed(member: Repository, composition: Composition, name: string
     for await (const version of member.versions(name)) {
       if (pace.isDue) await pace.rest()
       const { uses, contains } = composition.linksOf(version)
-      for (const used of [...uses, ...contains]) parts.add(used)
+      for (const used of uses.concat(contains)) {
+        if (uses.length > FEW_ROWS && pace.isDue) await pace.rest()
+        parts.add(used)
+      }
     }
     memo.set(name, { stamp, parts })
   } catch (error) {

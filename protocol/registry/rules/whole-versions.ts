@@ -11,7 +11,7 @@
 import type { VersionRecord } from '../../contract/records/packages.js'
 import type { VersionLinks } from '../../format/composition.js'
 import type { VersionRefusal } from '../../format/reason.js'
-import { pace } from '../../runtime/reading/pace.js'
+import { FEW_ROWS, pace } from '../../runtime/reading/pace.js'
 
 /** A recorded version with its own verdict. */
 export interface LinkedVersion
@@ -71,7 +71,10 @@ export async function judgeAsWholes(all: readonly LinkedVersion[], isRemote: boo
     const absent = one.contains.filter((version) => !links.has(version))
     for (const version of absent) missing.set(version, milder(missing.get(version), passed))
     // The index of a build cache contains layers.
-    for (const part of [...one.uses, ...absent]) parts.set(part, milder(parts.get(part), passed))
+    for (const part of one.uses.concat(absent)) {
+      if (one.uses.length > FEW_ROWS && pace.isDue) await pace.rest()
+      parts.set(part, milder(parts.get(part), passed))
+    }
     const subjects = refusal ? one.subjects.filter((version) => !links.has(version)) : []
     if (subjects.length > 0) missingSubjects.set(one.version, subjects)
   }

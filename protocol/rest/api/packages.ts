@@ -6,7 +6,7 @@ import type { Principal } from '../../contract/records/principal.js'
 import { readProperties } from '../../contract/records/properties.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { GuideTarget } from '../../format/client-guide.js'
-import { fileTreeOf, withNames } from '../../format/file-tree.js'
+import { treeAmong, withNames } from '../../format/file-tree.js'
 import { installsOf } from '../../format/guide-text.js'
 import { encodePath } from '../../http/path.js'
 import { siteUrl } from '../../http/request.js'
@@ -172,7 +172,7 @@ export function packageEndpoints(reads: ReadOptions) {
         const { files_after: from, files_limit: most = Number.POSITIVE_INFINITY } = query
         const window = await filesOf(view, version, { after: from, most: most + 1 })
         const listed = window.slice(0, most)
-        const tree = fileTreeOf(view.format, version.record)
+        const tree = await treeAmong(view.format, version.record, listed)
         // Platforms and attestations may be anywhere among the files, but a tree has neither.
         const files = tree || (from === undefined && window.length <= most) ? listed : await filesOf(view, version)
         if (pace.isDue) await pace.rest()

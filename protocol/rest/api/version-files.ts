@@ -1,6 +1,8 @@
 /** The files of a version, including those of other records that it needs, as far as the principal may see them. */
 
 import type { PackageFile } from '../../contract/records/files.js'
+import type { FileRecord } from '../../contract/records/packages.js'
+import type { Repository } from '../../format/repository.js'
 import type { ShownVersion } from '../../registry/catalogue/reader.js'
 import { type CatalogueView, ignoreRefusal } from '../../registry/catalogue/view.js'
 import { RegistryError } from '../../runtime/errors.js'
@@ -13,10 +15,10 @@ export interface FileWindow {
   most: number
 }
 
-const FILES_AT_ONCE = 128
+const [FILES_AT_ONCE, MOST_MISSED, PAGE] = [128, 1000, 1000]
 const ALL: FileWindow = { after: undefined, most: Number.POSITIVE_INFINITY }
 
-/** Only the files in the window are looked up, since a version may need 20,000. Throws `invalid` for an unknown `after`. */
+/** Only the files in the window are looked up, since a version may need 200,000. Throws `invalid` for an unknown `after`. */
 export async function filesOf(
   view: CatalogueView,
   version: ShownVersion,
@@ -37,10 +39,37 @@ export async function filesOf(
     return ('offered' in file && (await held.file(file.path).catch(ignoreRefusal))) || file
   }
   const found: PackageFile[] = []
+  const [folderOf, listed] = [
+    (path: string) => path.slice(0, path.lastIndexOf('/') + 1),
+    new Map<string, Set<string>>(),
+  ]
+  const mayExist = (file: PackageFile | string) =>
+    typeof file !== 'string' || listed.get(folderOf(file))?.has(file) !== false
+  let missed = 0
   for (let at = start; at < all.length && found.length < most; at += FILES_AT_ONCE) {
     if (at > start && pace.isDue) await pace.rest()
-    const visible = all.slice(at, at + FILES_AT_ONCE).filter((file) => view.maySeeMetadata(pathOf(file)))
-    found.push(...(await Promise.all(visible.map(lookUp))).filter((file) => file !== undefined))
+    const visible = all
+      .slice(at, at + FILES_AT_ONCE)
+      .filter((file) => mayExist(file) && view.maySeeMetadata(pathOf(file)))
+    const present = (await Promise.all(visible.map(lookUp))).filter((file) => file !== undefined)
+    found.push(...present)
+    missed += visible.length - present.length
+    // A mirror may hold only a few files of a large data set. Listing those is quicker than missing all others.
+    const folder = folderOf(pathOf(visible.at(-1) ?? ''))
+    if (missed >= MOST_MISSED && folder !== '' && !listed.has(folder)) {
+      listed.set(folder, await pathsIn(held, folder))
+      missed = 0
+    }
   }
   return found.slice(0, most)
+}
+
+async function pathsIn(repository: Repository, prefix: string): Promise<Set<string>> {
+  const paths = new Set<string>()
+  for (let after: string | undefined = ''; after !== undefined; ) {
+    const page: FileRecord[] = await repository.files({ prefix, limit: PAGE, ...(after !== '' && { after }) })
+    for (const { path } of page) paths.add(path)
+    after = page[PAGE - 1]?.path
+  }
+  return paths
 }

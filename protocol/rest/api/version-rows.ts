@@ -58,7 +58,7 @@ async function entryFieldsOf(view: CatalogueView, entry: Package, listed: ShownV
   const version = await inFull(view.repository, listed)
   if (pace.isDue) await pace.rest()
   const { deprecated = null, withdrawn = null, platforms = [] } = format?.facts?.(version.record, entry) ?? {}
-  const bytes = treeBytes(format, version.record) ?? sizeOf(await filesOf(view, version))
+  const bytes = (await treeBytes(format, version.record)) ?? sizeOf(await filesOf(view, version))
   const fields = { bytes, deprecated, withdrawn, platforms: [...platforms] }
   if (key !== undefined && !version.isAbridged) remembered.set(key, fields)
   return fields

@@ -5,6 +5,8 @@ import { CommitFiles } from '../../../formats/huggingface/commit-files.js'
 import { decodeEntry, emptyEntry, encodeEntry } from '../../../formats/huggingface/entry.js'
 import { huggingface } from '../../../formats/huggingface.js'
 import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
+import { CatalogueView, type ViewParts } from '../../../protocol/registry/catalogue/view.js'
+import { filesOf } from '../../../protocol/rest/api/version-files.js'
 import { commitBody, hashOf } from '../../support/hub.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { bytes } from '../../support/upstream.js'
@@ -71,6 +73,31 @@ describe('a data set with more than 20,000 files', () => {
     })
     assert.equal((await send(`/repository/hub/datasets/far/many/-/blobs/${hashOf('20998')}`)).status, 403)
     await fleet.repository('hub', 'huggingface', record)
+  })
+
+  it('a page of its files looks up few of those that the mirror lacks', async (t) => {
+    const record = fleet.ledger.state.repository('hub') ?? assert.fail()
+    const parts: ViewParts = {
+      gate: fleet.gate,
+      formats: [huggingface],
+      open: (...asked) => fleet.primary.repository(...asked),
+    }
+    const view = CatalogueView.of(parts, record, fleet.gate.anonymous)
+    const version = (await view.version('datasets/far/many', 'main')) ?? assert.fail()
+    const lookups = t.mock.method(fleet.ledger.state, 'file')
+    assert.equal((await filesOf(view, version, { after: undefined, most: 100 })).length, 1 + 3)
+    assert.ok(lookups.mock.callCount() < COUNT / 4, `${lookups.mock.callCount()} lookups`)
+  })
+
+  it('uploads of equal files at the same time all succeed, and a rule does not make them read the other blobs', async (t) => {
+    await fleet.repository('ruled', 'huggingface', {
+      rules: { ...NO_RULES, blocked: [{ licence: 'GPL*', reason: 'no' }] },
+    })
+    const reads = t.mock.method(fleet.ledger.state, 'versions')
+    const put = async (body: string) =>
+      (await send(`/repository/ruled/we/many/-/blobs/${hashOf(body)}`, { method: 'PUT', body })).status
+    assert.deepEqual(await Promise.all([...'aaaabb'].map(put)), Array(6).fill(200))
+    assert.ok(!reads.mock.calls.some(({ arguments: [, name] }) => name.endsWith('/blobs')))
   })
 
   it('one that is too large is refused before its pages are read', async () => {
